@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from typing import NamedTuple
 
 import grpc
 import numpy as np
@@ -11,6 +12,7 @@ import structlog
 from prometheus_client.registry import Collector
 
 from cluster.clock import Clock
+from cluster.logged_stores import LoggedStore
 from cluster.metrics.storage import ArrayMetrics, ArrayView, OperationCounts
 from cluster.network import Network, Plane
 from cluster.role import Endpoint
@@ -20,6 +22,7 @@ from cluster.storage.content_service import ContentService
 from cluster.storage.controller import Controller
 from cluster.storage.guest_loads import GuestLoads
 from cluster.storage.inspection import ArrayInspection
+from cluster.storage.logged_store import NAME, LoggedArrayStore
 from cluster.storage.memory_image_service import MemoryImageService
 from cluster.storage.service import StorageService
 from cluster.storage.snapshot_service import SnapshotService
@@ -34,11 +37,23 @@ from fusion.storage.queue import ServiceQueue
 log = structlog.get_logger()
 
 
+class Pairing(NamedTuple):
+    """Connection of an array to its standby.
+
+    ``follow`` gets the database as soon as it is open. ``may_begin`` returns when this node is
+    known to be the active one.
+    """
+
+    follow: Callable[[LoggedStore], None]
+    may_begin: Callable[[], Awaitable[None]]
+
+
 class StorageArray:
     """Role of an array. After a crash it has all data that it had acknowledged.
 
     ``lease_s`` is the time for which a host may use the volumes of a VM after it opened or renewed
-    them. With a ``standby_vrm``, requests of a VRM that has been replaced are refused.
+    them. With a ``standby_vrm``, requests of a VRM that has been replaced are refused. With a
+    ``pairing``, this is the active one of two nodes.
     """
 
     def __init__(
@@ -52,6 +67,7 @@ class StorageArray:
         stores: Stores,
         generator: np.random.Generator,
         standby_vrm: bool = False,
+        pairing: Pairing | None = None,
     ) -> None:
         self._spec = spec
         self._endpoint = endpoint
@@ -61,6 +77,8 @@ class StorageArray:
         self._stores = stores
         self._generator = generator
         self._standby_vrm = standby_vrm
+        self._pairing = pairing
+        self._alone = False
         self._counts = OperationCounts()
         self._queue = ServiceQueue(spec.channels, clock.now())
         self._controller: Controller | None = None
@@ -81,6 +99,14 @@ class StorageArray:
             self._controller.volumes.fill(datastore, percent / 100.0)
             log.warning("datastore filled", datastore=datastore, percent=percent)
 
+    def note_standby(self, ready: bool) -> None:
+        """Record that another node has become the standby of this array, or that there is none."""
+        self._alone = not ready
+        if ready:
+            log.info("the array has a standby")
+        else:
+            log.warning("the array has no standby")
+
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled.
 
@@ -93,11 +119,26 @@ class StorageArray:
             if not crash.done():
                 crash.set_exception(error)
 
-        store = ArrayStore.open(self._stores, self._spec.name, failed)
+        store = self._open_store(failed)
         try:
+            if self._pairing is not None:
+                await self._pairing.may_begin()
             await self._serve(store, crash, serving)
         finally:
             store.close()
+
+    def _open_store(self, failed: Callable[[BaseException], None]) -> ArrayStore:
+        if self._pairing is None:
+            return ArrayStore.open(self._stores, self._spec.name, failed)
+        store = LoggedArrayStore.open(self._stores, self._spec.name, failed, NAME)
+        self._pairing.follow(store)
+        store.begin_run()
+        return store
+
+    def _open_vrm_generation(self, store: ArrayStore) -> VrmGeneration:
+        if isinstance(store, LoggedArrayStore):
+            return VrmGeneration(store.vrm_generation(), store.write_vrm_generation)
+        return VrmGeneration.open(self._stores, self._spec.name)
 
     async def _serve(
         self, store: ArrayStore, crash: asyncio.Future[None], serving: Callable[[], None]
@@ -136,7 +177,7 @@ class StorageArray:
         def register(grpc_server: grpc.aio.Server) -> None:
             add_services(grpc_server, service, images, snapshots, contents, volumes)
 
-        vrm = VrmGeneration.open(self._stores, self._spec.name) if self._standby_vrm else None
+        vrm = self._open_vrm_generation(store) if self._standby_vrm else None
         server = await self._network.serve(
             self._endpoint.name, vrm.checking(register) if vrm else register, Plane.STORAGE
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from cluster.storage.attachment_store import ATTACHMENT_TABLES, AttachmentStore
 from cluster.storage.layer_store import LAYER_TABLES, VOLUME_SNAPSHOT_TABLES, LayerStore
@@ -76,19 +76,25 @@ class ArrayStore:
     ) -> None:
         self._connection = connection
         self._connection.isolation_level = None
-        self._transaction = WriteBatch(connection, failed)
+        self._transaction = self._make_batch(failed)
         self.images = MemoryImageStore(connection, self._transaction)
         self.layers = LayerStore(connection, self._transaction)
         self.attachments = AttachmentStore(connection, self._transaction)
 
-    @staticmethod
-    def open(stores: Stores, array: str, failed: Callable[[BaseException], None]) -> ArrayStore:
-        """Open the store of ``array``, and create its tables if it is new.
+    def _make_batch(self, failed: Callable[[BaseException], None]) -> WriteBatch:
+        return WriteBatch(self._connection, failed)
+
+    @classmethod
+    def open(
+        cls, stores: Stores, array: str, failed: Callable[[BaseException], None], name: str = ""
+    ) -> Self:
+        """Open the store of ``array``, which may have another ``name``; a new one gets its tables.
 
         Raises ``FusionError`` if it is damaged, or was written by a newer version.
         """
-        with opening(stores, array, _STEPS, title=f"the store of array {array}") as connection:
-            return ArrayStore(connection, failed)
+        title = f"the store of array {array}"
+        with opening(stores, name or array, _STEPS, title=title) as connection:
+            return cls(connection, failed)
 
     def transaction(self) -> WriteBatch:
         """Return a block that commits all its writes at once; it must contain no ``await``.

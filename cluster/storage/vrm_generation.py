@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import inspect
 import sqlite3
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
+from functools import partial
 from typing import Any
 
 import grpc
@@ -18,23 +19,25 @@ _STEPS = ("CREATE TABLE vrm (generation INTEGER NOT NULL)",)
 
 
 class VrmGeneration:
-    """Newest generation of the VRM from which a party had a request; it refuses older ones."""
+    """Newest generation of the VRM from which a party had a request; it refuses older ones.
 
-    def __init__(self, connection: sqlite3.Connection) -> None:
-        self._connection = connection
-        (self._newest,) = connection.execute(
-            "SELECT ifnull(max(generation), 0) FROM vrm"
-        ).fetchone()
+    ``store`` makes a newer one durable.
+    """
+
+    def __init__(
+        self, newest: int, store: Callable[[int], None], close: Callable[[], None] = lambda: None
+    ) -> None:
+        self._newest = newest
+        self._store = store
+        self.close = close
 
     @staticmethod
     def open(stores: Stores, party: str) -> VrmGeneration:
         """Open the record of ``party``. Raises ``FusionError`` if it is damaged."""
         title = f"the record of the VRM at {party}"
         with opening(stores, f"{party}-vrm", _STEPS, title=title) as connection:
-            return VrmGeneration(connection)
-
-    def close(self) -> None:
-        self._connection.close()
+            (newest,) = connection.execute("SELECT ifnull(max(generation), 0) FROM vrm").fetchone()
+            return VrmGeneration(newest, partial(_write, connection), connection.close)
 
     def checking(self, register: Registration) -> Registration:
         """Return a registration of the same services, which refuse older generations."""
@@ -67,7 +70,11 @@ class VrmGeneration:
                 "taken over",
             )
         if generation > self._newest:
-            with self._connection:
-                self._connection.execute("DELETE FROM vrm")
-                self._connection.execute("INSERT INTO vrm VALUES (?)", (generation,))
+            self._store(generation)
             self._newest = generation
+
+
+def _write(connection: sqlite3.Connection, generation: int) -> None:
+    with connection:
+        connection.execute("DELETE FROM vrm")
+        connection.execute("INSERT INTO vrm VALUES (?)", (generation,))

@@ -39,7 +39,7 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
 def _datastores(checked: CheckedFile) -> Sequence[DatastoreUse]:
     """Return the use of datastores by the volumes of all VMs, also of those that do not start."""
     storage = checked.file.storage
-    stores = [store for entry in storage.arrays for store in array(entry).datastores]
+    stores = [store for entry in storage.arrays for store in array(entry, storage).datastores]
     return planned_use(stores, _volumes(checked))
 
 

@@ -62,7 +62,7 @@ def expand(
         faults=_plan(file.faults),
         failure_rates=_plan(file.failure_rates),
         detector=spec.DetectorSpec(spec.DetectorKind(file.heartbeat.detector), file.heartbeat.phi),
-        arrays=tuple(array(each) for each in file.storage.arrays),
+        arrays=tuple(array(each, file.storage) for each in file.storage.arrays),
         lease_s=lease_s,
         renewal_s=renewal_s,
         clients=with_service_clients(clients(file.clients, vms), services),

@@ -35,7 +35,7 @@ def lease_and_renewal_s(file: schema.DatacenterFile) -> tuple[float, float]:
     return lease_s, renewal_s
 
 
-def array(entry: shape.Array) -> spec.ArraySpec:
+def array(entry: shape.Array, storage: shape.Storage) -> spec.ArraySpec:
     return spec.ArraySpec(
         name=entry.name,
         datastores=tuple(
@@ -43,6 +43,7 @@ def array(entry: shape.Array) -> spec.ArraySpec:
         ),
         iops=entry.iops,
         service_s=entry.service_time,
+        standby=storage.standby if entry.standby is None else entry.standby,
     )
 
 

@@ -36,12 +36,14 @@ class Array(Entry):
     name: Name
     iops: Annotated[Number, Limits(above=0)] = spec.ArraySpec("", ()).iops
     service_time: Duration = spec.ArraySpec("", ()).service_s
+    standby: bool | None = None
     datastores: Annotated[list[Datastore], Limits(1)]
 
 
 class Storage(Entry):
     lease: Duration | None = None
     renewal: Duration | None = None
+    standby: bool = False
     arrays: Annotated[list[Array], Limits(1)] = [
         Array(name="san-1", datastores=[Datastore(name="ds-1", capacity=1024 * 1024 * GIB)])
     ]
