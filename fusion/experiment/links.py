@@ -20,6 +20,7 @@ _USED: dict[frozenset[PartyRole], tuple[str, ...]] = {
     frozenset({PartyRole.VRM, PartyRole.GATEWAY}): ("management", "service"),
     frozenset({PartyRole.VRM_NODE}): ("management",),
     frozenset({PartyRole.VRM_NODE, PartyRole.ARBITER}): ("management",),
+    frozenset({PartyRole.ARRAY_NODE, PartyRole.ARBITER}): ("management",),
 }
 
 
@@ -49,6 +50,8 @@ def planes_between(
         if len(here | there) > 1  # a party has no link to itself
         for plane in _USED.get(frozenset({one, other}), ())
     }
+    if any(parties.other_node.get(target) in peers for target in targets):
+        used.add("management")
     return tuple(plane for plane in PLANES if plane in used)
 
 

@@ -36,6 +36,7 @@ class Parties:
     rack_of: Mapping[str, str]
     array_of: Mapping[str, str] = field(default_factory=dict)  # of datastores
     host_of: Mapping[str, str] = field(default_factory=dict)  # of uplinks
+    other_node: Mapping[str, str] = field(default_factory=dict)  # of nodes of arrays
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
@@ -55,6 +56,7 @@ class Parties:
             PartyRole.SITE: sites_of(datacenter),
             PartyRole.SITE_GROUP: tuple(group.name for group in datacenter.site_groups),
             PartyRole.VRM_NODE: VRM_NODES if datacenter.standby_vrm else (),
+            PartyRole.ARRAY_NODE: datacenter.array_nodes,
         }
         rack_of = {host.name: host.rack for host in datacenter.hosts}
         return Parties(
@@ -62,6 +64,11 @@ class Parties:
             rack_of | {name: rack_of[uplink.host] for name, uplink in uplinks.items()},
             {store.name: array.name for array in datacenter.arrays for store in array.datastores},
             {name: uplink.host for name, uplink in uplinks.items()},
+            {
+                node: other
+                for array in datacenter.arrays
+                for node, other in zip(array.nodes, reversed(array.nodes), strict=True)
+            },
         )
 
     @property
@@ -168,6 +175,8 @@ def _why_none(roles: Sequence[PartyRole]) -> str:
         return " without clients"
     if PartyRole.VRM_NODE in roles:
         return " without 'vrm: {standby: true}' in the datacenter file"
+    if PartyRole.ARRAY_NODE in roles:
+        return " without 'storage: {standby: true}' in the datacenter file"
     if PartyRole.SITE_GROUP in roles:
         return " without 'site_groups' in the datacenter file"
     if PartyRole.SITE in roles:

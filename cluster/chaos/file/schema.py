@@ -39,7 +39,7 @@ def _when(value: object) -> When:
 Written = Annotated[Condition, Parsed(parse_condition)]
 Role = (
     Literal["host", "array", "vrm", "vm", "gateway", "arbiter", "datastore"]
-    | Literal["uplink", "physical_switch", "vrm_node", "site"]
+    | Literal["uplink", "physical_switch", "vrm_node", "array_node", "site"]
 )
 
 
