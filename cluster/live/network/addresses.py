@@ -6,23 +6,35 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from cluster.live.run.run_state import read
+from cluster.parties import SITE_MARK
 from fusion.errors import FusionError, NotFound
+
+#: Socket in the folder of all datacenters that is never created: calls to it fail at once.
+_NOBODY = ".nobody"
 
 
 class AddressBook:
     """Resolves names through the run-state file, which is read again after every change.
 
     Machines without that file use the addresses given at the start.
+
+    ``party@site`` is a party of another datacenter on this machine, and ``party@host:port`` one at
+    that address, which has to be on loopback unless calls are ``secure``. Such parties may come and
+    go, so that those without an address are silent, not unknown.
     """
 
-    def __init__(self, file: Path, given: Mapping[str, str]) -> None:
+    def __init__(self, file: Path, given: Mapping[str, str], *, secure: bool = False) -> None:
         self._file = file
+        self._secure = secure
+        self._sites: dict[str, AddressBook] = {}
         self._given = dict(given)
         self._addresses: Mapping[str, str] = self._given
         self._seen: tuple[int, int] = (0, 0)
 
     def __call__(self, name: str) -> str:
         """Return the ``host:port`` of ``name``. Raises ``NotFound``."""
+        if SITE_MARK in name:
+            return self._elsewhere(*name.split(SITE_MARK, 1))
         self._refresh()
         address = self._addresses.get(name) or self._given.get(name)
         if address is None:
@@ -35,6 +47,18 @@ class AddressBook:
         known = {**self._given, **self._addresses}
         return frozenset(each for each, where in known.items() if where == address)
 
+    def _elsewhere(self, party: str, site: str) -> str:
+        home = self._file.parent.parent
+        nobody = f"unix:{home / _NOBODY}"
+        if ":" in site:
+            return site if self._secure or is_loopback(site) else nobody
+        if site not in self._sites:
+            self._sites[site] = AddressBook(home / site / self._file.name, {})
+        try:
+            return self._sites[site](party)
+        except NotFound:
+            return nobody
+
     def _refresh(self) -> None:
         try:
             status = self._file.stat()
@@ -44,3 +68,9 @@ class AddressBook:
                 self._seen = seen
         except (OSError, FusionError):
             self._addresses = self._given  # on another machine, or the run has just ended
+            self._seen = (0, 0)
+
+
+def is_loopback(address: str) -> bool:
+    """Return whether ``host:port`` is on this machine, where calls need no TLS."""
+    return address.startswith(("127.0.0.1:", "localhost:"))

@@ -27,6 +27,8 @@ CHANGES = frozenset(
             "PutSubnet RemoveSubnet PutSwitch RemoveSwitch AddMirror RemoveMirror AddFirewallRule "
             "RemoveFirewallRule",
             "PlacementRules": "AddRule RemoveRule EnableRule",
+            "Sites": "PairSite UnpairSite ProtectGroup UnprotectGroup FailOverGroup DiscardGroup "
+            "TestGroup",
             "Templates": "CreateTemplate UpdateTemplate DeployTemplate DeleteTemplate",
             "VmSnapshots": "CreateSnapshot RestoreSnapshot DeleteSnapshot",
             "VmTransfers": "ImportVm",
@@ -54,6 +56,7 @@ QUESTIONS = frozenset(
             "PlacementRules": "ListRules",
             "PortTraffic": "ReadPortUse CapturePort",
             "Services": "ListServices",
+            "Sites": "GetSites",
             "Templates": "ListTemplates",
             "Traffic": "ReadTraffic",
             "VmSnapshots": "ListVmSnapshots ListRestores",
@@ -69,14 +72,16 @@ QUESTIONS = frozenset(
 #: Changes of users and their rights. They contain secrets, and change nothing in the datacenter.
 ACCOUNTS = frozenset(_full_names({"Accounts": "SaveUser DeleteUser SaveRole DeleteRole"}))
 
-#: Messages of the datacenter's own parties: hosts, arrays and the gateway.
+#: Messages of the datacenter's own parties: hosts, arrays, the gateway, and the other site.
 OF_PARTIES = frozenset(
     _full_names(
         {
+            "GroupCopies": "BeginCopy WriteCopy CompleteCopy",
             "NetworkUpdates": "ReadChanges",
             "Peers": "FindPeers",
             "Registry": "Register Report",
             "ServiceReports": "ReportSilences",
+            "SitePeer": "CompareSeats StoreGroup RemoveGroup",
             "TrafficReports": "ReportResults",
             "Vrm": "WakeForClient",
         }

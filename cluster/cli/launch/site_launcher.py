@@ -1,0 +1,134 @@
+"""Launchers of both sites of a datacenter file, and the pair that they form."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import asdict, replace
+from pathlib import Path
+
+from cluster.cli.launch.launcher_process import LauncherProcess
+from cluster.cli.terminal import output
+from cluster.cli.terminal.site_client import pair_sites, site_status
+from cluster.live.launch.site_launch import SECOND_SITE, groups_at, waiting_site
+from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.run.run_state import RunState, running
+from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.run.site_record import first_site, site_record, update_site_record
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Wall time in which the VRM protects the groups of its file, once both sites are up.
+PROTECTED_S = 60.0
+POLL_S = 0.2
+
+#: Options of the launcher, each with a value, that are for the first site alone.
+_FIRST_ONLY = ("--console-address",)
+
+
+class SiteLaunchers(LauncherProcess):
+    """Launcher of a datacenter, which is up once its second site is, if it has one.
+
+    A datacenter whose other site has gone on without it is paired with that again.
+    """
+
+    def __init__(self, arguments: Sequence[str], detached: bool) -> None:
+        super().__init__(arguments, detached)
+        self._second_arguments = [*_without(arguments, _FIRST_ONLY), SECOND_SITE]
+        self._is_second = SECOND_SITE in arguments
+        self._second_detached = detached
+        self._second: LauncherProcess | None = None
+
+    async def progress(self) -> AsyncIterator[LaunchProgress]:
+        async for progress in super().progress():
+            run = self.run() if progress.step is LaunchStep.UP else None
+            if run is not None:
+                datacenter = load_datacenter(Path(run.folder))
+                if datacenter.second_site is not None and waiting_site(run.datacenter) is None:
+                    async for step in self._launch_second(datacenter.second_site.datacenter.name):
+                        yield step
+                await self._pair(run, datacenter)
+            yield progress
+
+    async def _launch_second(self, name: str) -> AsyncIterator[LaunchProgress]:
+        self._second = LauncherProcess(self._second_arguments, self._second_detached)
+        try:
+            async for progress in self._second.progress():
+                if progress.step is not LaunchStep.UP:
+                    yield replace(progress, site=name)
+        except FusionError as failure:
+            raise type(failure)(f"second_site: {failure}") from failure
+
+    async def _pair(self, run: RunState, datacenter: Datacenter) -> None:
+        launched = self._second.run() if self._second is not None else None
+        other = launched or waiting_site(run.datacenter)
+        if other is None:
+            return
+        known = await groups_at(other)
+        taken = {vm for group in known for vm in group.vms}
+        stopped = [vm.spec.name for vm in datacenter.vms if vm.spec.name in taken]
+        update_site_record(run.folder, stopped=stopped)
+        if launched is not None:
+            update_site_record(launched.folder, second=True)
+        if datacenter.second_site is None:
+            await _pair_again(run, other, second=self._is_second)
+            return
+        for here, there in ((run, other), (other, run)):
+            line = asdict(datacenter.second_site.line)
+            update_site_record(here.folder, other=there.datacenter, **line)
+        wanted = {group.name for group in datacenter.site_groups} - {each.name for each in known}
+        await _until_protected(run, wanted)
+
+    async def shut_down(self) -> None:
+        second = [] if self._second is None else [self._second.shut_down()]
+        await asyncio.gather(super().shut_down(), *second)
+
+
+async def _pair_again(run: RunState, other: RunState, *, second: bool) -> None:
+    """Pair a datacenter with the site that has waited for it, over the same line as before."""
+    line = site_record(other.folder)
+    update_site_record(
+        run.folder,
+        second=second,
+        delay_s=line.delay_s,
+        bandwidth_bps=line.bandwidth_bps,
+        loss=line.loss,
+    )
+    await pair_sites(run, other, line.bandwidth_bps)
+
+
+async def _until_protected(run: RunState, groups: set[str]) -> None:
+    """Wait until the VRM has paired the sites of its file, and has protected ``groups``."""
+    try:
+        async with asyncio.timeout(PROTECTED_S):
+            while True:
+                status = await site_status(run.datacenter, ask=True)
+                if status.answers and groups <= {group.name for group in status.groups}:
+                    return
+                await asyncio.sleep(POLL_S)
+    except TimeoutError:
+        output.warning(f"not all groups are protected yet; see 'fusion events -d {run.datacenter}'")
+
+
+def _without(arguments: Sequence[str], options: Sequence[str]) -> list[str]:
+    pairs = zip(("", *arguments), arguments, strict=False)
+    return [word for before, word in pairs if before not in options and word not in options]
+
+
+def announce_sites(run: RunState) -> None:
+    """Print the other site of a datacenter that is up, and the VMs that it has kept stopped."""
+    record = site_record(run.folder)
+    if record.other:
+        print(f"  other site   {record.other}: fusion site status", flush=True)
+    if second_site_of(run) is not None:
+        print("  both end     fusion down", flush=True)
+    if record.stopped:
+        output.warning(
+            f"VMs that {record.other} has in its groups were not started here; 'fusion site "
+            "status' shows how to go on"
+        )
+
+
+def second_site_of(run: RunState) -> RunState | None:
+    """Return the running datacenter that the file of ``run`` has launched as its second site."""
+    return next((each for each in running() if first_site(each.folder) == run.datacenter), None)

@@ -1,0 +1,266 @@
+"""Commands of ``site`` about one group: tests, changes of its site, and the end of its copies."""
+
+from __future__ import annotations
+
+import asyncio
+import uuid
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Annotated, Any
+
+import typer
+
+from cluster.cli.terminal import output
+from cluster.cli.terminal.client import VrmClient, connect
+from cluster.cli.terminal.exits import Unreachable
+from cluster.cli.terminal.options import DatacenterName, Json, duration
+from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.site_client import GroupAt, Sites, site_status, sites_call
+from cluster.cli.terminal.site_rows import group_row
+from cluster.cli.terminal.submission import (
+    SubmissionOutcome,
+    SubmitOptions,
+    submit,
+    submits_tasks,
+    watch,
+)
+from cluster.cli.terminal.task_lines import task_lines, took
+from cluster.live.run.run_state import find
+from cluster.live.run.site_record import site_record, update_site_record
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import sites_pb2 as pb
+from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from fusion.errors import FusionError, Refused
+from fusion.policy.sites import SiteRole
+from fusion.units import format_count, format_duration
+
+POLL_S = 0.2
+#: Wall time in which a site that has returned learns the state of its groups.
+LEARNT_S = 15.0
+
+Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the group.")]
+Force = Annotated[
+    bool,
+    typer.Option(
+        "--force",
+        help="Go on if the site that serves the group does not answer; what came after the last "
+        "complete copy is lost then.",
+    ),
+]
+
+
+@submits_tasks
+def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
+    """Start a group at its second site, or at that of --datacenter.
+
+    The other site stops the VMs first and sends the last changes, so that nothing is lost.
+    """
+    places = asyncio.run(_places(options.datacenter, group))
+    target = _chosen(places, options.datacenter) or _site(places, first=False) or places[0]
+    if target.serves and target is places[0] and not force:
+        back = "fail-over" if target.group.seat.first else "fail-back"
+        hint = f"'fusion site {back} {group}' moves it to {target.site.other}"
+        if not target.site.answers:
+            hint = f"{target.site.other} does not answer"
+        raise Refused(f"group {group} is served by {target.name} already; {hint}")
+    _take_over(target, options, force=force, discard=False)
+
+
+@submits_tasks
+def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
+    """Return a group to the site at which it was protected; only what has changed is copied.
+
+    After a forced fail-over, changes that only that site has are discarded.
+    """
+    target = asyncio.run(_first_site(options.datacenter, group))
+    if target.serves:
+        raise Refused(f"group {group} is served by its first site, {target.name}, already")
+    if not (target.site.answers or force):
+        raise Unreachable(
+            f"{target.site.other} does not answer {target.name}. If it no longer serves group "
+            f"{group}, give --force: what {target.name} lacks is lost then"
+        )
+    # Without the other site, the changes here are the newest that are left.
+    _take_over(target, options, force=force, discard=target.site.answers)
+
+
+@submits_tasks
+def try_recovery(
+    group: Group,
+    keep: Annotated[
+        str, typer.Option(metavar="TIME", help="Let the copies run for this time once all answer.")
+    ] = "0s",
+    *,
+    options: SubmitOptions,
+) -> None:
+    """Start copies of a group in a network of their own, and remove them; production goes on."""
+    keep_s = duration(keep, "--keep")
+    places = asyncio.run(_places(options.datacenter, group))
+    target = next((at for at in reversed(places) if not at.serves), None)
+    if target is None:
+        raise Unreachable(f"{places[0].site.other} has the copies of {group}, and does not answer")
+    request = pb.TestGroupRequest(request_id=uuid.uuid4().hex, group=group, keep_s=keep_s)
+    _submit(target, "TestGroup", request, options, lambda task: f"tested at {target.name}")
+
+
+@submits_tasks
+def unprotect(
+    group: Group,
+    force: Annotated[
+        bool, typer.Option("--force", help="End it at one site if the other does not answer.")
+    ] = False,
+    *,
+    options: SubmitOptions,
+) -> None:
+    """Stop copying a group, and delete its copies; the VMs stay where they are served."""
+    places = asyncio.run(_places(options.datacenter, group))
+    target = _chosen(places, options.datacenter) or places[0]
+    request = pb.UnprotectGroupRequest(request_id=uuid.uuid4().hex, group=group, force=force)
+    _submit(target, "UnprotectGroup", request, options, lambda _: "not copied from now on")
+
+
+def discard(group: Group, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Give up what a site has of a group that the other one took over by force.
+
+    The site takes copies again from then on.
+    """
+    site = asyncio.run(_discard(datacenter, group))
+    if json:
+        output.document({"group": group, "site": site})
+    else:
+        print(f"{group}: the changes at {site} are discarded, and it takes copies again")
+
+
+async def _discard(datacenter: str | None, group: str) -> str:
+    places = await _places(datacenter, group)
+    if await _delete_relaunched(places):
+        return places[0].site.other
+    target = _chosen(places, datacenter) or places[-1]
+    await sites_call(target.name, "DiscardGroup", pb.DiscardGroupRequest(group=group))
+    return target.name
+
+
+# Choice of the site
+
+
+async def _places(datacenter: str | None, group: str) -> list[GroupAt]:
+    """Return a group at its sites, once one that has just returned has heard from the other."""
+    places = (await Sites.ask(datacenter, of_each_other=True)).group(group)
+    with suppress(TimeoutError):
+        async with asyncio.timeout(LEARNT_S):
+            while sum(at.serves and at.site.answers for at in places) > 1:
+                await asyncio.sleep(POLL_S)
+                places = (await Sites.ask(datacenter)).group(group)
+    return places
+
+
+def _site(places: Sequence[GroupAt], *, first: bool) -> GroupAt | None:
+    return next((at for at in places if at.group.seat.first == first), None)
+
+
+def _chosen(places: Sequence[GroupAt], datacenter: str | None) -> GroupAt | None:
+    """Return the group at the site that the user has named, if any."""
+    if datacenter is None:
+        return None
+    found = next((at for at in places if at.name == datacenter), None)
+    if found is None:
+        name = places[0].group.name
+        raise Unreachable(f"{datacenter} does not answer, or does not have group {name}")
+    return found
+
+
+async def _first_site(datacenter: str | None, group: str) -> GroupAt:
+    """Return a group at the site where it was protected, which may have been launched again."""
+    places = await _places(datacenter, group)
+    first = _site(places, first=True)
+    name = places[0].site.other
+    if first is None and not (places[0].serves and places[0].site.answers):
+        raise Unreachable(f"{name}, the first site of group {group}, does not answer")
+    if first is not None and not _lacks_copy(first):
+        return first
+    await _delete_relaunched(places)
+    output.note(f"{name} has no copy of {group}; waiting for one")
+    began_s = asyncio.get_running_loop().time()
+    while first is None or _lacks_copy(first):
+        await asyncio.sleep(POLL_S)
+        places = (await Sites.ask(datacenter)).group(group)
+        first, reason = _site(places, first=True), places[0].group.reason
+        is_stuck = reason or not (places[0].serves and places[0].site.answers)
+        if is_stuck and asyncio.get_running_loop().time() > began_s + LEARNT_S:
+            raise FusionError(f"{name} gets no copy of group {group}: {reason or 'none is sent'}")
+    return first
+
+
+def _lacks_copy(at: GroupAt) -> bool:
+    return at.group.seat.role == SiteRole.FOLLOWING and at.group.age_s < 0
+
+
+async def _delete_relaunched(places: Sequence[GroupAt]) -> bool:
+    """Delete the new VMs that a site has kept stopped at its launch; return whether it had any."""
+    known = places[0]
+    if len(places) > 1 or known.site.address or not known.site.answers:
+        return False
+    run = find(known.site.other)
+    kept = site_record(run.folder).stopped
+    names = set(kept) & set(known.group.vms)
+    async with connect(run.datacenter) as client:
+        vms = [vm for vm in await client.vms() if vm.spec.name in names]
+        for vm in vms:
+            if vm.state != common.VM_STATE_STOPPED:
+                raise Refused(f"VM {vm.spec.name} was started at {run.datacenter}; stop it first")
+        tasks = [await client.change_vm_state("delete", vm.id) for vm in vms]
+        SubmissionOutcome("vm", await watch(client, tasks) if tasks else []).check()
+    update_site_record(run.folder, stopped=[name for name in kept if name not in names])
+    return bool(vms)
+
+
+# Tasks
+
+
+def _take_over(target: GroupAt, options: SubmitOptions, *, force: bool, discard: bool) -> None:
+    group = target.group
+    request = pb.FailOverGroupRequest(
+        request_id=uuid.uuid4().hex, group=group.name, force=force, discard=discard
+    )
+
+    def done(task: vrm.Task) -> str:
+        text = f"served by {target.name} after {took(task)} ({format_count(len(group.vms), 'VM')})"
+        if force and not target.site.answers and group.seat.role == SiteRole.FOLLOWING:
+            age = format_duration(round(group.age_s))
+            return f"{text}, from a copy that was {age} old; what came after that is lost"
+        return text
+
+    _submit(target, "FailOverGroup", request, options, done)
+
+
+def _submit(
+    at: GroupAt, method: str, request: Any, options: SubmitOptions, done: Callable[[vrm.Task], str]
+) -> None:
+    """Request a task about a group at one site, and print its outcome."""
+
+    def sender(client: VrmClient) -> Any:
+        return lambda _: client.call(getattr(SitesStub(client.channel), method), request)
+
+    async def describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+        lines = task_lines(outcome, done)
+        if method == "TestGroup" and not outcome.failures:
+            lines += [f"  {text}" for text in await _messages(client, outcome)]
+        return lines
+
+    async def details(client: VrmClient, outcome: SubmissionOutcome) -> Row:
+        groups = Sites([await site_status(at.name)], {}).groups()
+        rows = (group_row(places) for places in groups if places[0].group.name == at.group.name)
+        messages = await _messages(client, outcome)
+        return {"site": at.name, "group": next(rows, None), "messages": messages}
+
+    options = replace(options, datacenter=at.name)
+    submit("group", [at.group.name], sender, describe, options, read_details=details)
+
+
+async def _messages(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    """Return the events that report the result of the tasks."""
+    kinds = {task.id: task.kind for task in outcome.tasks}
+    events = client.events(0, follow=False)
+    return [event.message async for event in events if kinds.get(event.task) == event.kind]

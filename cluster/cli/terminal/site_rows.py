@@ -1,0 +1,122 @@
+"""Sites and their groups of VMs, as documents and tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from cluster.cli.terminal.columns import SHORTEST_NAME, Column
+from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.site_client import GroupAt, Sites
+from cluster.rpc.v1 import sites_pb2 as pb
+from fusion.policy.sites import SiteRole, owns
+from fusion.units import format_duration, format_size
+
+#: State of a group whose copies are as they should be.
+PROTECTED = "protected"
+
+
+def site_row(site: pb.SitesStatus) -> Row:
+    return {
+        "name": site.site,
+        "other": site.other,
+        "address": site.address or None,
+        "other_answers": site.answers,
+        "other_silent_s": site.silent_s if site.silent_s >= 0 else None,
+    }
+
+
+def group_row(places: Sequence[GroupAt]) -> Row:
+    """Return a group as ``--json`` prints it; the first of its ``places`` knows most."""
+    known = places[0]
+    group, seat = known.group, known.group.seat
+    roles = {known.site.other: group.other.role or None}
+    roles |= {at.name: at.group.seat.role for at in places}
+    here = owns(seat.number, first=seat.first)
+    # The number of a change belongs to the site that asks, before that serves.
+    changes = seat.role in (SiteRole.ASKING, SiteRole.RELEASING)
+    serving, following = known.name, known.site.other
+    if not (known.serves or (changes and not here)):
+        serving, following = following, serving
+    late = any(at.group.late for at in places if at is known or not known.serves)
+    return {
+        "name": group.name,
+        "state": _state(group, set(roles.values()), late=late),
+        "served_by": serving,
+        "copied_to": following,
+        "number": seat.number,
+        "roles": dict(sorted(roles.items())),
+        "vms": list(group.vms),
+        "order": list(group.order),
+        "port_groups": [{"here": pair.here, "there": pair.there} for pair in group.port_groups],
+        "interval_s": group.interval_s,
+        "age_s": group.age_s if group.age_s >= 0 else None,
+        "next_s": group.next_s if group.next_s >= 0 else None,
+        "size_bytes": max(at.group.bytes for at in places),
+        "copied_bytes": group.copied_bytes,
+        "late": late,
+        "reason": next((at.group.reason for at in places if at.group.reason), None),
+    }
+
+
+def _state(group: pb.SiteGroup, roles: set[str | None], *, late: bool) -> str:
+    if roles & {SiteRole.ASKING, SiteRole.RELEASING}:
+        return "moving"
+    if SiteRole.OVERTAKEN in roles:
+        return "overtaken"
+    if late:
+        return "late"
+    return PROTECTED if group.age_s >= 0 else "first copy"
+
+
+def group_columns(rows: Sequence[Row]) -> list[Column]:
+    def times(key: str) -> list[str]:
+        return ["-" if row[key] is None else format_duration(round(row[key])) for row in rows]
+
+    def sizes(key: str) -> list[str]:
+        return [format_size(row[key]) for row in rows]
+
+    return [
+        Column("GROUP", [row["name"] for row in rows], shortest=SHORTEST_NAME),
+        Column("STATE", [row["state"] for row in rows], coloured=True),
+        Column("SERVED BY", [row["served_by"] for row in rows]),
+        Column("COPY AT", [row["copied_to"] for row in rows], dispensable=2),
+        Column("VMS", [str(len(row["vms"])) for row in rows], right=True, dispensable=1),
+        Column("SIZE", sizes("size_bytes"), right=True),
+        Column("EVERY", times("interval_s"), right=True),
+        Column("AGE", times("age_s"), right=True),
+        Column("NEXT", times("next_s"), right=True),
+        Column("LAST COPY", sizes("copied_bytes"), right=True, dispensable=3),
+    ]
+
+
+def pair_lines(sites: Sites) -> Iterator[str]:
+    """Yield a line for each pair of sites."""
+    seen = set[str]()
+    for site in sites.paired:
+        if site.site in seen:
+            continue
+        other = sites.named(site.other)
+        if other is not None and other.other != site.site:
+            state = f"{site.other} is not paired with {site.site}; see 'fusion site pair'"
+        elif site.answers:
+            state = "both answer"
+        elif other is not None:
+            state = "the line between them is cut"
+        else:
+            since = f" for {format_duration(round(site.silent_s))}" if site.silent_s >= 0 else ""
+            state = f"{site.other} has not answered{since}"
+        if other is not None and other.other == site.site:
+            seen.add(site.other)
+        yield f"{site.site} and {site.other}: {state}"
+
+
+def group_remarks(row: Row) -> Iterator[str]:
+    """Yield what an operator has to know about a group beyond its row."""
+    name = row["name"]
+    if row["state"] == "overtaken":
+        yield (
+            f"{row['copied_to']} has changes of {name} that {row['served_by']} lacks, and takes no "
+            f"copies; 'fusion site discard {name}' or 'fusion site fail-back {name}' gives them up"
+        )
+    elif row["reason"]:
+        yield f"{name}: {row['reason']}"

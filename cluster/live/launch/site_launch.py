@@ -1,0 +1,76 @@
+"""Launch of a datacenter that is one of two sites."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+import grpc
+
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run import processes
+from cluster.live.run.run_state import RunState, running
+from cluster.live.run.site_record import other_site
+from cluster.parties import VRM
+from cluster.rpc.v1 import sites_pb2 as pb
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from fusion.errors import Refused
+from fusion.spec import Datacenter
+
+#: Option of the launcher for the second site of a file.
+SECOND_SITE = "--second-site"
+
+#: Wall time in which the VRM of the other site has to answer; it may be restarting.
+ANSWER_S = 10.0
+
+
+def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool) -> Datacenter:
+    """Return ``datacenter``, or its ``second`` site, as it is to be launched.
+
+    A site that returns asks the other one first, and leaves the VMs of its groups stopped.
+    Raises ``Refused``.
+    """
+    site = datacenter.second_site
+    if site is not None and in_namespaces:
+        raise Refused(
+            "second_site: processes in namespaces cannot reach another datacenter; leave out "
+            "--netns, or remove the key"
+        )
+    if second:
+        if site is None:
+            raise Refused(f"{SECOND_SITE}: the file of {datacenter.name} has no 'second_site'")
+        same_ports = site.datacenter.first_port == datacenter.first_port
+        datacenter = replace(
+            site.datacenter,
+            speed=datacenter.speed,
+            first_port=None if same_ports else site.datacenter.first_port,
+        )
+    other = waiting_site(datacenter.name)
+    if other is None:
+        return datacenter
+    taken = {vm for group in asyncio.run(groups_at(other)) for vm in group.vms}
+    vms = (replace(vm, start=False) if vm.spec.name in taken else vm for vm in datacenter.vms)
+    return replace(datacenter, vms=tuple(vms))
+
+
+def waiting_site(name: str) -> RunState | None:
+    """Return the running datacenter whose other site is called ``name``, if there is one."""
+    waiting = (run for run in running() if other_site(run.folder) == name)
+    return next((run for run in waiting if processes.alive(run.launcher)), None)
+
+
+async def groups_at(run: RunState) -> list[pb.SiteGroup]:
+    """Return the groups of a datacenter. Raises ``Refused`` if it does not answer."""
+    network = LiveNetwork(lambda _: run.vrm_address)
+    try:
+        status = await SitesStub(network.channel(VRM)).GetSites(
+            pb.GetSitesRequest(), timeout=ANSWER_S, wait_for_ready=True
+        )
+    except grpc.aio.AioRpcError as failure:
+        raise Refused(
+            f"{run.datacenter} may run VMs of {other_site(run.folder)}, and does not answer; wait "
+            f"for it, or shut it down with 'fusion down -d {run.datacenter}'"
+        ) from failure
+    finally:
+        await network.close()
+    return list(status.groups)

@@ -1,0 +1,82 @@
+"""Line from a launched datacenter to its other site: delay, bandwidth, losses and cuts."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from cluster.live.network.clock import LiveClock
+from cluster.live.network.link_direction import PeerLink
+from cluster.live.network.links import ProcessLinks, Sharing
+from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_watch import POLL_S
+from cluster.live.run.run_state import read
+from cluster.live.run.site_record import other_site, site_record, update_site_record
+from cluster.network import Plane
+from cluster.parties import GATEWAY, SITE_MARK
+from fusion.errors import FusionError
+from fusion.faults.kinds import FaultKind
+from fusion.faults.parameters import LinkImpairment
+
+if TYPE_CHECKING:
+    import numpy as np
+
+
+class LinksWithSiteLine(ProcessLinks):
+    """Links of a process of the run in ``folder``; all those to the other site are one line.
+
+    Clients are outside of both sites, so that the gateway does not use the line.
+    """
+
+    def __init__(
+        self, name: str, sharing: Sharing, speed: float, rng: np.random.Generator, folder: Path
+    ) -> None:
+        super().__init__(name, sharing, speed, rng)
+        self._is_outside = name == GATEWAY
+        self._folder = folder
+        self._line = PeerLink(rng, LiveClock(time.time(), speed))
+        self._watching: asyncio.Task[None] | None = None
+
+    def link(self, peer: str, plane: Plane) -> PeerLink:
+        site = peer.partition(SITE_MARK)[2]
+        if not site or self._is_outside:
+            return super().link(peer, plane)
+        # Programs pair sites without the command line, which would have recorded that.
+        if ":" not in site and self._folder.is_dir() and other_site(self._folder) != site:
+            update_site_record(self._folder, other=site)
+        if self._watching is None:
+            self._update_line()
+            self._watching = asyncio.get_running_loop().create_task(self._watch_line())
+        return self._line
+
+    async def _watch_line(self) -> None:
+        while True:
+            await asyncio.sleep(POLL_S)
+            self._update_line()
+
+    def _update_line(self) -> None:
+        record = site_record(self._folder)
+        cut = any(map(_is_cut, self._folders(record.other)))
+        impairment = LinkImpairment(latency_s=record.delay_s, loss=record.loss)
+        effects = [impairment] if record.delay_s or record.loss else []
+        for way in (self._line.out, self._line.back):
+            way.set_faults(cut, effects, record.bandwidth_bps or math.inf)
+
+    def _folders(self, other: str) -> list[Path]:
+        """Return the folders of the runs of both sites, since either may have recorded a cut."""
+        try:
+            run = read(self._folder.parent.parent / other / "run.json")
+        except (OSError, FusionError):
+            return [self._folder]
+        return [self._folder, Path(run.folder)]
+
+
+def _is_cut(folder: Path) -> bool:
+    try:
+        faults = FaultBook(folder).faults()
+    except FusionError:  # the watch of all other faults logs the damage
+        return False
+    return any(each.fault.kind is FaultKind.SITE_PARTITION and not each.over for each in faults)

@@ -1,0 +1,58 @@
+"""The other site of a launched datacenter, in a file for its processes and for commands.
+
+The VRM decides on the pair. This file is for those that need the name while the VRM is away.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import Any
+
+_FILE = "site.json"
+
+
+@dataclass(frozen=True, slots=True)
+class SiteRecord:
+    """Relation of a run to another datacenter on this machine; ``other`` is empty without one.
+
+    A ``second`` one was launched by the file of the other. The ``stopped`` VMs were not started at
+    the launch, because the other site has them in its groups. The rest describes the line.
+    """
+
+    other: str = ""
+    second: bool = False
+    stopped: tuple[str, ...] = ()
+    delay_s: float = 0.0
+    bandwidth_bps: float = 0.0  # 0: no limit
+    loss: float = 0.0
+
+
+def site_record(folder: str | Path) -> SiteRecord:
+    """Return the record of the run in ``folder``."""
+    try:
+        raw = json.loads((Path(folder) / _FILE).read_text(encoding="utf-8"))
+        return SiteRecord(**{**raw, "stopped": tuple(raw["stopped"])})
+    except (OSError, ValueError, TypeError, KeyError):
+        return SiteRecord()
+
+
+def other_site(folder: str | Path) -> str:
+    """Return the name of the other site of the run in ``folder``; empty if it has none."""
+    return site_record(folder).other
+
+
+def update_site_record(folder: str | Path, **changes: Any) -> None:
+    """Change fields of the record atomically."""
+    record = replace(site_record(folder), **changes)
+    fresh = Path(folder) / f"{_FILE}.{os.getpid()}"
+    fresh.write_text(json.dumps(asdict(record)) + "\n", encoding="utf-8")
+    fresh.replace(Path(folder) / _FILE)
+
+
+def first_site(folder: str | Path) -> str:
+    """Return the datacenter whose file has launched the run in ``folder`` as its second site."""
+    record = site_record(folder)
+    return record.other if record.second else ""
