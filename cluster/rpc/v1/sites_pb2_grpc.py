@@ -66,6 +66,11 @@ class SitesStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.FailOverGroupRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
                 _registered_method=True)
+        self.DiscardGroup = channel.unary_unary(
+                '/fusion.v1.Sites/DiscardGroup',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.DiscardGroupRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.SiteGroup.FromString,
+                _registered_method=True)
         self.TestGroup = channel.unary_unary(
                 '/fusion.v1.Sites/TestGroup',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.TestGroupRequest.SerializeToString,
@@ -118,6 +123,13 @@ class SitesServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DiscardGroup(self, request, context):
+        """Gives up changes that only this site has, after the other one took over by force; copies arrive again.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def TestGroup(self, request, context):
         """Starts copies of the VMs here, in a network of their own, and removes them.
         """
@@ -157,6 +169,11 @@ def add_SitesServicer_to_server(servicer, server):
                     servicer.FailOverGroup,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.FailOverGroupRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
+            ),
+            'DiscardGroup': grpc.unary_unary_rpc_method_handler(
+                    servicer.DiscardGroup,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.DiscardGroupRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_sites__pb2.SiteGroup.SerializeToString,
             ),
             'TestGroup': grpc.unary_unary_rpc_method_handler(
                     servicer.TestGroup,
@@ -327,6 +344,33 @@ class Sites(object):
             '/fusion.v1.Sites/FailOverGroup',
             cluster_dot_rpc_dot_v1_dot_sites__pb2.FailOverGroupRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def DiscardGroup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Sites/DiscardGroup',
+            cluster_dot_rpc_dot_v1_dot_sites__pb2.DiscardGroupRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_sites__pb2.SiteGroup.FromString,
             options,
             channel_credentials,
             insecure,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.metrics.site_groups import site_metrics
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
@@ -34,6 +35,9 @@ class SitesService(SitesServicer):
     failovers: SiteFailovers
     replication: Replication
 
+    def __post_init__(self) -> None:
+        self.core.published.metrics(self._status, site_metrics)
+
     @unary
     async def PairSite(self, request: pb.PairSiteRequest) -> pb.PairSiteReply:
         self.protection.pair(request.site, request.address)
@@ -46,11 +50,15 @@ class SitesService(SitesServicer):
 
     @unary
     async def GetSites(self, request: pb.GetSitesRequest) -> pb.SitesStatus:
+        if request.ask and self.log.other is not None:
+            await self.partner.is_there()
+        return self._status()
+
+    def _status(self) -> pb.SitesStatus:
         status = pb.SitesStatus(site=self.partner.here, silent_s=-1.0)
-        if self.log.other is not None:
-            status.other, status.address = self.log.other
-            if request.ask:
-                await self.partner.is_there()
+        other = self.log.other
+        if other is not None:
+            status.other, status.address = other.name, other.address
             silent_s = self.core.clock.now() - self.partner.answered_s
             status.answers = silent_s <= PATIENCE * self.core.interval_s
             status.silent_s = silent_s if math.isfinite(silent_s) else -1.0
@@ -136,8 +144,9 @@ class SitePeerService(SitePeerServicer):
     async def CompareSeats(self, request: pb.CompareSeatsRequest) -> pb.CompareSeatsReply:
         self.protection.check_sender(request.site)
         self.exchange.apply(request.seats)
+        partner = self.exchange.partner
         return pb.CompareSeatsReply(
-            site=self.exchange.partner.here, seats=map(named_seat, self.log)
+            site=partner.here, seats=map(named_seat, self.log), speed=partner.speed
         )
 
     @unary
