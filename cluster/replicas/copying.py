@@ -6,6 +6,7 @@ from io import SEEK_END
 from typing import BinaryIO
 
 from cluster.rpc.v1 import replicas_pb2
+from fusion.policy.vrm_pair import Switchover
 
 #: Size of the parts of a copy: small enough that answers and commands pass between them.
 PART_BYTES = 1 << 20
@@ -42,10 +43,14 @@ class StoreCopy:
         """Go on with the part that follows; the other node has the present one."""
         self._sent += PART_BYTES
 
-    def describe(self, *, joins: bool) -> replicas_pb2.Copy:
+    def describe(self, *, joins: bool, last: Switchover | None = None) -> replicas_pb2.Copy:
         """Return the message by which the other node stores what it has collected."""
         return replicas_pb2.Copy(
-            records=self._records, start=self.start, joins=joins, size=self._size
+            records=self._records,
+            start=self.start,
+            joins=joins,
+            size=self._size,
+            last_switchover=None if last is None else replicas_pb2.Switchover(**last._asdict()),
         )
 
     def close(self) -> None:

@@ -4,6 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import dataclass
+
+
+@dataclass(slots=True)
+class Waits:
+    """Messages that have waited at the gates of a node, and their time there."""
+
+    now: Callable[[], float]
+    ended: int = 0
+    total_s: float = 0.0
 
 
 class Gate:
@@ -13,12 +23,18 @@ class Gate:
     Something has left that depends on the first ``shown`` of them.
     """
 
-    def __init__(self, may_act: Callable[[int], bool]) -> None:
+    def __init__(self, may_act: Callable[[int], bool], waits: Waits | None = None) -> None:
         self._may_act = may_act
+        self._waits = waits or Waits(float)
         self._waiting: dict[asyncio.Future[None], int] = {}
         self.generation = 0  # of this run, from its first record on
         self.records = 0
         self.shown = 0
+
+    @property
+    def waiting(self) -> int:
+        """Number of messages that wait now."""
+        return len(self._waiting)
 
     def opens(self) -> bool:
         """Return whether a message that depends on everything so far may leave; it has to."""
@@ -30,14 +46,24 @@ class Gate:
     async def passed(self) -> None:
         """Return when all that is committed by now may be relied upon."""
         records = self.records
-        while not self._may_act(records):
-            opened: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-            self._waiting[opened] = records
-            try:
-                await opened
-            finally:
-                self._waiting.pop(opened, None)
+        if not self._may_act(records):
+            await self._wait(records)
         self.shown = max(self.shown, records)
+
+    async def _wait(self, records: int) -> None:
+        waits = self._waits
+        began_s = waits.now()
+        try:
+            while not self._may_act(records):
+                opened: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+                self._waiting[opened] = records
+                try:
+                    await opened
+                finally:
+                    self._waiting.pop(opened, None)
+        finally:
+            waits.ended += 1
+            waits.total_s += waits.now() - began_s
 
     def update(self) -> None:
         """Open for those messages that may leave now."""

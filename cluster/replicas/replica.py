@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
+from collections.abc import Callable
 from typing import NamedTuple
 
 from cluster.clock import Clock
 from cluster.replicas import transactions
+from cluster.replicas.disks import disk_error
 from cluster.replicas.seat_store import SeatStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.stores import CopiedStores
 from fusion.policy import vrm_pair
+from fusion.policy.vrm_pair import Switchover
 
 
 class _Collected(NamedTuple):
@@ -40,6 +43,10 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
         self._connection: sqlite3.Connection | None = None
         #: Set when the active node has released its role.
         self.released = asyncio.Event()
+        #: Whether the last message of the active node was such a release.
+        self.was_released = False
+        #: Reason for which the last write failed; empty if it succeeded.
+        self.disk_error = ""
         self._start = ""
         self._collected: _Collected | None = None
         #: Run of the role whose records are here, and their number; 0 where it is not known.
@@ -52,6 +59,7 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
         self._start = repr(self._clock.now())
         self._collected = None
         self.generation = self.stored = 0
+        self.was_released = False
 
     def end(self) -> None:
         """Close the database, which the role needs."""
@@ -65,7 +73,7 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
 
     @unary
     async def Store(self, request: replicas_pb2.StoreRequest) -> replicas_pb2.StoreReply:
-        accepted = self._connection is not None and self._accept(self._connection, request)
+        accepted = self._written(lambda connection: self._accept(connection, request))
         return replicas_pb2.StoreReply(
             accepted=accepted,
             stored=self.stored,
@@ -75,15 +83,28 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
 
     @unary
     async def AddPart(self, request: replicas_pb2.CopyPart) -> replicas_pb2.AddPartReply:
-        accepted = self._connection is not None and self._collect(request)
+        accepted = self._written(lambda _: self._collect(request))
         return replicas_pb2.AddPartReply(accepted=accepted)
 
     @unary
     async def Release(self, request: replicas_pb2.ReleaseRequest) -> replicas_pb2.ReleaseReply:
         if request.generation == self.generation:
             self._seats.set(vrm_pair.end_promise(self._seats.seat, request.term))
+            self.was_released = request.term == self._seats.seat.term
             self.released.set()
         return replicas_pb2.ReleaseReply()
+
+    def _written(self, write: Callable[[sqlite3.Connection], bool]) -> bool:
+        """Return the result of ``write``; False while the node is active, or its disk fails."""
+        if self._connection is None:
+            return False
+        try:
+            return write(self._connection)
+        except Exception as error:
+            self.disk_error = disk_error(error)
+            if not self.disk_error:
+                raise
+            return False
 
     def _seat(self, request: replicas_pb2.StoreRequest, *, joins: bool) -> vrm_pair.Seat | None:
         now_s = self._clock.now()
@@ -113,6 +134,9 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
         if copied is not None:
             if copied.start != self._start or not self._replace(request.generation, copied):
                 return False
+            last = copied.last_switchover
+            self._seats.set_last(Switchover(*(getattr(last, key) for key in Switchover._fields)))
+            self.disk_error = ""
         else:
             follows = self.generation and request.generation == self.generation
             if not follows or request.first > self.stored + 1:
@@ -121,7 +145,9 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
             if new:
                 transactions.repeat(connection, new)
                 self.stored += len(new)
+                self.disk_error = ""
         self._seats.set(seat)
+        self.was_released = False
         return True
 
     def _replace(self, generation: int, copied: replicas_pb2.Copy) -> bool:
@@ -131,8 +157,10 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
         if self._collected != (generation, copied.records, copied.size):
             return False
         self.end()
-        self._stores.replace(self._name)
-        self._open()
         self._collected = None
+        try:
+            self._stores.replace(self._name)
+        finally:
+            self._open()
         self.generation, self.stored = generation, copied.records
         return True

@@ -14,27 +14,53 @@ from cluster.clock import Clock
 from cluster.logged_stores import LoggedStore, Transaction
 from cluster.network import Network, Stubs
 from cluster.replicas.copying import StoreCopy
-from cluster.replicas.gate import Gate
+from cluster.replicas.disks import disk_error
+from cluster.replicas.gate import Gate, Waits
 from cluster.replicas.seat_store import SeatStore
 from cluster.replicas.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.stores import CopiedStores
 from fusion.policy import vrm_pair
-from fusion.policy.vrm_pair import Change, PairRole
+from fusion.policy.vrm_pair import LONGEST_PAUSE, Change, PairRole
 
 #: Most transactions of one message, and the size after which it gets no more.
 AT_ONCE = 1000
 AT_ONCE_BYTES = 4 << 20
 
-#: Longest pause between attempts to get a standby, in leases.
-LONGEST_PAUSE = 5.0
+
+class _Attempts:
+    """Attempts to get a standby. Pauses between them grow, until a pair has lasted."""
+
+    def __init__(self, interval_s: float, lease_s: float) -> None:
+        self._interval_s = interval_s
+        self._lease_s = lease_s
+        self._start = ""  # of the node for which the last attempt was made
+        self._pause_s = 0.0
+        self._failed_s: float | None = None
+
+    def begin(self, start: str, now_s: float) -> bool:
+        """Begin the next attempt, since the last one has failed; return False during the pause.
+
+        A node that has started again does not have to wait.
+        """
+        if self._failed_s is None:
+            self._failed_s = now_s
+        if start == self._start and now_s < self._failed_s + self._pause_s:
+            return False
+        self._pause_s = vrm_pair.next_pause_s(self._pause_s, self._interval_s, self._lease_s)
+        self._start, self._failed_s = start, None
+        return True
+
+    def note_paired(self, lasted_s: float) -> None:
+        if lasted_s >= LONGEST_PAUSE * self._lease_s:
+            self._pause_s = 0.0
 
 
 class Replication:
     """Sends one run of a role to the other node, and opens the gate with its answers.
 
     ``note_standby`` is called when the role has been without a standby for a lease, and when it has
-    one again.
+    one, for the first time in this run or again.
     """
 
     def __init__(
@@ -48,6 +74,7 @@ class Replication:
         name: str,
         lease_s: float,
         interval_s: float,
+        waits: Waits,
     ) -> None:
         self._other = other
         self._name = name  # of the database
@@ -56,20 +83,34 @@ class Replication:
         self._stubs = Stubs(network, replicas_pb2_grpc.ReplicaStub)
         self._clock = clock
         self.note_standby: Callable[[bool], None] = lambda _: None
-        self._alone_since_s: float | None = clock.now()  # None: it has a standby
-        self._noted_alone = False
+        #: Whether the role has started, and can record that.
+        self.serves = False
+        self._paired = False
+        self._paired_changed_s = clock.now()
+        self._noted: bool | None = None
         self._lease_s = lease_s
         self._interval_s = interval_s
-        self.gate = Gate(self._may_act)
+        self.gate = Gate(self._may_act, waits)
         self._store: LoggedStore | None = None
-        self._missing: deque[Transaction] = deque()  # the last ones of all records
+        self._missing: deque[tuple[float, Transaction]] = deque()  # the last records, with times
         self._copy: StoreCopy | None = None  # until the standby has stored it
         self._copied = False  # whether the missing transactions follow a copy
         self._answered_s = clock.now()
         self._part_answered_s = clock.now()
-        self._pause_s = interval_s
+        self._attempts = _Attempts(interval_s, lease_s)
         self._role = seats.seat.role
         self._wanted = asyncio.Event()
+
+    def lag(self) -> tuple[int, float]:
+        """Return the number of records that a standby lacks, and the age of the first of them."""
+        seat = self._seats.seat
+        if seat.role is not PairRole.PAIRED:
+            return 0, 0.0
+        try:
+            age_s = self._clock.now() - self._missing[0][0]
+        except IndexError:  # not tested before, since the thread of metrics calls this, too
+            age_s = 0.0
+        return max(self.gate.records - seat.stored, 0), age_s
 
     def follow(self, store: LoggedStore) -> None:
         """Send the transactions of ``store``, the database of the role, from now on."""
@@ -89,7 +130,7 @@ class Replication:
             self.gate.generation = self._store.generation()
         self.gate.records += 1
         if self._copied:
-            self._missing.append(transaction)
+            self._missing.append((self._clock.now(), transaction))
         self._wanted.set()
 
     def _may_act(self, records: int) -> bool:
@@ -116,37 +157,46 @@ class Replication:
                 await self._update_standby()
 
     def _note_role(self, role: PairRole) -> None:
-        now_s = self._clock.now()
-        if role is PairRole.PAIRED:
-            self._alone_since_s = None
-            if self._noted_alone:
-                self._noted_alone = False
-                self.note_standby(True)
-        elif self._alone_since_s is None:
-            self._alone_since_s = now_s
-        elif not self._noted_alone and now_s - self._alone_since_s >= self._lease_s:
-            self._noted_alone = True
-            self.note_standby(False)
+        now_s, paired = self._clock.now(), role is PairRole.PAIRED
+        if paired != self._paired:
+            self._paired, self._paired_changed_s = paired, now_s
+        lasted_s = now_s - self._paired_changed_s
+        if paired:
+            self._attempts.note_paired(lasted_s)
+        # An earlier run may have raised the alarm, so each run reports its first standby.
+        if self.serves and paired != self._noted and (paired or lasted_s >= self._lease_s):
+            self._noted = paired
+            self.note_standby(paired)
 
     async def _find_standby(self) -> None:
         """Wait for the other node to answer, copy the database, and then make it the standby."""
-        if self._copy is None:
+        # Records collect behind a copy, so that is not kept for a node that has fallen silent.
+        if self._copy is None or self._clock.now() - self._part_answered_s >= self._lease_s:
             self._drop_copy()
         reply = await self._send(replicas_pb2.StoreRequest(term=self._seats.seat.term + 1))
         if reply is None or not reply.can_join or not self.gate.records or self._seats.seat.asked:
-            await self._clock.sleep(self._pause_s)
-        elif self._copy is None or self._copy.start != reply.start:
-            await self._begin_copy(reply.start)
-        else:
+            await self._clock.sleep(self._interval_s)
+        elif self._copy is not None and self._copy.start == reply.start:
             self._seats.set(vrm_pair.arm(self._seats.seat))
             self._answered_s = self._clock.now()
+        elif self._attempts.begin(reply.start, self._clock.now()):
+            await self._begin_copy(reply.start)
+        else:
+            await self._clock.sleep(self._interval_s)
 
     async def _begin_copy(self, start: str) -> None:
         """Copy the database as it is. What is committed from now on follows the copy."""
         self._drop_copy()
         self._copied = True
         generation, records = self.gate.generation, self.gate.records
-        database = await self._stores.copy(self._name)
+        try:
+            database = await self._stores.copy(self._name)
+        except Exception as error:
+            # A node that is alone goes on, even if its disk has no room for a copy.
+            if self._seats.seat.role is not PairRole.ALONE or not disk_error(error):
+                raise
+            self._drop_copy()
+            return
         self._copy = StoreCopy(database, start=start, generation=generation, records=records)
         self._part_answered_s = self._clock.now()
 
@@ -186,6 +236,8 @@ class Replication:
         """Send what the standby lacks, or a heartbeat; decide on its role by the answer."""
         self._wanted.clear()
         sent_s, request = self._clock.now(), self._next_request()
+        if self._copied:
+            self._seats.set_sent(self.gate.generation, self.gate.records)
         reply = await self._send(request)
         if reply is not None and reply.accepted:
             self._note_stored(request, reply.stored, sent_s)
@@ -219,11 +271,12 @@ class Replication:
             term=vrm_pair.standby_term(seat), generation=self.gate.generation
         )
         if self._copy is not None:
-            request.copy.CopyFrom(self._copy.describe(joins=seat.role is PairRole.ARMING))
+            joins = seat.role is PairRole.ARMING
+            request.copy.CopyFrom(self._copy.describe(joins=joins, last=self._seats.last))
             return request
         request.first = records - len(self._missing) + 1
         size = 0
-        for transaction in islice(self._missing, AT_ONCE):
+        for _, transaction in islice(self._missing, AT_ONCE):
             record = to_message(transaction)
             request.records.append(record)
             size += record.ByteSize()
@@ -236,7 +289,7 @@ class Replication:
             self._close_copy()
         while self._missing and self.gate.records - len(self._missing) < stored:
             self._missing.popleft()
-        self._answered_s, self._pause_s = self._clock.now(), self._interval_s
+        self._answered_s = self._clock.now()
         seat = self._seats.seat
         if seat.role is not PairRole.ALONE and request.term == vrm_pair.standby_term(seat):
             self._seats.set(vrm_pair.learn(seat, stored, sent_s, self._lease_s))
@@ -250,7 +303,7 @@ class Replication:
         if silent and seat.role is PairRole.PAIRED:
             self._seats.set(vrm_pair.ask(seat, Change.ALONE))
         elif silent and seat.role is PairRole.ARMING:
-            self._pause_s = min(2 * self._pause_s, LONGEST_PAUSE * self._lease_s)
+            self._drop_copy()
             self._seats.set(vrm_pair.disarm(seat))
         elif (
             seat.role is PairRole.ARMING

@@ -50,10 +50,10 @@ def repeat(
             for statement in transaction.statements:
                 rows = [[_content(value) for value in row.values] for row in statement.rows]
                 connection.executemany(statement.text, rows)
+        connection.execute("COMMIT")
     except BaseException:
-        connection.execute("ROLLBACK")
+        connection.rollback()  # does nothing where a full disk has ended the transaction
         raise
-    connection.execute("COMMIT")
 
 
 def _content(value: replicas_pb2.Value) -> object:

@@ -22,6 +22,7 @@ from cluster.vrm.request_log.log import RequestLog, SharedRequestLog
 from cluster.vrm.tasks.events import Events, Severity
 from cluster.vrm.tasks.store import VrmStore
 from cluster.vrm.wiring import Wiring
+from fusion.policy.vrm_pair import Switchover
 from fusion.spec import Datacenter
 
 #: Opens the VRM's database; the function is called after a failed write.
@@ -88,6 +89,15 @@ class Vrm:
             self._events.emit(Severity.INFO, "vrm.standby", "the VRM has a standby")
         else:
             self._events.emit(Severity.WARNING, "vrm.alone", "the VRM has no standby")
+
+    def note_takeover(self, switchover: Switchover) -> None:
+        """Record that this node has become active in place of the other one."""
+        assert self._events is not None
+        text = f"{switchover.target} has taken over from {switchover.source}"
+        if switchover.planned:
+            self._events.emit(Severity.INFO, "vrm.switchover", f"{text}, as planned")
+        else:
+            self._events.emit(Severity.WARNING, "vrm.takeover", f"{text}, which fell silent")
 
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled, and launch the datacenter or finish its launch.

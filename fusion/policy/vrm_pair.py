@@ -49,7 +49,8 @@ class Seat(NamedTuple):
     A standby may ask for the role only in its ``term``. ``asked`` is a request to the witness that
     has no answer yet. ``stored`` counts the records of this run of the VRM that the standby has.
     An active node with a standby acts until ``lease_end_s``; a node that promised not to ask for
-    the role is bound until ``promise_end_s``. One that is ``quiet`` has released the role.
+    the role is bound until ``promise_end_s``. One that is ``quiet`` has released the role, or has
+    not begun a run since its restart.
     """
 
     role: PairRole = PairRole.JOINING
@@ -59,6 +60,29 @@ class Seat(NamedTuple):
     lease_end_s: float = 0.0
     promise_end_s: float = 0.0
     quiet: bool = False
+
+
+class Switchover(NamedTuple):
+    """Change of the active node. Without a ``source``, it is the start of the first one.
+
+    ``total`` counts all switchovers since the launch, and ``total_planned`` the planned ones.
+    """
+
+    source: str = ""
+    target: str = ""
+    at_s: float = 0.0
+    planned: bool = False
+    total: int = 0
+    total_planned: int = 0
+
+    def followed_by(self, target: str, at_s: float, *, planned: bool) -> Switchover:
+        """Return the next one, by which ``target`` becomes active."""
+        total = self.total + bool(self.target)
+        return Switchover(self.target, target, at_s, planned, total, self.total_planned + planned)
+
+
+#: Longest pause between attempts to get a standby, in leases.
+LONGEST_PAUSE = 5.0
 
 
 # --- the witness
@@ -133,6 +157,14 @@ def disarm(seat: Seat) -> Seat:
     return begin_run(seat)._replace(role=PairRole.ALONE)
 
 
+def next_pause_s(pause_s: float, interval_s: float, lease_s: float) -> float:
+    """Return the pause that follows the next attempt to get a standby, if that fails.
+
+    Each attempt can hold answers back for half a lease, so a lagging node gets fewer and fewer.
+    """
+    return min(max(2 * pause_s, interval_s), LONGEST_PAUSE * lease_s)
+
+
 def release(seat: Seat) -> Seat:
     """Return the state before the role is released: the node acts again only in a new term."""
     return seat._replace(quiet=True)
@@ -179,8 +211,17 @@ def restart(seat: Seat, now_s: float, lease_s: float, *, has_store: bool) -> Sea
 
     It may have given a promise just before its death. Without a store, it has no right to a role.
     """
-    durable = Seat(seat.role, seat.term, seat.asked)
+    durable = Seat(seat.role, seat.term, seat.asked, quiet=seat.role in ACTIVE)
     if seat.role is not PairRole.JOINING and not has_store:
         return Seat(term=seat.term)
     standby = seat.role is PairRole.STANDBY
     return durable._replace(promise_end_s=now_s + lease_s) if standby else durable
+
+
+def distrust(seat: Seat) -> Seat:
+    """Return the state of a node whose store may be old, after it has read the record.
+
+    It counts as lost, unless the node is alone: then there is no other store.
+    """
+    only_store = seat.role in (PairRole.ALONE, PairRole.ARMING)
+    return seat if only_store else Seat(term=seat.term)

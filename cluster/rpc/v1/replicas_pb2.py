@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1d\x63luster/rpc/v1/replicas.proto\x12\tfusion.v1\"\x87\x01\n\x0cStoreRequest\x12\x0c\n\x04term\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12\r\n\x05\x66irst\x18\x03 \x01(\x04\x12\'\n\x07records\x18\x04 \x03(\x0b\x32\x16.fusion.v1.Transaction\x12\x1d\n\x04\x63opy\x18\x05 \x01(\x0b\x32\x0f.fusion.v1.Copy\"I\n\x04\x43opy\x12\x0f\n\x07records\x18\x02 \x01(\x04\x12\r\n\x05start\x18\x03 \x01(\t\x12\r\n\x05joins\x18\x04 \x01(\x08\x12\x0c\n\x04size\x18\x05 \x01(\x04J\x04\x08\x01\x10\x02\"\\\n\x08\x43opyPart\x12\r\n\x05start\x18\x01 \x01(\t\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12\x0f\n\x07records\x18\x03 \x01(\x04\x12\x0e\n\x06offset\x18\x04 \x01(\x04\x12\x0c\n\x04\x64\x61ta\x18\x05 \x01(\x0c\" \n\x0c\x41\x64\x64PartReply\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x01 \x01(\x08\"O\n\nStoreReply\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x01 \x01(\x08\x12\x0e\n\x06stored\x18\x02 \x01(\x04\x12\r\n\x05start\x18\x03 \x01(\t\x12\x10\n\x08\x63\x61n_join\x18\x04 \x01(\x08\"7\n\x0bTransaction\x12(\n\nstatements\x18\x01 \x03(\x0b\x32\x14.fusion.v1.Statement\"7\n\tStatement\x12\x0c\n\x04text\x18\x01 \x01(\t\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.fusion.v1.Row\"\'\n\x03Row\x12 \n\x06values\x18\x01 \x03(\x0b\x32\x10.fusion.v1.Value\"S\n\x05Value\x12\x11\n\x07integer\x18\x01 \x01(\x12H\x00\x12\x0e\n\x04real\x18\x02 \x01(\x01H\x00\x12\x0e\n\x04text\x18\x03 \x01(\tH\x00\x12\x0e\n\x04\x62lob\x18\x04 \x01(\x0cH\x00\x42\x07\n\x05value\"2\n\x0eReleaseRequest\x12\x0c\n\x04term\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\"\x0e\n\x0cReleaseReply\"\x1f\n\x0fReadTermRequest\x12\x0c\n\x04pair\x18\x01 \x01(\t\"R\n\x11\x43hangeTermRequest\x12\x10\n\x08replaced\x18\x01 \x01(\x04\x12\x0e\n\x06holder\x18\x02 \x01(\t\x12\r\n\x05\x61lone\x18\x03 \x01(\x08\x12\x0c\n\x04pair\x18\x04 \x01(\t\"5\n\x04Term\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0e\n\x06holder\x18\x02 \x01(\t\x12\r\n\x05\x61lone\x18\x03 \x01(\x08\"\x10\n\x0eGetRoleRequest\"H\n\x08NodeRole\x12\x0c\n\x04role\x18\x01 \x01(\t\x12\x0c\n\x04term\x18\x02 \x01(\x04\x12\x0f\n\x07missing\x18\x03 \x01(\x04\x12\x0f\n\x07since_s\x18\x04 \x01(\x01\"\x11\n\x0fGiveRoleRequest\"\x0f\n\rGiveRoleReply2\xba\x01\n\x07Replica\x12\x37\n\x05Store\x12\x17.fusion.v1.StoreRequest\x1a\x15.fusion.v1.StoreReply\x12\x37\n\x07\x41\x64\x64Part\x12\x13.fusion.v1.CopyPart\x1a\x17.fusion.v1.AddPartReply\x12=\n\x07Release\x12\x19.fusion.v1.ReleaseRequest\x1a\x17.fusion.v1.ReleaseReply2\x86\x01\n\x07VrmNode\x12\x39\n\x07GetRole\x12\x19.fusion.v1.GetRoleRequest\x1a\x13.fusion.v1.NodeRole\x12@\n\x08GiveRole\x12\x1a.fusion.v1.GiveRoleRequest\x1a\x18.fusion.v1.GiveRoleReply2w\n\x07Witness\x12\x33\n\x04Read\x12\x1a.fusion.v1.ReadTermRequest\x1a\x0f.fusion.v1.Term\x12\x37\n\x06\x43hange\x12\x1c.fusion.v1.ChangeTermRequest\x1a\x0f.fusion.v1.Termb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1d\x63luster/rpc/v1/replicas.proto\x12\tfusion.v1\"\x87\x01\n\x0cStoreRequest\x12\x0c\n\x04term\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12\r\n\x05\x66irst\x18\x03 \x01(\x04\x12\'\n\x07records\x18\x04 \x03(\x0b\x32\x16.fusion.v1.Transaction\x12\x1d\n\x04\x63opy\x18\x05 \x01(\x0b\x32\x0f.fusion.v1.Copy\"y\n\x04\x43opy\x12\x0f\n\x07records\x18\x02 \x01(\x04\x12\r\n\x05start\x18\x03 \x01(\t\x12\r\n\x05joins\x18\x04 \x01(\x08\x12\x0c\n\x04size\x18\x05 \x01(\x04\x12.\n\x0flast_switchover\x18\x06 \x01(\x0b\x32\x15.fusion.v1.SwitchoverJ\x04\x08\x01\x10\x02\"q\n\nSwitchover\x12\x0e\n\x06source\x18\x01 \x01(\t\x12\x0e\n\x06target\x18\x02 \x01(\t\x12\x0c\n\x04\x61t_s\x18\x03 \x01(\x01\x12\x0f\n\x07planned\x18\x04 \x01(\x08\x12\r\n\x05total\x18\x05 \x01(\x04\x12\x15\n\rtotal_planned\x18\x06 \x01(\x04\"\\\n\x08\x43opyPart\x12\r\n\x05start\x18\x01 \x01(\t\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12\x0f\n\x07records\x18\x03 \x01(\x04\x12\x0e\n\x06offset\x18\x04 \x01(\x04\x12\x0c\n\x04\x64\x61ta\x18\x05 \x01(\x0c\" \n\x0c\x41\x64\x64PartReply\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x01 \x01(\x08\"O\n\nStoreReply\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x01 \x01(\x08\x12\x0e\n\x06stored\x18\x02 \x01(\x04\x12\r\n\x05start\x18\x03 \x01(\t\x12\x10\n\x08\x63\x61n_join\x18\x04 \x01(\x08\"7\n\x0bTransaction\x12(\n\nstatements\x18\x01 \x03(\x0b\x32\x14.fusion.v1.Statement\"7\n\tStatement\x12\x0c\n\x04text\x18\x01 \x01(\t\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.fusion.v1.Row\"\'\n\x03Row\x12 \n\x06values\x18\x01 \x03(\x0b\x32\x10.fusion.v1.Value\"S\n\x05Value\x12\x11\n\x07integer\x18\x01 \x01(\x12H\x00\x12\x0e\n\x04real\x18\x02 \x01(\x01H\x00\x12\x0e\n\x04text\x18\x03 \x01(\tH\x00\x12\x0e\n\x04\x62lob\x18\x04 \x01(\x0cH\x00\x42\x07\n\x05value\"2\n\x0eReleaseRequest\x12\x0c\n\x04term\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\"\x0e\n\x0cReleaseReply\"\x1f\n\x0fReadTermRequest\x12\x0c\n\x04pair\x18\x01 \x01(\t\"R\n\x11\x43hangeTermRequest\x12\x10\n\x08replaced\x18\x01 \x01(\x04\x12\x0e\n\x06holder\x18\x02 \x01(\t\x12\r\n\x05\x61lone\x18\x03 \x01(\x08\x12\x0c\n\x04pair\x18\x04 \x01(\t\"5\n\x04Term\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0e\n\x06holder\x18\x02 \x01(\t\x12\r\n\x05\x61lone\x18\x03 \x01(\x08\"%\n\x0eGetRoleRequest\x12\x13\n\x0b\x61sk_witness\x18\x01 \x01(\x08\"\xf1\x01\n\x08NodeRole\x12\x0c\n\x04role\x18\x01 \x01(\t\x12\x0c\n\x04term\x18\x02 \x01(\x04\x12\x0f\n\x07missing\x18\x03 \x01(\x04\x12\x0f\n\x07since_s\x18\x04 \x01(\x01\x12\r\n\x05lag_s\x18\x05 \x01(\x01\x12.\n\x0flast_switchover\x18\x06 \x01(\x0b\x32\x15.fusion.v1.Switchover\x12 \n\x07witness\x18\x07 \x01(\x0b\x32\x0f.fusion.v1.Term\x12\x12\n\ndisk_error\x18\x08 \x01(\t\x12\x12\n\ngeneration\x18\t \x01(\x04\x12\x0e\n\x06stored\x18\n \x01(\x04\x12\x0e\n\x06serves\x18\x0b \x01(\x08\"\x1f\n\x0fGiveRoleRequest\x12\x0c\n\x04term\x18\x01 \x01(\x04\"\x0f\n\rGiveRoleReply2\xba\x01\n\x07Replica\x12\x37\n\x05Store\x12\x17.fusion.v1.StoreRequest\x1a\x15.fusion.v1.StoreReply\x12\x37\n\x07\x41\x64\x64Part\x12\x13.fusion.v1.CopyPart\x1a\x17.fusion.v1.AddPartReply\x12=\n\x07Release\x12\x19.fusion.v1.ReleaseRequest\x1a\x17.fusion.v1.ReleaseReply2\x86\x01\n\x07VrmNode\x12\x39\n\x07GetRole\x12\x19.fusion.v1.GetRoleRequest\x1a\x13.fusion.v1.NodeRole\x12@\n\x08GiveRole\x12\x1a.fusion.v1.GiveRoleRequest\x1a\x18.fusion.v1.GiveRoleReply2w\n\x07Witness\x12\x33\n\x04Read\x12\x1a.fusion.v1.ReadTermRequest\x1a\x0f.fusion.v1.Term\x12\x37\n\x06\x43hange\x12\x1c.fusion.v1.ChangeTermRequest\x1a\x0f.fusion.v1.Termb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,43 +34,45 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_STOREREQUEST']._serialized_start=45
   _globals['_STOREREQUEST']._serialized_end=180
   _globals['_COPY']._serialized_start=182
-  _globals['_COPY']._serialized_end=255
-  _globals['_COPYPART']._serialized_start=257
-  _globals['_COPYPART']._serialized_end=349
-  _globals['_ADDPARTREPLY']._serialized_start=351
-  _globals['_ADDPARTREPLY']._serialized_end=383
-  _globals['_STOREREPLY']._serialized_start=385
-  _globals['_STOREREPLY']._serialized_end=464
-  _globals['_TRANSACTION']._serialized_start=466
-  _globals['_TRANSACTION']._serialized_end=521
-  _globals['_STATEMENT']._serialized_start=523
-  _globals['_STATEMENT']._serialized_end=578
-  _globals['_ROW']._serialized_start=580
-  _globals['_ROW']._serialized_end=619
-  _globals['_VALUE']._serialized_start=621
-  _globals['_VALUE']._serialized_end=704
-  _globals['_RELEASEREQUEST']._serialized_start=706
-  _globals['_RELEASEREQUEST']._serialized_end=756
-  _globals['_RELEASEREPLY']._serialized_start=758
-  _globals['_RELEASEREPLY']._serialized_end=772
-  _globals['_READTERMREQUEST']._serialized_start=774
-  _globals['_READTERMREQUEST']._serialized_end=805
-  _globals['_CHANGETERMREQUEST']._serialized_start=807
-  _globals['_CHANGETERMREQUEST']._serialized_end=889
-  _globals['_TERM']._serialized_start=891
-  _globals['_TERM']._serialized_end=944
-  _globals['_GETROLEREQUEST']._serialized_start=946
-  _globals['_GETROLEREQUEST']._serialized_end=962
-  _globals['_NODEROLE']._serialized_start=964
-  _globals['_NODEROLE']._serialized_end=1036
-  _globals['_GIVEROLEREQUEST']._serialized_start=1038
-  _globals['_GIVEROLEREQUEST']._serialized_end=1055
-  _globals['_GIVEROLEREPLY']._serialized_start=1057
-  _globals['_GIVEROLEREPLY']._serialized_end=1072
-  _globals['_REPLICA']._serialized_start=1075
-  _globals['_REPLICA']._serialized_end=1261
-  _globals['_VRMNODE']._serialized_start=1264
-  _globals['_VRMNODE']._serialized_end=1398
-  _globals['_WITNESS']._serialized_start=1400
-  _globals['_WITNESS']._serialized_end=1519
+  _globals['_COPY']._serialized_end=303
+  _globals['_SWITCHOVER']._serialized_start=305
+  _globals['_SWITCHOVER']._serialized_end=418
+  _globals['_COPYPART']._serialized_start=420
+  _globals['_COPYPART']._serialized_end=512
+  _globals['_ADDPARTREPLY']._serialized_start=514
+  _globals['_ADDPARTREPLY']._serialized_end=546
+  _globals['_STOREREPLY']._serialized_start=548
+  _globals['_STOREREPLY']._serialized_end=627
+  _globals['_TRANSACTION']._serialized_start=629
+  _globals['_TRANSACTION']._serialized_end=684
+  _globals['_STATEMENT']._serialized_start=686
+  _globals['_STATEMENT']._serialized_end=741
+  _globals['_ROW']._serialized_start=743
+  _globals['_ROW']._serialized_end=782
+  _globals['_VALUE']._serialized_start=784
+  _globals['_VALUE']._serialized_end=867
+  _globals['_RELEASEREQUEST']._serialized_start=869
+  _globals['_RELEASEREQUEST']._serialized_end=919
+  _globals['_RELEASEREPLY']._serialized_start=921
+  _globals['_RELEASEREPLY']._serialized_end=935
+  _globals['_READTERMREQUEST']._serialized_start=937
+  _globals['_READTERMREQUEST']._serialized_end=968
+  _globals['_CHANGETERMREQUEST']._serialized_start=970
+  _globals['_CHANGETERMREQUEST']._serialized_end=1052
+  _globals['_TERM']._serialized_start=1054
+  _globals['_TERM']._serialized_end=1107
+  _globals['_GETROLEREQUEST']._serialized_start=1109
+  _globals['_GETROLEREQUEST']._serialized_end=1146
+  _globals['_NODEROLE']._serialized_start=1149
+  _globals['_NODEROLE']._serialized_end=1390
+  _globals['_GIVEROLEREQUEST']._serialized_start=1392
+  _globals['_GIVEROLEREQUEST']._serialized_end=1423
+  _globals['_GIVEROLEREPLY']._serialized_start=1425
+  _globals['_GIVEROLEREPLY']._serialized_end=1440
+  _globals['_REPLICA']._serialized_start=1443
+  _globals['_REPLICA']._serialized_end=1629
+  _globals['_VRMNODE']._serialized_start=1632
+  _globals['_VRMNODE']._serialized_end=1766
+  _globals['_WITNESS']._serialized_start=1768
+  _globals['_WITNESS']._serialized_end=1887
 # @@protoc_insertion_point(module_scope)

@@ -29,11 +29,6 @@ class LoggedVrmStore(VrmStore):
             super().write_many(statement, written)
             self._add(statement, written)
 
-    def raise_counter(self, key: str, by: int = 1) -> int:
-        value = super().raise_counter(key, by)
-        self._add("INSERT OR REPLACE INTO meta VALUES (?, ?)", ((key, value),))
-        return value
-
     def generation(self) -> int:
         """Return the number of this run of the VRM; 0 before it has begun."""
         found = self.read("SELECT value FROM meta WHERE key = 'generation'")
@@ -46,10 +41,12 @@ class LoggedVrmStore(VrmStore):
             self._hand_over()
 
     def _leave(self, error: BaseException | None) -> None:
-        if error is not None:
+        try:
+            super()._leave(error)
+            if error is None:
+                self._hand_over()
+        finally:
             self._statements = []
-        super()._leave(error)
-        self._hand_over()
 
     def _hand_over(self) -> None:
         if self._statements:

@@ -71,6 +71,9 @@ class VrmStore:
                 self._failed(error)
             if self._begun:
                 self._execute("COMMIT" if error is None else "ROLLBACK")
+        except sqlite3.Error as failure:  # a full disk often shows only at the commit
+            self._failed(failure)
+            raise
         finally:
             self._in_transaction = self._begun = False
 
@@ -106,9 +109,8 @@ class VrmStore:
         """Raise the durable counter ``key`` (0 at first) and return its new value."""
         if self._counters is None:
             self._counters = dict(self.read("SELECT key, value FROM meta"))
-        self._begin()
         value = self._counters[key] = self._counters.get(key, 0) + by
-        self._execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
+        self.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
         return value
 
     def number_objects(self, count: int = 1, *, planned: bool = False) -> int:
