@@ -105,13 +105,19 @@ def _one(
     kind = kinds[int(rng.integers(len(kinds)))]
     lasts_s = float(np.clip(rng.lognormal(np.log(MEDIAN_S), SIGMA), LEAST_S, MOST_S))
     of_links = kind.spec.of_links
-    ends = (PartyRole.HOST, PartyRole.VRM_NODE) if of_links else kind.spec.targets
+    ends = (
+        (PartyRole.HOST, PartyRole.VRM_NODE, PartyRole.ARRAY_NODE)
+        if of_links
+        else kind.spec.targets
+    )
     struck = parties.all_of(ends)
     target = struck[int(rng.integers(len(struck)))]
     others = (PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM)
     if target in parties.all_of((PartyRole.VRM_NODE,)):
         others = (PartyRole.VRM_NODE, PartyRole.ARBITER)
     peers = [name for name in parties.all_of(others) if name != target]
+    if target in parties.other_node:
+        peers = [parties.other_node[target], *parties.all_of((PartyRole.ARBITER,))]
     peer = peers[int(rng.integers(len(peers)))]
     return PlannedFault(
         name=f"{kind}-{number}",

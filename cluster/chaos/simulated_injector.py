@@ -32,6 +32,7 @@ _HANGS = (
     FaultKind.ARRAY_HANG,
     FaultKind.GATEWAY_HANG,
     FaultKind.VRM_NODE_HANG,
+    FaultKind.ARRAY_NODE_HANG,
 )
 _CRASHES = (
     FaultKind.VRM_CRASH,
@@ -39,6 +40,8 @@ _CRASHES = (
     FaultKind.GATEWAY_CRASH,
     FaultKind.VRM_NODE_CRASH,
     FaultKind.VRM_NODE_LOSS,
+    FaultKind.ARRAY_NODE_CRASH,
+    FaultKind.ARRAY_NODE_LOSS,
 )
 
 
@@ -100,6 +103,9 @@ class SimulatedInjector:
             return self._chaos.hosts.has_effect(kind, target)
         if self._chaos.sites is not None and kind.spec.sort is FaultSort.SITE:
             return self._chaos.sites.has_effect(kind, target)
+        if kind.spec.targets == (PartyRole.ARRAY,) and target in world.storage.pairs:
+            pair = world.storage.pairs[target]  # its other node may have taken over
+            return any(map(_hangs, pair.processes.values())) if kind in _HANGS else not pair.all_up
         if kind in _HANGS:
             return _hangs(self._process(kind, target))
         if kind in _CRASHES:
@@ -129,6 +135,8 @@ class SimulatedInjector:
                 return world.array_process(target)
         if kind.spec.targets == (PartyRole.VRM_NODE,):
             return world.vrm_pair.processes.get(target) if world.vrm_pair else None
+        if kind.spec.targets == (PartyRole.ARRAY_NODE,):
+            return world.storage.pair_of(target).processes.get(target)
         return world.supply.process(target)
 
     def _has_ballast(self, datastore: str) -> bool:

@@ -78,7 +78,6 @@ class StorageArray:
         self._generator = generator
         self._standby_vrm = standby_vrm
         self._pairing = pairing
-        self._alone = False
         self._counts = OperationCounts()
         self._queue = ServiceQueue(spec.channels, clock.now())
         self._controller: Controller | None = None
@@ -100,8 +99,7 @@ class StorageArray:
             log.warning("datastore filled", datastore=datastore, percent=percent)
 
     def note_standby(self, ready: bool) -> None:
-        """Record that another node has become the standby of this array, or that there is none."""
-        self._alone = not ready
+        """Log that another node has become the standby of this array, or that there is none."""
         if ready:
             log.info("the array has a standby")
         else:

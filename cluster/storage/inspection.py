@@ -51,6 +51,10 @@ class ArrayInspection:
         """Call ``written`` with all writes as soon as they took effect."""
         self._controller.followers.append(written)
 
+    def drop_followers(self) -> None:
+        """Report no more writes: another node has taken over, so these will be undone."""
+        self._controller.followers.clear()
+
     def has_volume(self, vm_number: int, index: int) -> bool:
         return self._controller.volumes.get(vm_number, index) is not None
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 
 from fusion.errors import InvalidInput
 from fusion.faults import vrm_links
+from fusion.faults.array_links import ArrayLinks
 from fusion.faults.kinds import FaultKind, PartyRole
 from fusion.faults.parameters import ClockOffset, Direction, LinkFault
 from fusion.faults.plan import OF_HOSTS, Between, FaultPlan, Recurrence
@@ -78,14 +79,15 @@ class _Drawing:
             PartyRole.PHYSICAL_SWITCH: list(physical_switches_of(datacenter)),
             PartyRole.SITE: list(sites_of(datacenter)),
             PartyRole.VRM_NODE: list(vrm_links.VRM_NODES) if datacenter.standby_vrm else [],
+            PartyRole.ARRAY_NODE: list(datacenter.array_nodes),
         }
         switched = datacenter.network is not None
         kinds = [kind for kind in plan.kinds if switched or not kind.spec.of_network]
         # Links are struck at their end at a host, the first role of these kinds.
         streams = [(kind, name) for kind in kinds for name in targets[kind.spec.targets[0]]]
-        if datacenter.standby_vrm:
-            links = [kind for kind in kinds if kind.spec.of_links]
-            streams += [(kind, name) for kind in links for name in vrm_links.PARTIES]
+        self._array_links = ArrayLinks(datacenter.arrays)
+        paired = (*(vrm_links.PARTIES if datacenter.standby_vrm else ()), *self._array_links.nodes)
+        streams += [(kind, name) for kind in kinds if kind.spec.of_links for name in paired]
         purposes = [("faults", *stream) for stream in streams]
         self._streams = dict(zip(streams, generators(seed, purposes), strict=True))
 
@@ -144,9 +146,11 @@ class _Drawing:
     def _ends(
         self, statistics: Recurrence, host: str, chances: Sequence[float]
     ) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        """Return the targets and peers of a fault of the links of ``host``, or of a party of a VRM
+        """Return the targets and peers of a fault of the links of ``host``, or of a party of a role
         with a standby; no peers if none exist.
         """
+        if host in self._array_links.nodes:
+            return self._array_links.ends(host, statistics, chances[0])
         if host in vrm_links.PARTIES:
             return (host,), vrm_links.peers_of(host, statistics, chances[0])
         possible = statistics.ends(OF_HOSTS)

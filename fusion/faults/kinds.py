@@ -47,6 +47,7 @@ class PartyRole(StrEnum):
     UPLINK = "uplink"
     PHYSICAL_SWITCH = "physical_switch"
     VRM_NODE = "vrm_node"
+    ARRAY_NODE = "array_node"
     SITE = "site"
     SITE_GROUP = "site_group"
 
@@ -54,7 +55,7 @@ class PartyRole(StrEnum):
 #: The ends of links.
 ENDS = (
     *(PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM, PartyRole.GATEWAY, PartyRole.ARBITER),
-    PartyRole.VRM_NODE,
+    *(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE),
 )
 
 
@@ -478,6 +479,32 @@ class FaultKind(StrEnum):
             sort=FaultSort.SITE,
             effect="the line between both sites is cut",
             targets=(PartyRole.SITE,),
+        ),
+    )
+    ARRAY_NODE_CRASH = (
+        "array_node_crash",
+        FaultSpec(
+            effect="the process of a node of an array dies, active or standby, and is started "
+            "again at the end",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
+        ),
+    )
+    ARRAY_NODE_HANG = (
+        "array_node_hang",
+        FaultSpec(
+            effect="a node of an array, active or standby, stands still",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
+        ),
+    )
+    ARRAY_NODE_LOSS = (
+        "array_node_loss",
+        FaultSpec(
+            effect="a node of an array loses its machine, and gets one with an empty disk at the "
+            "end; a node that alone has all data keeps its disk",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
         ),
     )
 

@@ -24,7 +24,7 @@ from fusion.faults.parameters import (
 
 
 class Between(StrEnum):
-    """The two ends of a fault of links. The last two are those of a VRM with a standby."""
+    """The two ends of a fault of links. The last four are those of roles with a standby."""
 
     HOST_VRM = "host-vrm"
     HOST_HOST = "host-host"
@@ -32,6 +32,8 @@ class Between(StrEnum):
     HOST_GATEWAY = "host-gateway"
     VRM_VRM = "vrm-vrm"
     VRM_ARBITER = "vrm-arbiter"
+    ARRAY_ARRAY = "array-array"
+    ARRAY_ARBITER = "array-arbiter"
 
 
 #: Links that begin at a host.
@@ -113,7 +115,8 @@ def random_plan() -> FaultPlan:
 
     In 10 minutes it results in about 10 faults on 8 hosts with 5 VMs, and in about 26 on 20 hosts
     with 10 VMs. Those of the network come only in datacenters with a distributed switch, and those
-    of nodes of the VRM only where it has a standby, and those of sites only where there are two.
+    of nodes only where the VRM or an array has a standby, and those of sites only where there are
+    two.
     """
     minute, hour = 60.0, 3600.0
     return FaultPlan(
@@ -148,6 +151,15 @@ def random_plan() -> FaultPlan:
                 after=Exponential(20 * minute), lasts=LogNormal(10.0, 0.8)
             ),
             FaultKind.VRM_NODE_LOSS: Recurrence(
+                after=Exponential(20 * minute), lasts=LogNormal(20.0, 0.8)
+            ),
+            FaultKind.ARRAY_NODE_CRASH: Recurrence(
+                after=Exponential(20 * minute), lasts=LogNormal(10.0, 0.8)
+            ),
+            FaultKind.ARRAY_NODE_HANG: Recurrence(
+                after=Exponential(30 * minute), lasts=LogNormal(10.0, 0.8)
+            ),
+            FaultKind.ARRAY_NODE_LOSS: Recurrence(
                 after=Exponential(20 * minute), lasts=LogNormal(20.0, 0.8)
             ),
             FaultKind.PARTITION: Recurrence(

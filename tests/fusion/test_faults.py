@@ -48,10 +48,12 @@ from tests.support.two_uplinks import two_uplinks
 
 #: Kinds that strike nodes of the VRM.
 OF_VRM_NODES = {kind for kind in PLANNED_KINDS if kind.spec.targets == (PartyRole.VRM_NODE,)}
+OF_ARRAY_NODES = {kind for kind in PLANNED_KINDS if kind.spec.targets == (PartyRole.ARRAY_NODE,)}
 
 #: The others come only where somebody asks for them, with a distributed switch, or with a standby.
 OF_SITES = {FaultKind.SITE_LOSS, FaultKind.SITE_PARTITION}
 DRAWN = {kind for kind in PLANNED_KINDS if not kind.spec.of_network} - OF_VRM_NODES - OF_SITES
+DRAWN -= OF_ARRAY_NODES
 
 HOUR = 3600.0
 OFTEN = Exponential(200.0)
@@ -386,6 +388,28 @@ def test_a_standby_vrm_adds_faults_and_changes_no_others() -> None:
         ("vrm-1", "arbiter"),
         ("vrm-2", "arbiter"),
         ("arbiter", "vrm-1", "vrm-2"),
+    }
+
+
+def test_a_standby_of_an_array_adds_faults_and_changes_no_others() -> None:
+    alone = replace(datacenter(vms=5), arrays=(ArraySpec("x", ()), ArraySpec("y", ())))
+    alone = replace(alone, standby_vrm=True)
+    paired = replace(alone, arrays=(ArraySpec("x", (), standby=True), alone.arrays[1]))
+    drawn = set[tuple[FaultKind, tuple[str, ...]]]()
+    for seed in range(20):
+        schedule = draw(random_plan(), paired, 5 * HOUR, seed)
+        ends = {f: (*f.targets, *getattr(f.parameters, "peers", ())) for f in schedule}
+        added = {fault for fault in schedule if {"x-a", "x-b"}.intersection(ends[fault])}
+        others = tuple(fault for fault in schedule if fault not in added)
+        assert others == draw(random_plan(), alone, 5 * HOUR, seed)
+        drawn |= {(fault.kind, ends[fault]) for fault in added}
+    assert {kind for kind, names in drawn if len(names) == 1} == OF_ARRAY_NODES
+    assert {names for _, names in drawn if len(names) > 1} == {
+        ("x-a", "x-b"),
+        ("x-b", "x-a"),
+        ("x-a", "arbiter"),
+        ("x-b", "arbiter"),
+        ("arbiter", "x-a", "x-b"),
     }
 
 

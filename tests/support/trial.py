@@ -43,6 +43,7 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
+from tests.support.array_pairs import ARRAY_NODE_FAULTS, switch_arrays
 from tests.support.come_to_rest import come_to_rest
 from tests.support.examples import long
 from tests.support.vrm_pair_faults import NODE_FAULTS, small_parts, switch_over
@@ -290,8 +291,8 @@ def run_trial(
     """Run a trial from ``seed`` until everything has settled, or until the first violation.
 
     Before ``unwatched_until_s``, invariants are not checked; ``also`` has those of the test. With
-    ``aimed``, further faults strike migrations at their most critical moments. A VRM with a standby
-    has faults of its own. ``bug`` is planted for the duration of the trial.
+    ``aimed``, further faults strike migrations at their most critical moments. Roles with a standby
+    have faults of their own. ``bug`` is planted for the duration of the trial.
     """
     datacenter = datacenter or small_datacenter()
     trial = Trial(seed)
@@ -311,6 +312,8 @@ def run_trial(
         )
         if datacenter.standby_vrm:
             plan = plan.changed(NODE_FAULTS)
+        if datacenter.array_nodes:
+            plan = plan.changed(ARRAY_NODE_FAULTS)
         chaos = FaultRunner(world, draw(plan, datacenter, busy_until_s, seed))
         generator = seeds.generator(seed, "marksman")
         marksman = AimedFaults(world, chaos, generator, busy_until_s) if aimed else None
@@ -318,6 +321,8 @@ def run_trial(
         trouble = [world.spawn(operations.run(busy_until_s)), world.spawn(chaos.run())]
         if datacenter.standby_vrm:
             trouble.append(world.spawn(switch_over(world, seed, busy_until_s)))
+        if datacenter.array_nodes:
+            trouble.append(world.spawn(switch_arrays(world, seed, busy_until_s)))
 
         def over() -> bool:
             ended = all(each.done() for each in trouble) and (marksman is None or marksman.idle)

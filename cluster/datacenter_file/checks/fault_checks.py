@@ -15,12 +15,13 @@ def check_faults(
     key: str = "faults",
     switched: bool = True,
     standby_vrm: bool = True,
+    standby_array: bool = True,
     two_sites: bool = True,
 ) -> None:
     """Add to ``mistakes`` the rules that the values of ``faults``, which stand at ``key``, break.
 
     ``switched``: the datacenter has a distributed switch. ``standby_vrm``: its VRM has a standby.
-    ``two_sites``: it has a second site.
+    ``standby_array``: one of its arrays has. ``two_sites``: it has a second site.
     """
     for kind in PLANNED_KINDS:
         if kind.spec.of_network and not switched and getattr(faults, kind) is not None:
@@ -38,6 +39,12 @@ def check_faults(
             mistakes.add(
                 f"{key}.{kind}",
                 "the VRM has no standby; write 'vrm: {standby: true}', or leave it out",
+            )
+        of_arrays = kind.spec.targets == (PartyRole.ARRAY_NODE,)
+        if of_arrays and not standby_array and getattr(faults, kind) is not None:
+            mistakes.add(
+                f"{key}.{kind}",
+                "no array has a standby; write 'storage: {standby: true}', or leave it out",
             )
     for kind in Faults.key_names():
         fault = getattr(faults, kind)

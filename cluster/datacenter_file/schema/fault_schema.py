@@ -23,7 +23,16 @@ from fusion.faults import parameters
 from fusion.faults.kinds import PLANNED_KINDS, FaultKind
 from fusion.faults.plan import Between, plan_fields
 
-Link = Literal["host-vrm", "host-host", "host-array", "host-gateway", "vrm-vrm", "vrm-arbiter"]
+Link = Literal[
+    "host-vrm",
+    "host-host",
+    "host-array",
+    "host-gateway",
+    "vrm-vrm",
+    "vrm-arbiter",
+    "array-array",
+    "array-arbiter",
+]
 Plane = Literal["management", "storage", "migration", "service"]
 
 

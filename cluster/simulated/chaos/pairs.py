@@ -58,7 +58,7 @@ class NodeFaults:
         of one that alone has all records is kept.
         """
         for node in nodes:
-            if self._pair.complete:
+            if self._pair.paired:
                 self._pair.lose(node)
             else:
                 self._record_missed(f"{node} keeps its disk, for no other node has all records")

@@ -73,7 +73,8 @@ def _parts(datacenter: Datacenter) -> Iterator[Fault]:
         return Fault(kind, 0.0, 0.0, tuple(names))
 
     yield stopped(FaultKind.HOST_CRASH, [host.name for host in datacenter.hosts])
-    yield stopped(FaultKind.ARRAY_CRASH, [array.name for array in datacenter.arrays])
+    yield stopped(FaultKind.ARRAY_CRASH, [one.name for one in datacenter.arrays if not one.standby])
+    yield stopped(FaultKind.ARRAY_NODE_CRASH, datacenter.array_nodes)
     if datacenter.standby_vrm:
         yield stopped(FaultKind.VRM_NODE_CRASH, VRM_NODES)
     else:

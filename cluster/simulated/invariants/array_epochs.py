@@ -14,13 +14,15 @@ from fusion.vm import vm_id
 
 class ArrayEpochs(Invariant):
     """The epoch of a VM on an array never decreases, even if the array is killed. Every write that
-    takes effect has that epoch, and the VRM has issued it.
+    takes effect has that epoch, and the VRM has issued it. A standby that takes over may lack
+    epochs on which no answer has depended.
     """
 
     name = "1 (epochs of arrays)"
 
     def __init__(self) -> None:
         self._facts: dict[str, ArrayInspection] = {}
+        self._dropped: dict[str, int] = {}
         self._stale: list[tuple[str, int, int, int]] = []
 
     def check(self, scene: Scene, report: Report) -> None:
@@ -30,7 +32,9 @@ class ArrayEpochs(Invariant):
                 continue
             self._facts[name] = facts
             facts.follow(partial(self._written, name, facts))
-            if before is not None:
+            dropped = scene.world.storage.dropped(name)
+            complete, self._dropped[name] = dropped == self._dropped.get(name, 0), dropped
+            if before is not None and complete:
                 _compare(name, before, facts, report)
         for name, number, epoch, current in self._stale:
             vm = vm_id(number)

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import numpy as np
 
+from cluster.simulated.invariants.array_pairs import check_standby_arrays
 from cluster.simulated.invariants.fault_tolerance import check_pairs
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.networks import check_networks
@@ -56,6 +57,7 @@ class Convergence(Invariant):
         check_networks(scene, scene.facts, report_settled)
         check_pairs(scene, scene.facts, report_settled)
         check_standby_vrm(scene, report_settled)
+        check_standby_arrays(scene, report_settled)
 
 
 def _balanced(scene: Scene, facts: VrmInspection) -> dict[str, None]:

@@ -20,7 +20,8 @@ class OverwrittenBlocks(Invariant):
     """Entries of clients that overwrite their block reach it in rising order, whatever is late.
 
     At the end the block has the last entry that was acknowledged as durable, or a later one. VMs
-    that returned to a snapshot are left out.
+    that returned to a snapshot are left out. A standby that takes over may lack writes that were
+    not acknowledged.
     """
 
     name = "4 (overwritten)"
@@ -29,6 +30,7 @@ class OverwrittenBlocks(Invariant):
         self._facts: dict[str, ArrayInspection] = {}
         self._last: dict[tuple[int, str], int] = {}  # entry on a volume, by VM and client
         self._found: list[tuple[int, str, str]] = []
+        self._dropped: dict[str, int] = {}
         self._position = 0
         self._acknowledged: dict[tuple[int, str], Acknowledged] = {}
 
@@ -47,6 +49,10 @@ class OverwrittenBlocks(Invariant):
             if scene.world.array_process(name) is not None:
                 self._facts[name] = facts
                 facts.follow(partial(self._follow, name))
+                dropped = scene.world.storage.dropped(name)
+                if dropped != self._dropped.get(name, 0):
+                    self._dropped[name] = dropped
+                    self._forget_unacknowledged(facts)
                 for vm_number, data in facts.entries(LEDGER):
                     self._note(name, vm_number, data)
         found, self._found = self._found, []
@@ -70,6 +76,13 @@ class OverwrittenBlocks(Invariant):
             if last < one.number and vm_number in there and not restored:
                 text = f"the block of client {client} has entry {last}, although {one.number} was"
                 report(vm_id(vm_number), client, text=f"{text} acknowledged as durable")
+
+    def _forget_unacknowledged(self, facts: ArrayInspection) -> None:
+        """Expect only acknowledged entries on the volumes of an array."""
+        for key, last in self._last.items():
+            if facts.has_volume(key[0], LEDGER):
+                one = self._acknowledged.get(key)
+                self._last[key] = min(last, one.number) if one is not None else 0
 
     def _follow(self, array: str, writes: Sequence[Write]) -> None:
         for write in writes:

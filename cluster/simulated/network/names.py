@@ -18,4 +18,6 @@ def names_of(datacenter: Datacenter) -> frozenset[str]:
     arrays = (array.name for array in datacenter.arrays)
     hosts = (host.name for host in datacenter.hosts)
     processes = (process.name for process in chassis_of(datacenter))
-    return frozenset((*always, *nodes, *gateway, *arrays, *hosts, *processes))
+    return frozenset(
+        (*always, *nodes, *datacenter.array_nodes, *gateway, *arrays, *hosts, *processes)
+    )

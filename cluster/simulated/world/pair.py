@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import sqlite3
 from collections.abc import Callable, Sequence
+from contextlib import closing
 from typing import Generic, NamedTuple, TypeVar
 
 from cluster.logged_stores import LoggedStore
@@ -14,6 +16,7 @@ from cluster.replicas.witness import WitnessService
 from cluster.simulated.network.moving_address import MovingAddress
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.errors import FusionError
+from fusion.policy import vrm_pair
 from fusion.policy.vrm_pair import PairRole, Term
 
 R = TypeVar("R", bound=ActiveRole)
@@ -45,7 +48,7 @@ class SimulatedPair(Generic[R]):
 
     ``active`` is the process whose role became active last, unless that has lost it since. It lacks
     the last ``dropped`` records of the run before, on which nothing had depended. For others there
-    are ``losses``.
+    are ``losses``. ``all_dropped`` counts the dropped records of all runs.
     """
 
     def __init__(
@@ -70,7 +73,7 @@ class SimulatedPair(Generic[R]):
         self.nodes: dict[str, PairNode] = {}
         self.gates: dict[str, Gate] = {}
         self.active: SimulatedProcess | None = None
-        self.dropped = 0
+        self.dropped = self.all_dropped = 0
         self.losses: list[LostRecords] = []
         self._positions: dict[str, tuple[int, int]] = {}
         self._last: tuple[str, Gate] | None = None  # node and gate
@@ -115,19 +118,37 @@ class SimulatedPair(Generic[R]):
         self.processes[name].stores.wipe()
 
     @property
-    def complete(self) -> bool:
-        """Whether either node can be lost with its disk."""
+    def paired(self) -> bool:
+        """Whether one node is active, and the other is its standby."""
         if self.active is None or not self.all_up:
             return False
         seats = [self.nodes[name].seat for name in self.names]
         roles = {seat.role for seat in seats}
         settled = seats[0].term == seats[1].term and not any(seat.asked for seat in seats)
+        return settled and roles == {PairRole.PAIRED, PairRole.STANDBY}
+
+    @property
+    def complete(self) -> bool:
+        """Whether the standby has all records, also those on which nothing has depended yet."""
+        if self.active is None or not self.paired:
+            return False
         name = self.active.name
-        return (
-            settled
-            and roles == {PairRole.PAIRED, PairRole.STANDBY}
-            and self.nodes[name].seat.stored >= self.gates[name].records
-        )
+        return self.nodes[name].seat.stored >= self.gates[name].records
+
+    def acting(self, now_s: float) -> list[str]:
+        """Return the nodes whose messages may leave."""
+        up = filter(self.is_up, self.names)
+        return [name for name in up if vrm_pair.may_act(self.nodes[name].seat, 0, now_s)]
+
+    def has_equal_databases(self) -> bool:
+        first, second = map(self._content, self.names)
+        return first == second
+
+    def _content(self, name: str) -> list[str]:
+        """Return the database of a node as statements."""
+        with closing(sqlite3.connect(":memory:")) as copy:
+            copy.deserialize(self.processes[name].stores.image(self.store))
+            return list(copy.iterdump())
 
     def _check_records(self, process: SimulatedProcess) -> None:
         """Compare what ``process`` had of the last run of the role with what that has shown."""
@@ -138,6 +159,7 @@ class SimulatedPair(Generic[R]):
             found = records if present == gate.generation else 0
             if present <= gate.generation:
                 self.dropped = gate.records - found
+            self.all_dropped += self.dropped
             if self.dropped > gate.records - gate.shown:
                 loss = LostRecords(process.name, process.clock.now(), gate.shown, found)
                 self.losses.append(loss)

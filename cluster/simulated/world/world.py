@@ -10,7 +10,6 @@ from contextvars import Context
 from typing import Any, TypeVar
 
 import grpc
-import numpy as np
 
 from cluster import policy
 from cluster.agent.agent import Agent
@@ -37,16 +36,15 @@ from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.guard import off_guard
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.trace import Trace
+from cluster.simulated.world.arrays import SimulatedArrays
 from cluster.simulated.world.pair import SimulatedPair
 from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
-from cluster.storage.array import StorageArray
 from cluster.vrm.api.inspection import VrmInspection
 from cluster.vrm.tasks.store import VrmStore
 from cluster.vrm.vrm import OpenStore, Vrm
-from fusion import seeds
 from fusion.chassis import chassis_of
 from fusion.errors import FusionError
 from fusion.faults.schedule import Fault
@@ -99,12 +97,7 @@ class SimulatedWorld:
         #: Faults that have begun.
         self.faults: list[FaultSpan] = []
         self.vrm: Vrm | None = None
-        self.arrays: dict[str, StorageArray] = {}
         self.gateway: Gateway | None = None
-        self._array_processes: dict[str, SimulatedProcess] = {}
-        self._array_starts: Counter[str] = Counter()
-        #: Random generators of the last incarnation of each array.
-        self._array_generators: dict[str, np.random.Generator] = {}
         self._policies = policy.all_sources(datacenter)
         #: Policies of clusters that replace the configured ones: packaged ones, or references.
         self._replaced: dict[str, str] = {}
@@ -116,6 +109,8 @@ class SimulatedWorld:
         self.witness = WitnessService()
         #: Nodes of a VRM with a standby.
         self.vrm_pair = self._make_vrm_pair() if datacenter.standby_vrm else None
+        self.storage = SimulatedArrays(datacenter, seed, self.fabric, self.witness, self._process)
+        self.arrays = self.storage.roles
         self.gateway_process: SimulatedProcess | None = None
         self._disks: dict[str, MemoryDisk] = {}
         self._processes: list[SimulatedProcess] = []
@@ -184,8 +179,7 @@ class SimulatedWorld:
         """Use ``seed`` from now on for all chances on the wires and in arrays."""
         self.seed = seed
         self.wires.reseed(seed)
-        for name, generator in self._array_generators.items():
-            generator.bit_generator.state = self._array_generator(name).bit_generator.state
+        self.storage.reseed(seed)
         site = self.datacenter.second_site
         if site is not None and self.second_site is not None and self.site_line is not None:
             self.second_site.reseed(site.seed(seed))
@@ -258,7 +252,7 @@ class SimulatedWorld:
 
     def _register_arbiter(self, server: grpc.aio.Server) -> None:
         answer_pings(server)
-        if self.vrm_pair is not None:
+        if self.vrm_pair is not None or self.storage.pairs:
             add_services(server, self.witness)
 
     def kill_vrm(self) -> None:
@@ -378,44 +372,24 @@ class SimulatedWorld:
     # --- storage arrays and the gateway
 
     def array_process(self, name: str) -> SimulatedProcess | None:
-        """Return the living process of the array ``name``, if there is one."""
-        process = self._array_processes.get(name)
-        return process if process is not None and process.alive else None
+        """Return the living process of the array ``name``, if there is one; of a pair, that of the
+        active node.
+        """
+        return self.storage.process(name)
 
     async def start_array(self, name: str) -> None:
         """Start an array, or after its death its next incarnation, on its last store.
 
+        With a standby, start those of its nodes that are down.
         Raises ``FusionError`` where it is running already, or is killed before it serves.
         """
-        if self.array_process(name) is not None:
-            raise FusionError(f"the array {name} runs already; kill it first")
-        process = self._array_processes[name] = self._process(name)
-        await process.start(self._make_array)
+        await self.storage.start(name)
 
     def kill_array(self, name: str) -> None:
-        """Kill its process, as SIGKILL does."""
+        """Kill its process, as SIGKILL does; with a standby, that of the active node."""
         process = self.array_process(name)
         if process is not None:
             process.kill()
-
-    def _make_array(self, process: SimulatedProcess) -> StorageArray:
-        (spec,) = (array for array in self.datacenter.arrays if array.name == process.name)
-        self._array_starts[process.name] += 1
-        generator = self._array_generators[process.name] = self._array_generator(process.name)
-        array = self.arrays[process.name] = StorageArray(
-            spec=spec,
-            endpoint=Endpoint(process.name, f"sim:{process.name}", "", 0),
-            lease_s=self.datacenter.lease_s,
-            clock=process.clock,
-            network=process.network,
-            stores=process.stores,
-            generator=generator,
-            standby_vrm=self.datacenter.standby_vrm,
-        )
-        return array
-
-    def _array_generator(self, name: str) -> np.random.Generator:
-        return seeds.generator(self.seed, "array", name, str(self._array_starts[name]))
 
     async def start_gateway(self) -> None:
         """Start the gateway, or after its death its next incarnation, on its last store.

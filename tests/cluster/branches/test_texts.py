@@ -27,6 +27,7 @@ LATE = Fault(FaultKind.HOST_CRASH, 80.0, 5.0, ("cna-03", "cna-04"))
 HANG = Fault(FaultKind.VRM_HANG, 90.0, 5.0, ("vrm",))
 LYON = SecondSite(replace(load("demo"), name="lyon"))
 DEMO = replace(load("demo"), standby_vrm=True, second_site=LYON)
+DEMO = replace(DEMO, arrays=tuple(replace(array, standby=True) for array in DEMO.arrays))
 SCENE = Scene(
     at_s=55.0,
     end_s=300.0,

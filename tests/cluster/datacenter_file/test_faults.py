@@ -187,7 +187,7 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         (
             "partition: {after: 1m, lasts: 1s, between: host-guest}",
             "faults.partition.between: 'host-guest' is not possible; write host-vrm, host-host, "
-            "host-array, host-gateway, vrm-vrm or vrm-arbiter",
+            "host-array, host-gateway, vrm-vrm, vrm-arbiter, array-array or array-arbiter",
         ),
         (
             "vrm_node_loss: {after: 1m, lasts: 1s}",

@@ -1,0 +1,152 @@
+"""Storage arrays of a simulated world: one process each, or two nodes with a standby."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+
+import numpy as np
+
+from cluster.hooks import Event
+from cluster.logged_stores import LoggedStore
+from cluster.network import Network
+from cluster.replicas.array_node import array_node_names, array_pair_times, held_array
+from cluster.replicas.gate import Gate
+from cluster.replicas.witness import WitnessService
+from cluster.role import Endpoint
+from cluster.simulated.network.fabric import Fabric
+from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.process import SimulatedProcess
+from cluster.storage.array import StorageArray
+from fusion import seeds
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+
+class SimulatedArrays:
+    """``roles`` has the current incarnation of each array; of a pair, the one that served last."""
+
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        seed: int,
+        fabric: Fabric,
+        witness: WitnessService,
+        make_process: Callable[[str], SimulatedProcess],
+    ) -> None:
+        self._datacenter = datacenter
+        self._seed = seed
+        self._fabric = fabric
+        self._make_process = make_process
+        self._specs = {spec.name: spec for spec in datacenter.arrays}
+        self.roles: dict[str, StorageArray] = {}
+        #: Nodes of the arrays with a standby.
+        self.pairs: dict[str, SimulatedPair[StorageArray]] = {
+            spec.name: SimulatedPair(
+                list(array_node_names(spec).values()),
+                witness,
+                array_pair_times(datacenter),
+                make_process=make_process,
+                make_role=partial(self._make_held, spec.name),
+                changed=partial(self._changed, spec.name),
+            )
+            for spec in datacenter.arrays
+            if spec.standby
+        }
+        #: Called with an array when one of its nodes has begun to serve.
+        self.became_active = Event[[str]]()
+        self._processes: dict[str, SimulatedProcess] = {}
+        self._starts: Counter[str] = Counter()
+        self._generators: dict[str, np.random.Generator] = {}  # of the last incarnations
+
+    def pair_of(self, node: str) -> SimulatedPair[StorageArray]:
+        return next(pair for pair in self.pairs.values() if node in pair.names)
+
+    def process(self, name: str) -> SimulatedProcess | None:
+        """Return the living process that runs the array ``name``, if there is one."""
+        process = self._processes.get(name)
+        return process if process is not None and process.alive else None
+
+    def dropped(self, name: str) -> int:
+        """Return the number of commits that takeovers of the array ``name`` have undone."""
+        return self.pairs[name].all_dropped if name in self.pairs else 0
+
+    async def start(self, name: str) -> None:
+        """Start an array, or those of its nodes that are down.
+
+        Raises ``FusionError`` where it is running already, or is killed before it serves.
+        """
+        if name in self.pairs:
+            await self.pairs[name].start_all()
+            return
+        if self.process(name) is not None:
+            raise FusionError(f"the array {name} runs already; kill it first")
+        process = self._processes[name] = self._make_process(name)
+        await process.start(self._make_single)
+
+    def reseed(self, seed: int) -> None:
+        """Use ``seed`` from now on for all chances."""
+        self._seed = seed
+        for name, generator in self._generators.items():
+            generator.bit_generator.state = self._generator(name).bit_generator.state
+
+    def _make_single(self, process: SimulatedProcess) -> StorageArray:
+        name = process.name
+        array = self.roles[name] = StorageArray(
+            spec=self._specs[name],
+            endpoint=_endpoint(name),
+            lease_s=self._datacenter.lease_s,
+            clock=process.clock,
+            network=process.network,
+            stores=process.stores,
+            generator=self._next_generator(name),
+            standby_vrm=self._datacenter.standby_vrm,
+        )
+        return array
+
+    def _make_held(
+        self,
+        name: str,
+        process: SimulatedProcess,
+        network: Network,
+        gate: Gate,
+        follow: Callable[[LoggedStore], None],
+    ) -> StorageArray:
+        return held_array(
+            self._specs[name],
+            gate,
+            follow,
+            endpoint=_endpoint(name),
+            lease_s=self._datacenter.lease_s,
+            clock=process.clock,
+            network=network,
+            stores=process.stores,
+            generator=self._next_generator(name),
+            standby_vrm=self._datacenter.standby_vrm,
+        )
+
+    def _changed(
+        self, name: str, role: StorageArray | None, process: SimulatedProcess | None
+    ) -> None:
+        self._fabric.population += 1
+        if role is None or process is None:
+            del self._processes[name]
+            return
+        former = self.roles.get(name)
+        if former is not None and former.facts is not None:
+            former.facts.drop_followers()
+        self.roles[name], self._processes[name] = role, process
+        self.became_active(name)
+
+    def _next_generator(self, name: str) -> np.random.Generator:
+        self._starts[name] += 1
+        generator = self._generators[name] = self._generator(name)
+        return generator
+
+    def _generator(self, name: str) -> np.random.Generator:
+        return seeds.generator(self._seed, "array", name, str(self._starts[name]))
+
+
+def _endpoint(name: str) -> Endpoint:
+    return Endpoint(name, f"sim:{name}", "", 0)

@@ -1,0 +1,54 @@
+"""Datacenters whose arrays have a standby, with frequent faults of their nodes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from cluster.simulated.world.world import SimulatedWorld
+from fusion import seeds
+from fusion.faults.distributions import Exponential, LogNormal
+from fusion.faults.kinds import FaultKind
+from fusion.faults.plan import Recurrence
+from fusion.spec import Datacenter
+from fusion.storage.pairs import least_lease_s
+
+#: They last about as long as a takeover, so that nodes return before, during and after one.
+ARRAY_NODE_FAULTS = {
+    FaultKind.ARRAY_NODE_CRASH: Recurrence(after=Exponential(90.0), lasts=LogNormal(3.0, 1.0)),
+    FaultKind.ARRAY_NODE_HANG: Recurrence(after=Exponential(90.0), lasts=LogNormal(3.0, 1.0)),
+    FaultKind.ARRAY_NODE_LOSS: Recurrence(after=Exponential(70.0), lasts=LogNormal(3.0, 1.0)),
+}
+
+#: Mean time between two planned switchovers.
+SWITCHOVER_S = 40.0
+
+
+def with_standby_arrays(datacenter: Datacenter, *names: str) -> Datacenter:
+    """Return ``datacenter`` with a standby for the arrays ``names``, by default for all."""
+    least_s = least_lease_s(
+        interval_s=datacenter.heartbeat_interval_s, renewal_s=datacenter.renewal_s
+    )
+    return replace(
+        datacenter,
+        arrays=tuple(
+            replace(array, standby=not names or array.name in names) for array in datacenter.arrays
+        ),
+        lease_s=max(datacenter.lease_s, least_s),
+    )
+
+
+async def switch_arrays(world: SimulatedWorld, seed: int, until_s: float) -> None:
+    """Ask random nodes of arrays to release their role, at random instants before ``until_s``."""
+    draw = seeds.generator(seed, "switchovers of arrays")
+    while True:
+        await world.clock.sleep(float(draw.exponential(SWITCHOVER_S)))
+        if world.clock.now() >= until_s:
+            return
+        name = str(draw.choice(world.datacenter.array_nodes))
+        pair = world.storage.pair_of(name)
+        if (
+            pair.is_up(name)
+            and not pair.processes[name].party.frozen
+            and pair.nodes[name].release()
+        ):
+            world.trace.note(world.clock.now(), f"{name} releases its role")
