@@ -440,6 +440,10 @@ ALARMS.register(
     cleared_by=("array.load",),
 )
 ALARMS.register(
+    "array.alone", WARNING, "an array has no standby for now", cleared_by=("array.alone",)
+)
+ALARMS.register("array.takeover", WARNING, "an array continues on its other node")
+ALARMS.register(
     "datastore.space",
     WARNING,
     "a datastore is nearly full",

@@ -301,6 +301,8 @@ class Wiring:
         if self._agents.arrays.specs:
             core.spawn(self._vms.volumes.keep_deleting())
             core.spawn(self._availability.detection.watch())
+        if self._agents.array_pairs is not None:
+            core.spawn(self._agents.array_pairs.run())
 
     def _handle_host_restart(self, host: Host) -> None:
         """Have all parts forget the last incarnation of ``host``."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from cluster.network import Network
 from cluster.vrm.agents.array_client import ArrayClient
+from cluster.vrm.agents.array_pairs import ArrayPairWatch
 from cluster.vrm.agents.client import AgentClient
 from cluster.vrm.agents.stale_copies import StaleCopies
 from cluster.vrm.core import Core
@@ -17,11 +18,12 @@ from fusion.spec import Datacenter
 
 @dataclass(frozen=True, slots=True)
 class Agents:
-    """Clients of hosts and arrays, and the copies to discard."""
+    """Clients of hosts and arrays, the copies to discard, and the watch of paired arrays."""
 
     client: AgentClient
     arrays: ArrayClient
     copies: StaleCopies
+    array_pairs: ArrayPairWatch | None = None
 
 
 def build(
@@ -43,4 +45,9 @@ def build(
         lost=lost,
     )
     arrays = ArrayClient(datacenter.arrays, network, limit_s=datacenter.renewal_s)
-    return Agents(client, arrays, StaleCopies(core, agents=client))
+    pairs = (
+        ArrayPairWatch(core, datacenter.arrays, network, datacenter.renewal_s)
+        if datacenter.array_nodes
+        else None
+    )
+    return Agents(client, arrays, StaleCopies(core, agents=client), pairs)

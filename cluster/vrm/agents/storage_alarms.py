@@ -12,7 +12,7 @@ from cluster.vrm.tasks.events import Severity, active_objects
 PATIENCE_S = 10.0
 
 
-class _Alarm:
+class ObjectAlarm:
     """Alarms of one kind, each about an object to which a condition applies."""
 
     def __init__(self, core: Core, kind: str) -> None:
@@ -38,8 +38,8 @@ class StorageAlarms:
 
     def __init__(self, core: Core) -> None:
         self._clock = core.clock
-        self._load = _Alarm(core, "array.load")
-        self._space = _Alarm(core, "datastore.space")
+        self._load = ObjectAlarm(core, "array.load")
+        self._space = ObjectAlarm(core, "datastore.space")
         self._overloaded_s: dict[str, float] = {}  # since when, by array
         self._nearly_full: dict[str, frozenset[str]] = {}  # datastores by array
 
