@@ -454,6 +454,7 @@ ALARMS.register(
 # The platform
 ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs remain for now")
 ALARMS.register("vrm.restarted", WARNING, "the VRM was restarted")
+ALARMS.register("vrm.takeover", WARNING, "the standby VRM has taken over from one that fell silent")
 
 # Measured: thresholds raise and clear them, and decide on their level.
 for _kind, _meaning, _number in (

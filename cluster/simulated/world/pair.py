@@ -207,5 +207,6 @@ class SimulatedPair(Generic[R]):
             times=self._times,
             make_role=make_role,
             lost_role=lost_role,
+            boot=process.stores.boot,
         )
         return node

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import sqlite3
 from functools import partial
 from io import BytesIO
@@ -13,6 +14,8 @@ class MemoryDisk:
 
     def __init__(self) -> None:
         self.images: dict[str, bytes] = {}
+        self.full = False
+        self.boots = 0  # restarts of its machine
 
 
 class _Store(sqlite3.Connection):
@@ -52,8 +55,22 @@ class SimulatedStores:
         image = self._disk.images.get(name)
         if image:
             store.deserialize(image)
+        if self._disk.full:
+            store.execute("PRAGMA query_only = 1")
         self._opened.append(store)
         return store
+
+    @property
+    def boot(self) -> str:
+        """Name of the present start of the machine."""
+        return str(self._disk.boots)
+
+    def set_full(self, full: bool) -> None:
+        """Let all writes fail from now on, or succeed again."""
+        self._disk.full = full
+        for store in self._opened:
+            if store.is_open:
+                store.execute(f"PRAGMA query_only = {full:d}")
 
     def image(self, name: str) -> bytes:
         """Return the committed data of a store, which may be open."""
@@ -66,6 +83,8 @@ class SimulatedStores:
         return BytesIO(self.image(name))
 
     def collect(self, name: str, part: bytes, *, first: bool) -> None:
+        if self._disk.full:
+            raise OSError(errno.ENOSPC, "No space left on device")
         if first:
             self._collected[name] = bytearray()
         self._collected[name] += part
