@@ -442,7 +442,7 @@ ALARMS.register(
 ALARMS.register(
     "array.alone", WARNING, "an array has no standby for now", cleared_by=("array.alone",)
 )
-ALARMS.register("array.takeover", WARNING, "an array continues on its other node")
+ALARMS.register("array.takeover", WARNING, "the standby of an array has taken over")
 ALARMS.register(
     "datastore.space",
     WARNING,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import heapq
+import sqlite3
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TypeVar
@@ -99,6 +100,19 @@ class Channels:
         due_s = max(due_s, self._clock.now())  # a timer may come a rounding error early
         if not self._under_way or self._under_way[0][0] > due_s:
             return
+        try:
+            results = self._commit_until(due_s)
+        except sqlite3.Error:
+            return  # the store has reported it, and the array ends without an answer
+        for outcome, result in results:
+            if outcome.done():
+                continue  # its caller no longer waits
+            if isinstance(result, FusionError):
+                outcome.set_exception(result)
+            else:
+                outcome.set_result(result)
+
+    def _commit_until(self, due_s: float) -> list[tuple[asyncio.Future[Any], object]]:
         results: list[tuple[asyncio.Future[Any], object]] = []
         with self._store.transaction():
             while self._under_way and self._under_way[0][0] <= due_s:
@@ -107,10 +121,4 @@ class Channels:
                     results.append((outcome, work()))
                 except FusionError as refusal:
                     results.append((outcome, refusal))
-        for outcome, result in results:
-            if outcome.done():
-                continue  # its caller no longer waits
-            if isinstance(result, FusionError):
-                outcome.set_exception(result)
-            else:
-                outcome.set_result(result)
+        return results

@@ -9,8 +9,9 @@ from fusion import seeds
 from fusion.faults.distributions import Exponential, LogNormal
 from fusion.faults.kinds import FaultKind
 from fusion.faults.plan import Recurrence
-from fusion.spec import Datacenter
+from fusion.spec import ClientSpec, Datacenter
 from fusion.storage.pairs import least_lease_s
+from tests.support.ha_world import disk_vm, stored
 
 #: They last about as long as a takeover, so that nodes return before, during and after one.
 ARRAY_NODE_FAULTS = {
@@ -35,6 +36,14 @@ def with_standby_arrays(datacenter: Datacenter, *names: str) -> Datacenter:
         ),
         lease_s=max(datacenter.lease_s, least_s),
     )
+
+
+def small_paired() -> Datacenter:
+    """Return two databases on an array with a standby; each gets five entries a second."""
+    names = ("db-1", "db-2")
+    clients = tuple(ClientSpec(f"of-{name}", name, every_s=0.2, time_limit_s=1.0) for name in names)
+    plain = stored([disk_vm(name) for name in names])
+    return with_standby_arrays(replace(plain, clients=clients))
 
 
 async def switch_arrays(world: SimulatedWorld, seed: int, until_s: float) -> None:

@@ -47,9 +47,9 @@ class ArrayPairWatch:
         roles = await asyncio.gather(*map(self._role, array.nodes))
         # A node that was cut off may still believe in an older term.
         term = max(role.term for role in roles)
-        for place, role in enumerate(roles):
+        for role in roles:
             if role.role in ACTIVE and role.term == term:
-                self._note_active(array, place)
+                self._note_switchover(array.name, role.last_switchover)
                 if role.role == PairRole.PAIRED:
                     self._alone.discard(array.name)
                 else:
@@ -66,16 +66,24 @@ class ArrayPairWatch:
             return replicas_pb2.NodeRole()
         return role
 
-    def _note_active(self, array: ArraySpec, place: int) -> None:
-        """Report another active node than before. That is stored, for the VRM may have been on the
+    def _note_switchover(self, array: str, last: replicas_pb2.Switchover) -> None:
+        """Report switchovers once. Their numbers are stored, for the VRM may have been on the
         machine that was lost.
         """
-        store, key = self._core.store, f"active node of {array.name}"
-        found = store.read("SELECT value FROM meta WHERE key = ?", (key,))
-        if found == [(place,)]:
-            return
-        with store.transaction():
-            store.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, place))
-            if found:
-                text = f"array {array.name} continues on its node {array.nodes[place]}"
-                self._core.events.emit(Severity.WARNING, "array.takeover", text, about=array.name)
+        events = self._core.events
+        with self._core.store.transaction():
+            if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
+                text = f"a node of array {array} fell silent; it continues on {last.target}"
+                events.emit(Severity.WARNING, "array.takeover", text, about=array)
+            if self._has_risen(f"switchovers of {array}", last.total_planned):
+                text = f"array {array} was switched over, and continues on {last.target}"
+                events.emit(Severity.INFO, "array.switchover", text, about=array)
+
+    def _has_risen(self, key: str, count: int) -> bool:
+        """Raise the stored counter ``key`` to ``count``; return whether it was lower."""
+        store = self._core.store
+        [(known,)] = store.read("SELECT ifnull(max(value), 0) FROM meta WHERE key = ?", (key,))
+        if count <= known:
+            return False
+        store.raise_counter(key, count - known)
+        return True

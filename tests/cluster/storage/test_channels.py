@@ -36,7 +36,6 @@ def test_nothing_is_acknowledged_before_it_is_committed(tmp_path: Path) -> None:
     async def scenario() -> None:
         loop = asyncio.get_running_loop()
         failed: asyncio.Future[BaseException] = loop.create_future()
-        loop.set_exception_handler(lambda *_: None)  # raised by the timer; the store reports it too
         store = ArrayStore.open(LiveStores(tmp_path), "san-1", failed.set_result)
         store._connection.executescript(
             "PRAGMA foreign_keys = ON; CREATE TABLE creditors (number INTEGER PRIMARY KEY);"
