@@ -73,7 +73,8 @@ class NodeMetrics(Collector):
         view, labels = self._view(), self._labels
         roles = {role.value: role is view.role for role in PairRole}
         text = "1 for the present role of a node of"
-        yield _family("fusion_node_role", f"{text} the VRM or of an array", labels, "role", roles)
+        # Targets of Prometheus have a label "role" of their own.
+        yield _family("fusion_node_state", f"{text} the VRM or of an array", labels, "state", roles)
         if labels["pair"] == VRM:
             few = {"datacenter": labels["datacenter"]}
             yield _family("fusion_vrm_node_role", f"{text} the VRM", few, "role", roles)

@@ -62,6 +62,7 @@ def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
     return (
         *_of_hosts(f'datacenter="{datacenter}"', times),
         *_of_the_vrm(datacenter, times),
+        *_of_pairs(f'datacenter="{datacenter}"', times),
         *_of_vms(f'datacenter="{datacenter}"', times),
         Alert(
             "FusionServiceDown",
@@ -154,6 +155,47 @@ def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
             f'up{{job="fusion-{datacenter}"}} == 0',
             "{{ $labels.process }} does not respond to scrapes",
             "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
+            times.settled,
+        ),
+    )
+
+
+def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    taken = f'fusion_node_last_takeover_seconds{{{of},kind="unplanned"}}'
+    return (
+        Alert(
+            "FusionNoStandby",
+            AlertSeverity.WARNING,
+            f'max by (datacenter, pair) (fusion_node_state{{{of},state="paired"}}) == 0',
+            "{{ $labels.pair }} has no standby",
+            "Only one node has its records, and must not be lost. The other one is down, cut off "
+            "or too slow; it joins by itself once that is over.",
+            times.settled,
+        ),
+        Alert(
+            "FusionStandbyLags",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, pair) (fusion_node_lag_seconds{{{of}}}) > {times.late}",
+            "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
+            "Answers wait for it. The active node goes on alone after half a lease, unless it "
+            "cannot reach the witness either.",
+            times.settled,
+        ),
+        Alert(
+            "FusionTakeover",
+            AlertSeverity.WARNING,
+            f"max by (datacenter) (fusion_vrm_clock_seconds{{{of}}}) - on (datacenter)"
+            f" group_right () max by (datacenter, pair) ({taken}) < {times.news}",
+            "The standby of {{ $labels.pair }} has taken over",
+            "The node that was active fell silent. Nothing that it had acknowledged is lost.",
+        ),
+        Alert(
+            "FusionNodeDiskFailed",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, pair, node) (fusion_node_disk_failed{{{of}}}) == 1",
+            "{{ $labels.node }} cannot write to its disk",
+            "It can be neither active nor the standby. Free space on its machine; the node then "
+            "joins by itself.",
             times.settled,
         ),
     )

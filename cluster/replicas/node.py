@@ -151,6 +151,7 @@ class PairNode:
             last_switchover=pb.Switchover(**self.last_switchover._asdict()),
             disk_error=self._disk_error,
             serves=replication is not None and replication.serves,
+            waits=seat.role in ACTIVE and not vrm_pair.may_act(seat, 0, self._clock.now()),
         )
         if replica is not None and seat.role not in ACTIVE:
             role.generation, role.stored = replica.generation, replica.stored
@@ -278,6 +279,8 @@ class PairNode:
     async def _follow(self, seats: SeatStore, witness: WitnessClient, replica: Replica) -> None:
         """Store the records of the active node, until this one gets its role."""
         replica.begin()
+        # At the launch, the first node is to get the role if it runs.
+        yields = self._names.node > self._names.other
         self.since_s, self._disk_error = self._clock.now(), ""
         try:
             while seats.seat.role not in ACTIVE:
@@ -292,7 +295,10 @@ class PairNode:
                             await replica.released.wait()
                     continue
                 present = await witness.read()
-                if present and vrm_pair.may_take(seats.seat, present, self._clock.now()):
+                if present and not present.number and yields:
+                    yields = False
+                    await self._clock.sleep(self._times.interval_s)
+                elif present and vrm_pair.may_take(seats.seat, present, self._clock.now()):
                     seats.set(vrm_pair.ask(seats.seat, Change.TAKE))
                 else:
                     await self._clock.sleep(self._times.interval_s)

@@ -236,6 +236,63 @@ _PLATFORM = PanelRow(
     ),
 )
 
+_PAIRS = PanelRow(
+    "Standbys of the VRM and of arrays",
+    (
+        States(
+            "Roles of nodes",
+            "Role of each node over time; gaps show that it was down.",
+            (
+                Query(
+                    f'sum by (node) (fusion_node_state{{{HERE}, state="standby"}})'
+                    f' + 2 * sum by (node) (fusion_node_state{{{HERE}, state="paired"}})'
+                    f' + 3 * sum by (node) (fusion_node_state{{{HERE}, state=~"alone|arming"}})',
+                    "{{node}}",
+                ),
+            ),
+            Unit.STATE,
+            states=(
+                ("joining", Colour.BUSY),
+                ("standby", Colour.IDLE),
+                ("active", Colour.GOOD),
+                ("alone", Colour.WARN),
+            ),
+        ),
+        Lines(
+            "Takeovers",
+            "Changes of the active node since the launch, planned or not.",
+            (
+                Query(
+                    f"max by (pair, kind) (fusion_node_takeovers_total{{{HERE}}})",
+                    "{{pair}}: {{kind}}",
+                ),
+            ),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Lag of standbys",
+            "Age of the oldest transaction that the standby has yet to store (emulated seconds).",
+            (Query(f"max by (pair) (fusion_node_lag_seconds{{{HERE}}})", "{{pair}}"),),
+            Unit.SECONDS,
+        ),
+        Lines(
+            "Wait for standbys",
+            "Mean wait of those answers and commands that had to wait for the standby (emulated "
+            "seconds).",
+            (
+                Query(
+                    "sum by (pair) (rate("
+                    f"fusion_node_gate_wait_seconds_total{{{HERE}}}[$__rate_interval]))"
+                    " / (sum by (pair) (rate("
+                    f"fusion_node_gate_waits_total{{{HERE}}}[$__rate_interval])) > 0)",
+                    "{{pair}}",
+                ),
+            ),
+            Unit.SECONDS,
+        ),
+    ),
+)
+
 _RESTARTS = Annotation(
     "VM restarted",
     f'ALERTS{{{HERE}, alertname="FusionVmRestarted", alertstate="firing"}}',
@@ -248,6 +305,6 @@ AVAILABILITY = Dashboard(
     "Availability and chaos",
     "Failures, recovery, and the effect on clients.",
     WITH_HOSTS,
-    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM),
+    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS),
     (*FAULTS, _RESTARTS),
 )

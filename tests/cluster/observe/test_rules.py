@@ -166,6 +166,10 @@ TROUBLE = {
     'fusion_datastore_guest_served_iops{%s,array="san-1",datastore="one"}': "100x60",
     'fusion_client_requests_total{%s,client="c-1",vm="web",outcome="answered"}': "0+5x60",
     'fusion_service_up{%s,service="shop"}': "0x60",
+    'fusion_node_state{%s,pair="vrm",node="vrm-1",state="paired"}': "0x60",
+    'fusion_node_lag_seconds{%s,pair="vrm",node="vrm-1"}': "9x60",
+    'fusion_node_disk_failed{%s,pair="vrm",node="vrm-1"}': "1x60",
+    'fusion_node_last_takeover_seconds{%s,pair="vrm",node="vrm-1",kind="unplanned"}': "290x60",
     'fusion_experiment_running{%s,experiment="calm"}': "1x60",
     'fusion_vrm_vms_due{%s,action="wake"}': "1x60",
     'fusion_vrm_vm_protected{%s,vm="i-00000001",vm_name="db"}': "0x60",
@@ -291,6 +295,33 @@ def test_the_vrm_is_down_while_it_answers_nobody_and_then_was_restarted(tmp_path
         "45s FusionVrmRestarted": {},
         "1m55s FusionVrmRestarted": {"datacenter": LAB},
         "3m25s FusionVrmRestarted": {},
+    }
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
+def test_a_pair_lags_has_a_takeover_and_is_then_without_a_standby(tmp_path: Path) -> None:
+    first, second = (f'{OF},pair="vrm",node="{node}"' for node in ("vrm-1", "vrm-2"))
+    series = {
+        f"fusion_vrm_clock_seconds{{{OF}}}": "0+5x60",
+        f'fusion_node_state{{{first},state="paired"}}': "1x11 0x48",
+        f'fusion_node_state{{{second},state="paired"}}': "0x35 1x24",
+        f"fusion_node_lag_seconds{{{first}}}": "0.001x5 2x5 0x48",
+        f"fusion_node_disk_failed{{{first}}}": "0x11 1x23 0x24",
+        f'fusion_node_last_takeover_seconds{{{second},kind="unplanned"}}': "_x12 60x48",
+    }
+    pair = {"pair": "vrm"}
+    expected = {
+        "20s FusionStandbyLags": NOBODY,
+        "50s FusionStandbyLags": pair,
+        "50s FusionNoStandby": NOBODY,
+        "50s FusionTakeover": NOBODY,
+        "90s FusionTakeover": pair,
+        "90s FusionNoStandby": pair,
+        "90s FusionNodeDiskFailed": {**pair, "node": "vrm-1"},
+        "4m FusionTakeover": NOBODY,
+        "4m FusionNoStandby": NOBODY,
+        "4m FusionNodeDiskFailed": NOBODY,
     }
     assert fires(tmp_path, series, expected) == ""
 

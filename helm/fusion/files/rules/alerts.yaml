@@ -70,6 +70,46 @@ groups:
     annotations:
       summary: '{{ $labels.process }} does not respond to scrapes'
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
+  - alert: FusionNoStandby
+    expr: max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) == 0
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: '{{ $labels.pair }} has no standby'
+      description: Only one node has its records, and must not be lost. The other one is down, cut off
+        or too slow; it joins by itself once that is over.
+  - alert: FusionStandbyLags
+    expr: max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
+      description: Answers wait for it. The active node goes on alone after half a lease, unless it cannot
+        reach the witness either.
+  - alert: FusionTakeover
+    expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
+      group_right () max by (datacenter, pair) (fusion_node_last_takeover_seconds{datacenter="@datacenter@",kind="unplanned"})
+      < @news@
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: The standby of {{ $labels.pair }} has taken over
+      description: The node that was active fell silent. Nothing that it had acknowledged is lost.
+  - alert: FusionNodeDiskFailed
+    expr: max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1
+    for: '@settled@'
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: '{{ $labels.node }} cannot write to its disk'
+      description: It can be neither active nor the standby. Free space on its machine; the node then
+        joins by itself.
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
       < @news@

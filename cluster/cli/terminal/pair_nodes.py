@@ -1,0 +1,126 @@
+"""Status and switchover of the nodes of a VRM or an array with a standby."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, TypeVar
+
+from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.columns import Column
+from cluster.live.network.clock import LiveClock
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run.run_state import RunState
+from cluster.replicas.switchover import PairClient, PairState
+from cluster.rpc.v1 import replicas_pb2 as pb
+from fusion.policy.vrm_pair import ACTIVE, PairRole
+
+T = TypeVar("T")
+
+
+def show_status(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
+    """Print the state of the pair of ``nodes``, whichever of them answer."""
+    show_state(_ask(run, nodes, title, lambda pair: pair.state(ask_witness=True)), json=json)
+
+
+def switch_over(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
+    """Let the standby of ``nodes`` take over. ``title`` names the pair: ``the VRM``."""
+    done = _ask(run, nodes, title, PairClient.switch)
+    if json:
+        output.document({"active": done.target, "last_switchover": _switchover_row(done)})
+    else:
+        print(f"{done.target} is active")
+
+
+def show_state(state: PairState, *, json: bool) -> None:
+    """Print ``state`` as a table with facts, or as a document."""
+    found = document(state)
+    if json:
+        output.document(found)
+        return
+    rows, console = found["nodes"], output.console()
+    since = ["-" if row["since_s"] is None else tables.clock(row["since_s"]) for row in rows]
+    columns = [
+        Column("NODE", [row["node"] for row in rows]),
+        Column("ROLE", [row["role"] for row in rows], coloured=True),
+        Column("SINCE", since),
+    ]
+    tables.show(console, columns, "")
+    console.print()
+    lag = "no standby"
+    if found["lag_records"] is not None:
+        lag = f"{found['lag_records']} transactions, {found['lag_s']:.3f} s"
+    facts = {
+        "Lag": lag if state.active else "no active node",
+        "Witness": "answers" if state.witness_answers else "answers no node; roles cannot change",
+        "Last switchover": _switchover_text(state),
+        **{f"Disk of {row['node']}": row["disk_error"] for row in rows if row["disk_error"]},
+    }
+    tables.show_facts(console, facts)
+
+
+def document(state: PairState) -> dict[str, Any]:
+    """Return ``state`` for JSON. There is a lag only while the active node has a standby."""
+    active, last = state.roles.get(state.active or ""), state.last_switchover
+    paired = active if active is not None and active.role == PairRole.PAIRED else None
+    return {
+        "active": state.active,
+        "standby": state.standby,
+        "lag_records": None if paired is None else paired.missing,
+        "lag_s": None if paired is None else paired.lag_s,
+        "witness_answers": state.witness_answers,
+        "switchovers": 0 if last is None else last.total,
+        "last_switchover": None if last is None else _switchover_row(last),
+        "nodes": [
+            {
+                "node": name,
+                "role": _word(state, name),
+                "term": None if role is None else role.term,
+                "since_s": None if role is None else role.since_s,
+                "missing_records": None if role is None else role.missing,
+                "disk_error": None if role is None else role.disk_error or None,
+            }
+            for name, role in state.roles.items()
+        ],
+    }
+
+
+def _switchover_row(it: pb.Switchover) -> dict[str, Any]:
+    return {"at_s": it.at_s, "from": it.source, "to": it.target, "planned": it.planned}
+
+
+def _switchover_text(state: PairState) -> str:
+    last = state.last_switchover
+    if last is None:
+        return "none" if any(role is not None for role in state.roles.values()) else "unknown"
+    kind = "planned" if last.planned else "not planned"
+    return f"at {tables.clock(last.at_s)} from {last.source} to {last.target}, {kind}"
+
+
+def _word(state: PairState, name: str) -> str:
+    role = state.roles[name]
+    if role is None:
+        return "down"
+    if role.role == PairRole.STANDBY and name != state.standby:
+        return PairRole.JOINING.value
+    if role.role not in ACTIVE:
+        return role.role
+    if name != state.active:
+        return "replaced"
+    if role.waits:
+        return "active, waiting"
+    return "active" if role.role == PairRole.PAIRED else "active, alone"
+
+
+def _ask(
+    run: RunState, nodes: Sequence[str], title: str, question: Callable[[PairClient], Awaitable[T]]
+) -> T:
+    async def ask() -> T:
+        network = LiveNetwork(run.addresses.__getitem__)
+        try:
+            return await question(PairClient(nodes, title, network, LiveClock(time.time(), 1.0)))
+        finally:
+            await network.close()
+
+    return asyncio.run(ask())
