@@ -15,7 +15,7 @@ from cluster.chaos.live.clients import (
     choose_clients,
     needs_own_gateway,
 )
-from cluster.chaos.live.invariants import violations
+from cluster.chaos.live.site_checks import violations_of_sites
 from cluster.chaos.retries import PATIENCE_S
 from cluster.chaos.runner import (
     READY_S,
@@ -36,6 +36,7 @@ from fusion.errors import FusionError
 from fusion.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.experiment.spec import Experiment
 from fusion.experiment.verdict import judge
+from fusion.second_site import sites_of
 from fusion.spec import Datacenter
 
 NOT_DONE = "It could not be carried out"
@@ -54,6 +55,8 @@ def difference(loaded: Loaded, running: Datacenter) -> str:
         ("arrays", wanted.arrays, running.arrays),
         ("networks", wanted.network, running.network),
         ("traffic", wanted.traffic, running.traffic),
+        ("sites", sites_of(wanted), sites_of(running)),
+        ("groups", wanted.site_groups, running.site_groups),
         ("clients", True, same_clients or not fixed_clients),
     ):
         if ours != theirs:
@@ -163,7 +166,7 @@ async def _run_once(loaded: Loaded, context: RunContext, *, disturbed: bool) -> 
         await settle(loaded.experiment, context)
         await wait_for_random_phase(loaded.experiment, context)
         run = await measure(loaded.experiment, context, disturbed=disturbed)
-        found = await violations(context.network, context.clock)
+        found = await violations_of_sites(context.datacenter, context.network, context.clock)
     except FusionError as problem:
         why = "It was interrupted." if context.interrupted() else f"{NOT_DONE}: {problem}."
         return Run((), {}, aborted=why)

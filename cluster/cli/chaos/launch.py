@@ -15,9 +15,11 @@ from cluster import datacenter_file
 from cluster.chaos.file import Loaded
 from cluster.chaos.live.clients import choose_clients
 from cluster.chaos.live.experiment import carry_out, difference
+from cluster.chaos.live.site_checks import check_sites
 from cluster.chaos.runner import ExperimentProgress
 from cluster.cli.chaos.by_hand import injecting
 from cluster.cli.launch.launcher_process import LauncherProcess
+from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.terminal import output
 from cluster.live.launch import ray_address
@@ -54,7 +56,10 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
     name = loaded.datacenter.name
     there = {run.datacenter: run for run in running() if processes.alive(run.launcher)}
     run = there.get(name)
+    second = loaded.datacenter.second_site
     if run is None:
+        if second is not None and second.datacenter.name in there:
+            raise _site_in_use(second.datacenter.name, "runs without its first site")
         return _Place(name)
     other = difference(loaded, load_datacenter(Path(run.folder)))
     if other:
@@ -65,8 +70,17 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
         why = "runs without namespaces"
     else:
         return _Place(name, run)
+    if second is not None:  # faults name the sites
+        raise _site_in_use(name, why)
     free = next(f"{name}-{k}" for k in count(2) if f"{name}-{k}" not in there)
     return _Place(free, None, why)
+
+
+def _site_in_use(name: str, why: str) -> Refused:
+    return Refused(
+        f"the running datacenter {name} {why}, and the experiment needs its name for a site; shut "
+        "it down with 'fusion down'"
+    )
 
 
 def check_launch(loaded: Loaded, speed: float | None) -> None:
@@ -74,6 +88,8 @@ def check_launch(loaded: Loaded, speed: float | None) -> None:
     one still to be launched.
     """
     run = _place_of(loaded, speed).run
+    if run is not None:
+        asyncio.run(check_sites(run))
     if speed is not None and run is None:
         datacenter_file.load(
             loaded.experiment.scenario,
@@ -172,7 +188,7 @@ async def _datacenter(
     replaced = {**loaded.replaced, "clients": client_entries(loaded.datacenter.clients)}
     if place.why:
         replaced |= {"datacenter": name, "first_port": None}
-    launcher = LauncherProcess([*arguments, "--replace", json.dumps(replaced)], detached=False)
+    launcher = SiteLaunchers([*arguments, "--replace", json.dumps(replaced)], detached=False)
     try:
         yield await _launched(launcher, interrupted)
     finally:

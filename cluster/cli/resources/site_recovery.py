@@ -27,6 +27,7 @@ from cluster.cli.terminal.submission import (
 )
 from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.live.run.run_state import find
+from cluster.live.run.site_gateway import gateway_address, start_gateway
 from cluster.live.run.site_record import site_record, update_site_record
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import sites_pb2 as pb
@@ -232,7 +233,24 @@ def _take_over(target: GroupAt, options: SubmitOptions, *, force: bool, discard:
             return f"{text}, from a copy that was {age} old; what came after that is lost"
         return text
 
+    if force and not target.site.answers:
+        asyncio.run(_continue_clients(target))
     _submit(target, "FailOverGroup", request, options, done)
+
+
+async def _continue_clients(target: GroupAt) -> None:
+    """Have the clients of the other site go on, if their gateway has ended with it."""
+    run = find(target.name)
+    gateway = start_gateway(run)
+    if gateway is None:
+        return
+    while gateway.poll() is None and not gateway_address(run):  # noqa: ASYNC110
+        await asyncio.sleep(POLL_S)
+    lost = target.site.other
+    if gateway_address(run):
+        output.note(f"the clients of {lost} go on; see 'fusion client list -d {target.name}'")
+    else:
+        output.warning(f"the clients of {lost} cannot go on; see {run.folder}/logs")
 
 
 def _submit(

@@ -11,6 +11,7 @@ from cluster.cli.terminal.exits import Unreachable
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version
+from cluster.live.run.site_gateway import gateway_address
 from cluster.network import Plane
 from cluster.parties import GATEWAY
 from cluster.rpc.errors import NO_ANSWER, error_of
@@ -26,25 +27,31 @@ async def read_clients(
 ) -> list[pb.ReadClientsReply.Client]:
     """Return the record of each client of ``run``; a datacenter without clients has no gateway.
 
+    They include those that have come from a site that is lost.
+
     Raises ``Unreachable`` where the gateway does not answer, ``NothingRuns`` where ``run`` has
     ended.
     """
     if not processes.alive(run.launcher):
         raise killed(run)
-    address = run.addresses.get(GATEWAY)
-    if address is None:
-        return []
-    network = LiveNetwork(lambda _: address)
     request = pb.ReadClientsRequest(verify=verify, gaps=gaps)
+    addresses = filter(None, (run.addresses.get(GATEWAY), gateway_address(run)))
+    return [client for address in addresses for client in await _read(run, address, request)]
+
+
+async def _read(
+    run: RunState, address: str, request: pb.ReadClientsRequest
+) -> list[pb.ReadClientsReply.Client]:
+    network = LiveNetwork(lambda _: address)
     try:
         channel = network.channel(GATEWAY, Plane.SERVICE)
         await asyncio.wait_for(channel.channel_ready(), CONNECT_TIMEOUT_S)
         reply = await GatewayStub(channel).ReadClients(request, timeout=CALL_TIMEOUT_S)
     except TimeoutError:
-        raise _unreachable(run) from None
+        raise _unreachable(run, address) from None
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
-            raise _unreachable(run) from failure
+            raise _unreachable(run, address) from failure
         if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
             raise launched_by_other_version(run.datacenter) from failure
         raise error_of(failure) from failure
@@ -53,8 +60,8 @@ async def read_clients(
     return list(reply.clients)
 
 
-def _unreachable(run: RunState) -> Unreachable:
+def _unreachable(run: RunState, address: str) -> Unreachable:
     return Unreachable(
-        f"the gateway of {run.datacenter} at {run.addresses[GATEWAY]} does not answer; "
+        f"the gateway of {run.datacenter} at {address} does not answer; "
         f"see {run.folder}/logs/{GATEWAY}.jsonl"
     )

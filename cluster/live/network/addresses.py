@@ -47,17 +47,20 @@ class AddressBook:
         known = {**self._given, **self._addresses}
         return frozenset(each for each, where in known.items() if where == address)
 
+    @property
+    def nobody(self) -> str:
+        """Address of parties that are away."""
+        return f"unix:{self._file.parent.parent / _NOBODY}"
+
     def _elsewhere(self, party: str, site: str) -> str:
-        home = self._file.parent.parent
-        nobody = f"unix:{home / _NOBODY}"
         if ":" in site:
-            return site if self._secure or is_loopback(site) else nobody
+            return site if self._secure or is_loopback(site) else self.nobody
         if site not in self._sites:
-            self._sites[site] = AddressBook(home / site / self._file.name, {})
+            self._sites[site] = AddressBook(self._file.parent.parent / site / self._file.name, {})
         try:
             return self._sites[site](party)
         except NotFound:
-            return nobody
+            return self.nobody
 
     def _refresh(self) -> None:
         try:

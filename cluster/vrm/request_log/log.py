@@ -191,7 +191,8 @@ def _request_id(request: Any) -> str:
     fields = request.DESCRIPTOR.fields_by_name
     if "request_id" in fields:
         return str(request.request_id)
-    return str(request.order.request_id) if "order" in fields else ""
+    wraps_order = "order" in fields and fields["order"].message_type is not None
+    return str(request.order.request_id) if wraps_order else ""
 
 
 async def _with_first(requests: AsyncIterator[Message], kept: list[Message]) -> Any:

@@ -76,7 +76,7 @@ ACCOUNTS = frozenset(_full_names({"Accounts": "SaveUser DeleteUser SaveRole Dele
 OF_PARTIES = frozenset(
     _full_names(
         {
-            "GroupCopies": "BeginCopy WriteCopy CompleteCopy",
+            "GroupCopies": "CheckCopy BeginCopy WriteCopy CompleteCopy",
             "NetworkUpdates": "ReadChanges",
             "Peers": "FindPeers",
             "Registry": "Register Report",
