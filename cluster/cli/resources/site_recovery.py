@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Annotated, Any
@@ -15,31 +15,35 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.exits import Unreachable
 from cluster.cli.terminal.options import DatacenterName, Json, duration
-from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.rows import ENDED, Row, task_status
 from cluster.cli.terminal.site_client import GroupAt, Sites, site_status, sites_call
-from cluster.cli.terminal.site_rows import group_row
+from cluster.cli.terminal.site_rows import group_row, recovery_lines, recovery_row
 from cluster.cli.terminal.submission import (
+    Send,
     SubmissionOutcome,
     SubmitOptions,
     submit,
     submits_tasks,
     watch,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
+from cluster.cli.terminal.task_lines import task_lines
 from cluster.live.run.run_state import find
 from cluster.live.run.site_gateway import gateway_address, start_gateway
 from cluster.live.run.site_record import site_record, update_site_record
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.recoveries_pb2 import ListRecoveriesRequest
+from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.errors import FusionError, Refused
 from fusion.policy.sites import SiteRole
-from fusion.units import format_count, format_duration
 
 POLL_S = 0.2
 #: Wall time in which a site that has returned learns the state of its groups.
 LEARNT_S = 15.0
+
+#: Kinds of the tasks that start a group, by whether that is a test.
+_KINDS = {False: "site.fail-over", True: "site.test"}
 
 Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the group.")]
 Force = Annotated[
@@ -103,7 +107,7 @@ def try_recovery(
     if target is None:
         raise Unreachable(f"{places[0].site.other} has the copies of {group}, and does not answer")
     request = pb.TestGroupRequest(request_id=uuid.uuid4().hex, group=group, keep_s=keep_s)
-    _submit(target, "TestGroup", request, options, lambda task: f"tested at {target.name}")
+    _submit(target, "TestGroup", request, options, f"tested at {target.name}")
 
 
 @submits_tasks
@@ -119,7 +123,7 @@ def unprotect(
     places = asyncio.run(_places(options.datacenter, group))
     target = _chosen(places, options.datacenter) or places[0]
     request = pb.UnprotectGroupRequest(request_id=uuid.uuid4().hex, group=group, force=force)
-    _submit(target, "UnprotectGroup", request, options, lambda _: "not copied from now on")
+    _submit(target, "UnprotectGroup", request, options, "not copied from now on")
 
 
 def discard(group: Group, datacenter: DatacenterName = None, json: Json = False) -> None:
@@ -226,16 +230,9 @@ def _take_over(target: GroupAt, options: SubmitOptions, *, force: bool, discard:
         request_id=uuid.uuid4().hex, group=group.name, force=force, discard=discard
     )
 
-    def done(task: vrm.Task) -> str:
-        text = f"served by {target.name} after {took(task)} ({format_count(len(group.vms), 'VM')})"
-        if force and not target.site.answers and group.seat.role == SiteRole.FOLLOWING:
-            age = format_duration(round(group.age_s))
-            return f"{text}, from a copy that was {age} old; what came after that is lost"
-        return text
-
     if force and not target.site.answers:
         asyncio.run(_continue_clients(target))
-    _submit(target, "FailOverGroup", request, options, done)
+    _submit(target, "FailOverGroup", request, options, f"served by {target.name}")
 
 
 async def _continue_clients(target: GroupAt) -> None:
@@ -253,32 +250,38 @@ async def _continue_clients(target: GroupAt) -> None:
         output.warning(f"the clients of {lost} cannot go on; see {run.folder}/logs")
 
 
-def _submit(
-    at: GroupAt, method: str, request: Any, options: SubmitOptions, done: Callable[[vrm.Task], str]
-) -> None:
+def _submit(at: GroupAt, method: str, request: Any, options: SubmitOptions, done: str) -> None:
     """Request a task about a group at one site, and print its outcome."""
+    name = at.group.name
 
-    def sender(client: VrmClient) -> Any:
+    def sender(client: VrmClient) -> Send:
         return lambda _: client.call(getattr(SitesStub(client.channel), method), request)
 
     async def describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
-        lines = task_lines(outcome, done)
-        if method == "TestGroup" and not outcome.failures:
-            lines += [f"  {text}" for text in await _messages(client, outcome)]
-        return lines
+        recovery = await _recovery(client, outcome)
+        if recovery is None or outcome.failures:
+            return task_lines(outcome, lambda _: done)
+        return list(recovery_lines(recovery, f"{name}: {done}"))
 
     async def details(client: VrmClient, outcome: SubmissionOutcome) -> Row:
         groups = Sites([await site_status(at.name)], {}).groups()
-        rows = (group_row(places) for places in groups if places[0].group.name == at.group.name)
-        messages = await _messages(client, outcome)
-        return {"site": at.name, "group": next(rows, None), "messages": messages}
+        rows = (group_row(places) for places in groups if places[0].group.name == name)
+        recovery = await _recovery(client, outcome)
+        return {"site": at.name, "group": next(rows, None), "recovery": recovery}
 
     options = replace(options, datacenter=at.name)
-    submit("group", [at.group.name], sender, describe, options, read_details=details)
+    submit("group", [name], sender, describe, options, read_details=details)
 
 
-async def _messages(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
-    """Return the events that report the result of the tasks."""
-    kinds = {task.id: task.kind for task in outcome.tasks}
-    events = client.events(0, follow=False)
-    return [event.message async for event in events if kinds.get(event.task) == event.kind]
+async def _recovery(client: VrmClient, outcome: SubmissionOutcome) -> Row | None:
+    """Return the start of VMs that the task of ``outcome`` has carried out, if it has ended."""
+    for task in outcome.tasks:
+        if task_status(task) not in ENDED:
+            continue
+        request = ListRecoveriesRequest(group=task.entity)
+        reply = await client.call(RecoveriesStub(client.channel).ListRecoveries, request)
+        for recovery in reversed(reply.recoveries):
+            is_test = recovery.kind == "test"
+            if recovery.ended_s >= task.started_s and task.kind == _KINDS[is_test]:
+                return recovery_row(recovery)
+    return None

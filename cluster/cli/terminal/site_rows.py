@@ -8,8 +8,12 @@ from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.site_client import GroupAt, Sites
 from cluster.rpc.v1 import sites_pb2 as pb
+from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.policy.sites import SiteRole, owns
 from fusion.units import format_duration, format_size
+
+#: VMs of one step that a line names; the rest are counted.
+VMS_NAMED = 6
 
 #: State of a group whose copies are as they should be.
 PROTECTED = "protected"
@@ -120,3 +124,44 @@ def group_remarks(row: Row) -> Iterator[str]:
         )
     elif row["reason"]:
         yield f"{name}: {row['reason']}"
+
+
+def recovery_row(recovery: Recovery) -> Row:
+    """Return a start of a group as ``--json`` prints it; times count from the order."""
+
+    def after(instant_s: float) -> float | None:
+        return instant_s - recovery.began_s if instant_s >= 0 else None
+
+    return {
+        "kind": recovery.kind,
+        "took_s": after(recovery.ended_s),
+        "bound_s": recovery.bound_s or None,
+        "copy_age_s": max(recovery.began_s - recovery.copy_s, 0.0),
+        "steps": [
+            {
+                "vms": list(step.vms),
+                "started_s": after(step.started_s),
+                "answered_s": after(step.answered_s),
+            }
+            for step in recovery.steps
+        ],
+        "problem": recovery.problem or None,
+    }
+
+
+def recovery_lines(row: Row, title: str) -> Iterator[str]:
+    """Yield the result of a start of a group, and a line for each step."""
+    bound = f" (at most {format_duration(row['bound_s'])} expected)" if row["bound_s"] else ""
+    copy = f"from a copy that was {format_duration(round(row['copy_age_s']))} old"
+    loss = {
+        "forced": f"{copy}; what came after that is lost",
+        "test": f"{copy}; the VMs of the test are removed",
+    }.get(row["kind"], "nothing is lost")
+    yield f"{title} after {format_duration(row['took_s'])}{bound}"
+    for number, step in enumerate(row["steps"], 1):
+        more = len(step["vms"]) - VMS_NAMED
+        names = ", ".join(step["vms"][:VMS_NAMED]) + (f" and {more} more" if more > 0 else "")
+        at_s = step["answered_s"]
+        when = "no answer" if at_s is None else f"answered after {format_duration(at_s)}"
+        yield f"  {number}. {names}: {when}"
+    yield f"  {loss}"

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from cluster.live.run.run_state import read
-from cluster.parties import SITE_MARK
+from cluster.parties import SITE_MARK, VRM
 from fusion.errors import FusionError, NotFound
 
 #: Socket in the folder of all datacenters that is never created: calls to it fail at once.
@@ -18,8 +18,8 @@ class AddressBook:
 
     Machines without that file use the addresses given at the start.
 
-    ``party@site`` is a party of another datacenter on this machine, and ``party@host:port`` one at
-    that address, which has to be on loopback unless calls are ``secure``. Such parties may come and
+    ``party@site`` is a party of another datacenter on this machine, and ``vrm@host:port`` its VRM
+    at that address, which has to be on loopback unless calls are ``secure``. Such parties come and
     go, so that those without an address are silent, not unknown.
     """
 
@@ -54,7 +54,7 @@ class AddressBook:
 
     def _elsewhere(self, party: str, site: str) -> str:
         if ":" in site:
-            return site if self._secure or is_loopback(site) else self.nobody
+            return site if party == VRM and (self._secure or is_loopback(site)) else self.nobody
         if site not in self._sites:
             self._sites[site] = AddressBook(self._file.parent.parent / site / self._file.name, {})
         try:
