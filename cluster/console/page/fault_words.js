@@ -50,7 +50,8 @@ export function wordsOf({ kind, effect = "" }) {
 
 /** What can fail, in words. @type {{ [role: string]: string }} */
 export const ROLES = { host: "Host", vm: "VM", rack: "Rack", uplink: "Uplink", physical_switch: "Switch",
-  datastore: "Datastore", array: "Storage array", vrm: "Manager", gateway: "Gateway", arbiter: "Arbiter" };
+  datastore: "Datastore", array: "Storage array", vrm: "Manager", gateway: "Gateway", arbiter: "Arbiter",
+  vrm_node: "Node of the manager", array_node: "Node of an array", site: "Site" };
 
 /** @type {{ [name: string]: string }} */
 const OWN = { vrm: "the manager (VRM)", gateway: "the gateway of clients", arbiter: "the arbiter" };
