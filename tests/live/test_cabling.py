@@ -142,7 +142,6 @@ def cables() -> Iterator[Cables]:
     hosts = [replace(spec, name=name) for name in ("cna-01", "cna-02")]
     layout = ProcessLayout(
         vrm=PinnedProcess("vrm", 17000, 17001),
-        vrm_nodes=(),
         arrays=(),
         gateway=None,
         bmc_port=17002,

@@ -153,7 +153,7 @@ class Launched:
 
         return asyncio.run(ask())
 
-    def fusion(self, *words: str) -> subprocess.CompletedProcess[str]:
+    def fusion(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
         """Run a command of an operator as a process."""
         return subprocess.run(
             [sys.executable, "-c", "from cluster.cli.entry import main; main()", *words],
@@ -161,7 +161,7 @@ class Launched:
             text=True,
             timeout=120,
             check=False,
-            env={**os.environ, "FUSION_HOME": str(self.home)},
+            env={**os.environ, "FUSION_HOME": str(self.home), **variables},
         )
 
     def told(self, *words: str) -> Any:

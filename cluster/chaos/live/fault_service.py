@@ -13,6 +13,7 @@ import grpc
 from cluster.chaos.chosen_fault import check_switch, chosen_fault
 from cluster.chaos.injector import Health
 from cluster.chaos.live.injector import HealResult, LiveInjector
+from cluster.chaos.live.site_faults import with_sites
 from cluster.live.run.fault_book import WrittenFault
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
@@ -59,7 +60,7 @@ class FaultService:
 
     @cached_property
     def parties(self) -> Parties:
-        return Parties.of(self._datacenter)
+        return with_sites(Parties.of(self._datacenter), self._run)
 
     @cached_property
     def kinds(self) -> tuple[FaultKind, ...]:

@@ -5,12 +5,14 @@ end.
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from cluster.chaos.injector import Health
 from cluster.chaos.live.machines import FaultHandler, LiveHangs, LiveHostCrashes, LiveRoleCrashes
 from cluster.chaos.live.network_faults import UplinkFaultHandler
 from cluster.chaos.live.nodes import NodeLosses
+from cluster.chaos.live.pair_nodes import PairNodeLosses
 from cluster.chaos.live.process_faults import (
     ACKNOWLEDGED_S,
     GuestFaultHandler,
@@ -20,7 +22,7 @@ from cluster.chaos.live.process_faults import (
 )
 from cluster.chaos.live.process_lookup import ProcessLookup
 from cluster.chaos.live.reboots import Reboots
-from cluster.chaos.live.vrm_nodes import VrmNodeLosses
+from cluster.chaos.live.site_faults import SiteFaults
 from cluster.live.network.clock import LiveClock
 from cluster.live.run.fault_book import FaultBook, WrittenFault
 from cluster.live.run.fault_watch import POLL_S
@@ -69,6 +71,7 @@ class LiveInjector:
                 pending="no array has the datastore {targets}; 'fusion status' shows what runs",
                 missed="is on no array that answers",
             ),
+            FaultSort.SITE: SiteFaults(run, partial(LiveInjector, ownerless=ownerless)),
             FaultSort.UPLINK: UplinkFaultHandler(lookup, self._book),
             FaultSort.PORT: RoleFaultHandler(
                 lookup,
@@ -78,6 +81,7 @@ class LiveInjector:
             ),
         }
         crashes, hangs = LiveRoleCrashes(lookup, self._book), LiveHangs(lookup)
+        losses = PairNodeLosses(lookup, self._book, network)
         blackouts = LiveHostCrashes(lookup, self._book, network)
         self._processes: dict[FaultKind, FaultHandler] = {
             FaultKind.HOST_CRASH: blackouts,
@@ -93,7 +97,10 @@ class LiveInjector:
             FaultKind.GATEWAY_HANG: hangs,
             FaultKind.VRM_NODE_CRASH: crashes,
             FaultKind.VRM_NODE_HANG: hangs,
-            FaultKind.VRM_NODE_LOSS: VrmNodeLosses(lookup, self._book, network),
+            FaultKind.VRM_NODE_LOSS: losses,
+            FaultKind.ARRAY_NODE_CRASH: crashes,
+            FaultKind.ARRAY_NODE_HANG: hangs,
+            FaultKind.ARRAY_NODE_LOSS: losses,
         }
 
     def offers(self, kind: FaultKind) -> bool:

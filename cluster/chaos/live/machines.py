@@ -198,7 +198,8 @@ class LiveRoleCrashes:
         found = [(target, self._lookup.process(target)) for target in fault.targets]
         for target, process in found:
             if process is None:
-                raise Refused(f"{target} has no living process that could be killed")
+                where = " on this machine" if self._lookup.run.supervisor else ""
+                raise Refused(f"{target} has no living process{where} that could be killed")
         return tuple(process for _, process in found if process is not None)
 
     async def begin(self, written: WrittenFault) -> None:
@@ -225,7 +226,9 @@ class LiveRoleCrashes:
         names = ", ".join(targets)
         if any(map(alive, written.victims)):
             return Health(False, f"{names} lives", targets)
-        back = tuple(target for target in targets if self._lookup.process(target))
+        # A standby that has taken over is not the node that was killed.
+        killed = dict(zip(targets, (victim.what for victim in written.victims), strict=False))
+        back = tuple(each for each in targets if self._lookup.process(killed.get(each, each)))
         if len(back) == len(targets):
             return Health(False, f"{names} is back before its time", back)
         return Health(True, f"{names} is dead", back)

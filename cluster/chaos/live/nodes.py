@@ -29,7 +29,8 @@ class NodeLosses:
     """Losses of the nodes that carry the targets. At the end, the hosts are switched on on other
     nodes.
 
-    The node of the VRM cannot be lost, because nothing could be measured without it.
+    The node of the VRM cannot be lost, because nothing could be measured without it. With a
+    supervisor, that holds for the node of this machine's relay instead.
     """
 
     def __init__(self, lookup: ProcessLookup, network: Network) -> None:
@@ -89,6 +90,14 @@ class NodeLosses:
         raylet = parent(process, RAYLET) if process is not None else None
         if raylet is None:
             raise Refused(f"{host} is on no Ray node of this machine; end its node where it is")
+        run = self._lookup.run
+        if run.supervisor:
+            if parent(run.launcher, RAYLET) == raylet:
+                raise Refused(
+                    f"{host} is on the Ray node of this machine's relay, which is to stay; take "
+                    "another"
+                )
+            return raylet
         vrm = self._lookup.process(VRM)
         if vrm is None:
             raise Refused("the VRM is down, and its Ray node cannot be lost; wait until it is up")
@@ -101,7 +110,8 @@ class NodeLosses:
         return sorted({name for each in written.victims for name in self._hosts_in(each)})
 
     def _hosts_in(self, process: RecordedProcess) -> Iterator[str]:
-        if process.what == RAYLET:
+        nodes = (node for pair in self._lookup.run.nodes.values() for node in pair)
+        if process.what in (RAYLET, *nodes):
             return
         names = self._lookup.sharing(process.what)
         yield from (

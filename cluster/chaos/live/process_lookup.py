@@ -8,7 +8,6 @@ from pathlib import Path
 from cluster.clock import Clock
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RecordedProcess, RunState, read
-from cluster.parties import VRM
 from fusion.errors import FusionError, NotFound
 
 _POLL_S = 0.05
@@ -33,16 +32,18 @@ class ProcessLookup:
             raise FusionError("the datacenter has ended") from error
 
     def sharing(self, name: str) -> frozenset[str]:
-        """Return all parties that share the process of ``name``. Raises ``NotFound``."""
-        addresses = self.run.addresses
+        """Return all parties that share a process with ``name``. Raises ``NotFound``."""
+        run = self.run
+        addresses = run.addresses
         if name not in addresses:
             raise NotFound(f"this datacenter has no party called {name}")
-        return frozenset(each for each, where in addresses.items() if where == addresses[name])
+        same = (each for each, where in addresses.items() if where == addresses[name])
+        return frozenset((*same, *run.nodes.get(name, ())))
 
     def process(self, name: str) -> RecordedProcess | None:
         """Return the living process of ``name``; None if there is none on this machine."""
         run = self.run
-        names = {run.active_vrm} if name == VRM and run.active_vrm else self.sharing(name)
+        names = {run.active_nodes[name]} if name in run.active_nodes else self.sharing(name)
         living = (each for each in run.processes if each.what in names and alive(each))
         return next(living, None)
 

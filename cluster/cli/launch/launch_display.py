@@ -50,6 +50,7 @@ class LaunchDisplay:
         self._spinner = Spinner("dots", style="cyan")
         self._last_line_s = 0.0
         self._over = False
+        self._site = ""
         self.shortfall = ""  # VMs that did not start, though the datacenter is up
         self._live = (
             Live(console=console, get_renderable=self.render, refresh_per_second=8)
@@ -79,6 +80,10 @@ class LaunchDisplay:
     def update(self, progress: LaunchProgress) -> None:
         """Apply ``progress`` and show it."""
         now = time.monotonic()
+        if progress.site and not self._site:
+            self._site = progress.site
+            self._stages = {step: Stage() for step in TITLES}
+            self._console.print(f"launching the second site, {progress.site}", markup=False)
         vms = self._stages[LaunchStep.VMS]
         if progress.step is LaunchStep.UP and vms.done < vms.of:
             self.shortfall = progress.text

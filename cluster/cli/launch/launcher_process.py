@@ -87,6 +87,19 @@ class LauncherProcess:
             await asyncio.sleep(_POLL_S)
         return code
 
+    @property
+    def is_over(self) -> bool:
+        """Whether the launcher has ended, and no supervisor goes on in its place."""
+        if self.exit_code is None:
+            return False
+        run = self.run()
+        return run is None or not run.supervisor
+
+    async def wait_until_over(self) -> None:
+        """Wait until the datacenter has ended."""
+        while not self.is_over:  # noqa: ASYNC110
+            await asyncio.sleep(_POLL_S)
+
     def last_error_line(self) -> str:
         """Return the last line that the launcher wrote to standard error."""
         self._errors.seek(0)
@@ -96,7 +109,7 @@ class LauncherProcess:
     def run(self) -> RunState | None:
         """Return the record of the datacenter that it launches, if there is one yet."""
         for state in run_state.running():
-            if state.launcher.pid == self.pid:
+            if self.pid in (state.launcher.pid, state.launched_by):
                 return state
         return None
 
@@ -110,8 +123,11 @@ class LauncherProcess:
             except TimeoutError:
                 self._process.kill()
                 await self.wait_until_ended()
-        recorded = self.run() or recorded
-        if recorded is not None:
+        last = self.run()
+        recorded = last or recorded
+        if last is not None and last.supervisor:
+            await asyncio.to_thread(processes.shut_down, last)
+        elif recorded is not None:
             await asyncio.to_thread(processes.remove_leftovers, recorded)
 
     @property

@@ -258,6 +258,12 @@ class VrmClient:
 
 def killed(run: RunState) -> NothingRuns:
     """Return the error for a datacenter whose launcher was killed and could not clean up."""
+    if run.supervisor:
+        return NothingRuns(
+            f"datacenter {run.datacenter} has no relay on this machine; it gets one within seconds "
+            f"once a node of its Ray ({run.ray_address}) runs here; if that Ray has ended, clean "
+            f"up with 'fusion down -d {run.datacenter}'"
+        )
     return NothingRuns(
         f"datacenter {run.datacenter} is not running: its launcher (pid {run.launcher.pid}) "
         f"was killed; clean up with 'fusion down -d {run.datacenter}'"

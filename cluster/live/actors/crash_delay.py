@@ -23,6 +23,8 @@ _CRASHES = (
     FaultKind.GATEWAY_CRASH,
     FaultKind.VRM_NODE_CRASH,
     FaultKind.VRM_NODE_LOSS,
+    FaultKind.ARRAY_NODE_CRASH,
+    FaultKind.ARRAY_NODE_LOSS,
 )
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ssl
 import threading
 from collections.abc import Callable, Iterable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -47,7 +46,7 @@ class Exporter:
             ) from error
         if tls is not None and host != "127.0.0.1":
             # The handshake runs in the request's thread, so a silent client does not block others.
-            self._server.socket = _context(tls).wrap_socket(
+            self._server.socket = tls.server_context().wrap_socket(
                 self._server.socket, server_side=True, do_handshake_on_connect=False
             )
         threading.Thread(target=self._server.serve_forever, name="metrics", daemon=True).start()
@@ -61,15 +60,6 @@ class _Server(ThreadingHTTPServer):
     def server_bind(self) -> None:
         # The inherited method looks up the host name, which can take seconds.
         TCPServer.server_bind(self)
-
-
-def _context(tls: Tls) -> ssl.SSLContext:
-    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=tls.ca)
-    context.load_cert_chain(tls.certificate, tls.key)
-    context.verify_mode = ssl.CERT_REQUIRED
-    # Default since Python 3.13, but it refuses certificate authorities that gRPC accepts.
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    return context
 
 
 def _handler(

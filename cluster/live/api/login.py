@@ -27,10 +27,9 @@ class Login:
     password: str
 
 
-def write(folder: Path) -> Login:
-    """Write the login of the run in ``folder``, and return it."""
-    password = os.environ.get(PASSWORD_VARIABLE) or secrets.token_urlsafe(12)
-    login = Login(USER, password)
+def write(folder: Path, login: Login | None = None) -> Login:
+    """Write the login of the run in ``folder``, by default a new one, and return it."""
+    login = login or Login(USER, os.environ.get(PASSWORD_VARIABLE) or secrets.token_urlsafe(12))
     private_files.write(folder / FOLDER / _FILE, json.dumps(asdict(login)).encode())
     return login
 

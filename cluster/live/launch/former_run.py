@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 
@@ -36,13 +36,19 @@ def _counters(file: Path) -> list[tuple[str, int]]:
         return []
 
 
-def number_after_former_run(folder: Path, planned_vms: int, nodes: Sequence[str] = ()) -> None:
+def number_after_former_run(
+    folder: Path,
+    planned_vms: int,
+    nodes: Sequence[str] = (),
+    former: Mapping[str, int] | None = None,
+) -> None:
     """Make the VRM of the new run in ``folder`` go on with the numbers of the run before.
 
-    With a standby, each of its ``nodes`` has a store in a folder of its own.
+    With a standby, each of its ``nodes`` has a store in a folder of its own. ``former`` has the
+    counters of that run if they are not those of this machine alone.
     """
-    former = former_counters(folder)
+    former = former_counters(folder) if former is None else former
     for place in [folder / node for node in nodes] or [folder]:
         store = VrmStore.open(LiveStores(place), failed=lambda _: None)
         with closing(store):
-            store.continue_numbers(former, planned_vms)
+            store.continue_numbers(dict(former), planned_vms)

@@ -4,25 +4,73 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Protocol
 
 from cluster.live.actors.actors import ProcessSettings
 from cluster.live.launch.ray_connection import Node, RayConnection
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.network.addresses import AddressBook
-from cluster.live.network.network import LiveNetwork
+from cluster.live.network.network import LiveNetwork, at_host
 from cluster.live.network.tls import Tls
-from cluster.live.run.layout import ChassisLayout, PinnedProcess, ProcessLayout
-from cluster.live.run.origin import Origin
+from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
 from cluster.live.run.ports import LOOPBACK
+from cluster.live.run.run_state import RunState
 from cluster.parties import ARBITER
 from fusion.spec import Datacenter
 
 
-class Placement:
-    """Chooses the node of each process, and gives the process its settings there.
+class Placement(Protocol):
+    """Chooses the node of each process, and gives the process its settings there."""
 
-    ``nodes`` begins with that of the launcher. ``tls``: some are on other machines.
+    async def place_chassis(self, chassis: ChassisLayout) -> tuple[Node, ProcessSettings]:
+        """Return a living node for a process of hosts, and its settings there."""
+        ...
+
+    async def place_pinned(
+        self, pinned: PinnedProcess, node: NodeLayout | None
+    ) -> tuple[Node, ProcessSettings]:
+        """Return the same for a process with a store, or for a ``node`` of its pair."""
+        ...
+
+    def network(self) -> LiveNetwork:
+        """Return the network of this process, whose time limits are in wall seconds."""
+        ...
+
+    def serving_network(self, name: str, port: int) -> LiveNetwork:
+        """Return a network on which this process serves all machines as ``name``."""
+        ...
+
+
+def settings_of(
+    datacenter: Datacenter,
+    state: RunState,
+    process: PinnedProcess | NodeLayout | ChassisLayout,
+    tls: Tls | None,
+) -> ProcessSettings:
+    """Return the settings of a process on loopback."""
+    assert state.origin is not None
+    return ProcessSettings(
+        datacenter=datacenter.name,
+        name=process.name,
+        address=f"{LOOPBACK}:{process.port}",
+        metrics_address=f"{LOOPBACK}:{process.metrics_port}",
+        folder=state.folder,
+        run_file=str(state.file),
+        addresses=state.addresses,
+        origin=state.origin.refreshed(),
+        speed=state.speed,
+        tls=tls,
+        cabling=state.cabling,
+        identified=datacenter.network is not None,
+        libvirt=state.libvirt,
+        pair=next((pair for pair, both in state.nodes.items() if process.name in both), ""),
+    )
+
+
+class LauncherPlacement:
+    """``Placement`` with all stores on the launcher's node, which is the first of ``nodes``.
+
+    ``tls``: some nodes are on other machines.
     """
 
     def __init__(
@@ -34,7 +82,6 @@ class Placement:
         ray: RayConnection,
         nodes: Sequence[Node],
         tls: Tls | None,
-        origin: Origin,
     ) -> None:
         self._datacenter = datacenter
         self._layout = layout
@@ -42,12 +89,6 @@ class Placement:
         self._ray = ray
         self._nodes = nodes
         self._tls = tls
-        self._origin = origin
-
-    @property
-    def launchers_node(self) -> Node:
-        """The node of the launcher, and of all processes with stores."""
-        return self._nodes[0]
 
     def record_chassis(self) -> None:
         """Record the addresses of all hosts before their processes start."""
@@ -58,32 +99,30 @@ class Placement:
         self._record.update(**self._updated_addresses(settings))
 
     async def place_chassis(self, chassis: ChassisLayout) -> tuple[Node, ProcessSettings]:
-        """Return a living node for a process of hosts, and its settings there."""
         node = await self._living_node_of(self._layout.chassis.index(chassis))
         setting = self._chassis_setting(chassis, node)
         if self._record.state.addresses[chassis.name] != setting.address:
             self._record.update(**self._updated_addresses([(chassis, setting)]))
         return node, setting
 
-    def pinned_setting(self, pinned: PinnedProcess) -> ProcessSettings:
-        """Return the settings of a process on the node of the launcher."""
-        setting = self._setting(pinned.name, LOOPBACK, pinned.port, pinned.metrics_port)
-        here = f"{self.launchers_node.address}:{pinned.port}"
-        return replace(setting, public_address=here if self._tls else "")
+    async def place_pinned(
+        self, pinned: PinnedProcess, node: NodeLayout | None
+    ) -> tuple[Node, ProcessSettings]:
+        setting = settings_of(self._datacenter, self._record.state, node or pinned, self._tls)
+        here = f"{self._nodes[0].address}:{pinned.port}"
+        return self._nodes[0], replace(setting, public_address=here if self._tls else "")
 
     def network(self, public_address: str = "") -> LiveNetwork:
-        """Return the network of the launcher, whose time limits are in wall seconds."""
         state = self._record.state
         book = AddressBook(state.file, state.addresses)
         return LiveNetwork(
             book, tls=self._tls, public_address=public_address, cabling=state.cabling
         )
 
-    def public_address(self, name: str, port: int) -> str:
-        """Return a second address for ``name`` if there are peers beyond loopback, or ""."""
+    def serving_network(self, name: str, port: int) -> LiveNetwork:
         if self._record.state.cabling is not None:
-            return self._record.state.cabling.address_of(name)
-        return f"{self.launchers_node.address}:{port}" if self._tls else ""
+            return self.network(self._record.state.cabling.address_of(name))
+        return self.network(f"{self._nodes[0].address}:{port}" if self._tls else "")
 
     def _node_of(self, chassis_number: int) -> Node:
         return self._nodes[chassis_number % len(self._nodes)]
@@ -109,29 +148,15 @@ class Placement:
         return {"addresses": addresses, "metrics_urls": metrics}
 
     def _chassis_setting(self, chassis: ChassisLayout, node: Node) -> ProcessSettings:
-        host = LOOPBACK if node.here else node.address
-        setting = self._setting(chassis.name, host, chassis.port, chassis.metrics_port)
+        setting = settings_of(self._datacenter, self._record.state, chassis, self._tls)
         if node.here:
             return setting
-        here = self.launchers_node.address
+        here = self._nodes[0].address
         ours = {one.name: f"{here}:{one.port}" for one in self._layout.pinned}
         ours[ARBITER] = f"{here}:{self._layout.arbiter_port}"
-        return replace(setting, addresses={**setting.addresses, **ours})
-
-    def _setting(self, name: str, host: str, port: int, metrics_port: int) -> ProcessSettings:
-        state = self._record.state
-        return ProcessSettings(
-            datacenter=self._datacenter.name,
-            name=name,
-            address=f"{host}:{port}",
-            metrics_address=f"{host}:{metrics_port}",
-            folder=state.folder,
-            run_file=str(state.file),
-            addresses=state.addresses,
-            origin=self._origin.refreshed(),
-            speed=state.speed,
-            tls=self._tls,
-            cabling=state.cabling,
-            identified=self._datacenter.network is not None,
-            libvirt=state.libvirt,
+        return replace(
+            setting,
+            address=at_host(setting.address, node.address),
+            metrics_address=at_host(setting.metrics_address, node.address),
+            addresses={**setting.addresses, **ours},
         )

@@ -6,6 +6,7 @@ import asyncio
 import sqlite3
 import time
 from collections.abc import Awaitable, Callable, Coroutine
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
@@ -44,7 +45,10 @@ StartChassis = Callable[
 
 
 class Incarnations:
-    """Last incarnation of each host, in a database, so that no number is used twice."""
+    """Last incarnation of each host, in a database, so that no number is used twice.
+
+    A host is *wanted* from the start of an incarnation until it is switched off.
+    """
 
     def __init__(self, store: sqlite3.Connection) -> None:
         self._store = store
@@ -52,12 +56,22 @@ class Incarnations:
             store.execute(
                 "CREATE TABLE IF NOT EXISTS incarnation (host TEXT PRIMARY KEY, number INTEGER)"
             )
+            store.execute("CREATE TABLE IF NOT EXISTS wanted (host TEXT PRIMARY KEY)")
 
     def next(self, host: str) -> int:
         number = self.last(host) + 1
         with self._store:
             self._store.execute("INSERT OR REPLACE INTO incarnation VALUES (?, ?)", (host, number))
+            self._store.execute("INSERT OR IGNORE INTO wanted VALUES (?)", (host,))
         return number
+
+    def end(self, host: str) -> None:
+        """Record that ``host`` is switched off."""
+        with self._store:
+            self._store.execute("DELETE FROM wanted WHERE host = ?", (host,))
+
+    def is_wanted(self, host: str) -> bool:
+        return bool(self._store.execute("SELECT 1 FROM wanted WHERE host = ?", (host,)).fetchone())
 
     def last(self, host: str) -> int:
         row = self._store.execute(
@@ -105,6 +119,26 @@ class PowerSupply:
     def close(self) -> None:
         """Refuse all further requests."""
         self._closed = True
+
+    async def adopt(self, chassis: ChassisLayout, process: ChassisProcess) -> Callable[[], None]:
+        """Take over a process that an earlier supply started; return the callback for its death."""
+        slot, known = self._slot(chassis.hosts[0].name), self._incarnations
+        slot.on = {host.name: known.last(host.name) for host in chassis.hosts}
+        slot.on = {host: number for host, number in slot.on.items() if known.is_wanted(host)}
+        if slot.on or chassis.packed:
+            slot.process = process
+        else:
+            await process.kill()
+        return lambda: self._forget(slot) if slot.process is process else None
+
+    async def restore(self, chassis: ChassisLayout) -> None:
+        """Switch on the hosts of ``chassis`` that lost their power without a request."""
+        for host in (each.name for each in chassis.hosts):
+            slot = self._slot(host)
+            async with slot.changing:
+                if host not in slot.on and self._incarnations.is_wanted(host):
+                    with suppress(FusionError):  # it is logged, and the host stays wanted
+                        await self._switch_on(slot, host)
 
     async def on(self, host: str) -> int:
         slot = self._slot(host)
@@ -203,6 +237,7 @@ class PowerSupply:
         slot.on.clear()
 
     async def _switch_off(self, slot: _Slot, host: str) -> int:
+        self._incarnations.end(host)
         if host in slot.on:
             self._losses.add(host, slot.on[host], time.monotonic())
         last = slot.on.pop(host, 0) or self._incarnations.last(host)

@@ -31,6 +31,10 @@ _GIVE_TOKEN = (
 _REMEDY = "start the cluster, correct the address, or leave it out to use this machine alone"
 
 
+class RaySilent(Refused):
+    """No Ray answers at an address."""
+
+
 @dataclass(frozen=True, slots=True)
 class RayAddress:
     """Address of a cluster; ``origin`` names its source in messages.
@@ -164,9 +168,9 @@ def is_loopback_only(where: RayAddress) -> bool:
     return False
 
 
-def _silent(where: RayAddress, reason: str) -> Refused:
+def _silent(where: RayAddress, reason: str) -> RaySilent:
     stale = "; that file is stale, remove it or" if "by way of" in where.origin else ";"
-    return Refused(
+    return RaySilent(
         f"no Ray cluster answers at {where.address} ({reason}), which came from "
         f"{where.origin}{stale} {_REMEDY}"
     )

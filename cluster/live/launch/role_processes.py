@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -11,14 +13,13 @@ import structlog
 
 from cluster.agent.host.surroundings import Surroundings
 from cluster.live.actors.actors import ArrayActor, ChassisActor, GatewayActor, VrmActor
-from cluster.live.actors.vrm_node import VrmNodeActor
-from cluster.live.launch.former_run import number_after_former_run
+from cluster.live.actors.pair_nodes import ArrayNodeActor, VrmNodeActor
+from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import ChassisProcess
 from cluster.live.launch.ray_connection import LiveActor, RayConnection, last_ray_error
 from cluster.live.launch.run_record import RunRecord
-from cluster.live.run.layout import ChassisLayout, PinnedProcess, ProcessLayout
-from cluster.live.run.saved_datacenter import save_datacenter
+from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
 from cluster.metrics.discovery import Target
 from cluster.parties import GATEWAY, LAUNCHER
 from fusion.errors import FusionError
@@ -28,6 +29,21 @@ from fusion.spec import Datacenter, HostSpec
 log = structlog.get_logger()
 
 _START_S = 120.0  # time limit for the start of a process that all others need
+_AGAIN_S = 1.0  # pause before a lost one is started again
+
+
+@dataclass(frozen=True, slots=True)
+class _PinnedActor:
+    """Actor of a process with a store, or of a ``node`` of its pair; ``args`` follow settings."""
+
+    pinned: PinnedProcess
+    node: NodeLayout | None
+    actor_class: type
+    args: tuple[Any, ...]
+
+    @property
+    def name(self) -> str:
+        return (self.node or self.pinned).name
 
 
 class RoleProcesses:
@@ -47,27 +63,20 @@ class RoleProcesses:
         self._ray = ray
         self._placement = placement
         self._watchers: set[asyncio.Task[None]] = set()
+        self._pinned = list(self._pinned_actors())
+        self._served = {each.name: asyncio.Event() for each in self._pinned}
 
-    async def start_pinned(self) -> list[LiveActor]:
-        """Start the processes with stores together, since the VRM waits for the arrays."""
-        datacenter, layout, folder = self._datacenter, self._layout, self._record.folder
-        save_datacenter(datacenter, folder)
-        nodes = layout.vrm_nodes
-        number_after_former_run(folder, len(datacenter.vms), [node.name for node in nodes])
-        neighbours = self._neighbours()
-        starts = [self._start_one(node, VrmNodeActor, neighbours, node) for node in nodes]
-        if not nodes:
-            starts.append(self._start_one(layout.vrm, VrmActor, neighbours))
-        for pinned, spec in zip(layout.arrays, datacenter.arrays, strict=True):
-            arguments = spec, datacenter.lease_s, datacenter.standby_vrm
-            starts.append(self._start_one(pinned, ArrayActor, *arguments))
-        if layout.gateway is not None:
-            clients, watched = datacenter.clients, vms_of(datacenter.services)
-            interval_s = datacenter.heartbeat_interval_s
-            starts.append(
-                self._start_one(layout.gateway, GatewayActor, clients, watched, interval_s)
-            )
-        return await asyncio.gather(*starts)
+    async def keep_pinned(self, running: Mapping[str, LiveActor]) -> None:
+        """Start the processes with stores, unless they are ``running``; run until cancelled.
+
+        Raises ``FusionError`` where one cannot be kept.
+        """
+        await first_failure(*(self._keep(each, running.get(each.name)) for each in self._pinned))
+
+    async def wait_for_pinned(self) -> None:
+        """Wait until each process with a store has served."""
+        for served in self._served.values():
+            await served.wait()
 
     async def start_chassis(
         self,
@@ -86,45 +95,99 @@ class RoleProcesses:
             Surroundings.of(datacenter),
         )
         actor = await self._ray.create(chassis.name, ChassisActor, args, node)
-        self._record.add(actor.process)
-        self._watch_death(actor, died)
+        self._record.add_actor(actor.start)
+        self.watch_death(actor, died)
         return actor
 
-    async def supervise(self, actor: LiveActor) -> None:
-        """Record the new process whenever Ray has restarted ``actor``; run until cancelled."""
-        while True:
+    def watch_death(self, actor: LiveActor, died: Callable[[], None]) -> None:
+        """Call ``died`` at the end of a process of hosts."""
+
+        async def watch() -> None:
+            if actor.start is None:  # an earlier supervisor has started it
+                with suppress(FusionError):
+                    await actor.wait_until_restarted()
+                self._record.add_actor(actor.start)
             reason = await actor.wait_until_ended()
-            log.error(f"the process of {actor.name} died; Ray restarts it", reason=reason)
-            self._record.remove(actor.process)
-            await actor.wait_until_restarted()
-            self._record.add(actor.process)
-            log.info(f"{actor.name} serves again", pid=actor.process and actor.process.pid)
+            log.info("process ended", process_name=actor.name, reason=reason)
+            self._record.remove_actor(actor.start)
+            died()
+
+        task = asyncio.create_task(watch())
+        self._watchers.add(task)
+        task.add_done_callback(self._watchers.discard)
 
     def stop_watching(self) -> None:
         """Expect hosts to end from here on."""
         for task in self._watchers:
             task.cancel()
 
+    def _pinned_actors(self) -> Iterator[_PinnedActor]:
+        datacenter, layout, neighbours = self._datacenter, self._layout, self._neighbours()
+        for node in layout.vrm.nodes:
+            urls = self._record.state.metrics_urls
+            others = (each.name for each in layout.vrm.nodes if each != node)
+            standby = (Target("standby", name, urls[name]) for name in others)
+            yield _PinnedActor(layout.vrm, node, VrmNodeActor, (node, (*neighbours, *standby)))
+        if not layout.vrm.nodes:
+            yield _PinnedActor(layout.vrm, None, VrmActor, (neighbours,))
+        for pinned, spec in zip(layout.arrays, datacenter.arrays, strict=True):
+            for node in pinned.nodes:
+                yield _PinnedActor(pinned, node, ArrayNodeActor, (node,))
+            if not pinned.nodes:
+                args = spec, datacenter.lease_s, datacenter.standby_vrm
+                yield _PinnedActor(pinned, None, ArrayActor, args)
+        if layout.gateway is not None:
+            clients, watched = datacenter.clients, vms_of(datacenter.services)
+            interval_s = datacenter.heartbeat_interval_s
+            yield _PinnedActor(layout.gateway, None, GatewayActor, (clients, watched, interval_s))
+
     def _neighbours(self) -> tuple[Target, ...]:
         """Return the targets of Prometheus besides the VRM and its hosts."""
         arrays, gateway = self._layout.arrays, self._layout.gateway
-        roles = [("array", array.name) for array in arrays]
+        roles = [("array", each.name) for array in arrays for each in array.nodes or (array,)]
         roles += [(GATEWAY, gateway.name)] if gateway else []
         roles.append((LAUNCHER, LAUNCHER))
         urls = self._record.state.metrics_urls
         return tuple(Target(role, name, urls[name]) for role, name in roles)
 
-    async def _start_one(self, pinned: PinnedProcess, actor_class: type, *args: Any) -> LiveActor:
-        setting, node = self._placement.pinned_setting(pinned), self._placement.launchers_node
+    async def _keep(self, wanted: _PinnedActor, actor: LiveActor | None) -> None:
+        """Run one process with a store. A supervisor starts it again after the loss of its node."""
+        nodes = wanted.pinned.nodes
+        if nodes and wanted.node != nodes[0] and self._record.state.phase != "up":
+            await self._served[nodes[0].name].wait()  # so that the first node is the active one
+        while True:
+            try:
+                await self._supervise(actor or await self._start_one(wanted))
+            except FusionError as error:
+                if not (self._record.state.supervisor and self._record.state.phase == "up"):
+                    raise
+                log.error("process is lost", process_name=wanted.name, reason=str(error))
+            actor = None
+            await asyncio.sleep(_AGAIN_S)
+
+    async def _supervise(self, actor: LiveActor) -> None:
+        """Record the new process whenever Ray has restarted ``actor``.
+
+        Raises ``FusionError`` when Ray cannot.
+        """
+        while True:
+            await actor.wait_until_restarted()
+            self._record.add_actor(actor.start)
+            self._served[actor.name].set()
+            log.info(f"{actor.name} serves", pid=actor.start and actor.start.process.pid)
+            reason = await actor.wait_until_ended()
+            log.error(f"the process of {actor.name} died; Ray restarts it", reason=reason)
+            self._record.remove_actor(actor.start)
+
+    async def _start_one(self, wanted: _PinnedActor) -> LiveActor:
+        node, setting = await self._placement.place_pinned(wanted.pinned, wanted.node)
         try:
             async with asyncio.timeout(_START_S):
-                actor = await self._ray.create(
-                    pinned.name, actor_class, (setting, *args), node, restarts=-1
+                return await self._ray.create(
+                    wanted.name, wanted.actor_class, (setting, *wanted.args), node, restarts=-1
                 )
         except TimeoutError:
-            raise FusionError(self._start_timeout_message(pinned.name)) from None
-        self._record.add(actor.process)
-        return actor
+            raise FusionError(self._start_timeout_message(wanted.name)) from None
 
     def _start_timeout_message(self, name: str) -> str:
         """Return the message for a process that does not serve after ``_START_S``."""
@@ -132,21 +195,10 @@ class RoleProcesses:
         log_file = self._record.folder / "logs" / f"{name}.jsonl"
         if log_file.exists():
             return f"{late}, though its process runs; see {log_file}"
-        if self._ray.joined:
+        if self._record.state.ray_address:
             return (
                 f"{late}: Ray has not started its process; see the logs of Ray on that node (Ray "
                 "ends processes, for example, when the memory of a machine is nearly full)"
             )
         complaint = last_ray_error(Path(self._record.state.ray_folder))
         return f"{late}: Ray has not started its process{complaint and f' ({complaint})'}"
-
-    def _watch_death(self, actor: LiveActor, died: Callable[[], None]) -> None:
-        async def watch() -> None:
-            reason = await actor.wait_until_ended()
-            log.info("process ended", process_name=actor.name, reason=reason)
-            self._record.remove(actor.process)
-            died()
-
-        task = asyncio.create_task(watch())
-        self._watchers.add(task)
-        task.add_done_callback(self._watchers.discard)

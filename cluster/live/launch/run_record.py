@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from cluster.live.actors.actors import ActorStart
+from cluster.live.run.machine import process_space
 from cluster.live.run.run_state import RecordedProcess, RunState
 
 
@@ -14,6 +17,8 @@ class RunRecord:
 
     def __init__(self, state: RunState) -> None:
         self.state = state
+        #: Called after each change.
+        self.changed: Callable[[], None] = lambda: None
 
     @property
     def folder(self) -> Path:
@@ -27,7 +32,21 @@ class RunRecord:
     def update(self, **changes: Any) -> None:
         """Replace values of the state, and save it."""
         self.state = replace(self.state, **changes)
+        self._save()
+        self.changed()
+
+    def _save(self) -> None:
         self.state.save()
+
+    def add_actor(self, start: ActorStart | None) -> None:
+        """Record the process of an actor, if it is on this machine."""
+        if start is not None and start.space == process_space():
+            self.add(start.process)
+
+    def remove_actor(self, start: ActorStart | None) -> None:
+        """Forget the process of an actor, which has ended."""
+        if start is not None and start.space == process_space():
+            self.remove(start.process)
 
     def add(self, *processes: RecordedProcess | None) -> None:
         """Record ``processes``, in place of earlier records of the same ones."""

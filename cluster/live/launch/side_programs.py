@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import datetime
+from dataclasses import dataclass
+from urllib.parse import urljoin
 
 import structlog
 
@@ -14,10 +15,14 @@ from cluster.live.console.place import Place
 from cluster.live.console.program import console_program, console_url
 from cluster.live.launch.observers import start_program, wait_until_listening
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.processes import alive
 from cluster.live.run.run_state import RecordedProcess
+from cluster.observe import folder as observe_folder
 from cluster.observe import programs
 from cluster.observe.programs import Program
+from cluster.observe.prometheus import ScrapeTls, prometheus_yml
+from cluster.parties import VRM
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()
@@ -25,16 +30,48 @@ log = structlog.get_logger()
 _WATCH_S = 1.0
 
 
+@dataclass(frozen=True, slots=True)
+class ProgramPorts:
+    """Ports of the programs beside a datacenter; None for those that do not run."""
+
+    observers: dict[str, int] | None
+    api: int | None
+    console: int
+    console_place: Place
+
+    @property
+    def all(self) -> list[int]:
+        return [*(self.observers or {}).values(), *filter(None, (self.api, self.console))]
+
+
 class SidePrograms:
     """Starts programs that the datacenter does not depend on, and restarts those that ended."""
 
-    def __init__(self, record: RunRecord) -> None:
+    def __init__(self, datacenter: Datacenter, record: RunRecord, ports: ProgramPorts) -> None:
+        self._datacenter = datacenter
         self._record = record
+        self._ports = ports
         self._api_started = asyncio.Event()
         self._console_started = asyncio.Event()
 
-    async def start_observers(self, ports: dict[str, int] | None) -> None:
+    def write_observer_files(self, files: Tls | None) -> None:
+        """Write the configuration of Prometheus and Grafana, also for those started elsewhere.
+
+        ``files`` are for targets on other machines.
+        """
+        ports = self._ports.observers
+        scrape = ScrapeTls(files.ca, files.certificate, files.key, COMMON_NAME) if files else None
+        discovery_url = urljoin(self._record.state.metrics_urls[VRM], "/discovery")
+        observe_folder.write(
+            self._record.folder,
+            self._datacenter,
+            programs.prometheus_url(ports) if ports else observe_folder.DEFAULT_PROMETHEUS_URL,
+            prometheus_yml(self._datacenter.name, discovery_url, scrape),
+        )
+
+    async def start_observers(self) -> None:
         """Start Prometheus and Grafana, if requested and installed; a failure is only logged."""
+        ports = self._ports.observers
         for program in programs.programs(self._record.folder, ports) if ports else ():
             try:
                 process = self._start(program)
@@ -50,15 +87,16 @@ class SidePrograms:
         await self._api_started.wait()
         await self._console_started.wait()
 
-    async def keep_api(self, port: int | None, starts_at: datetime) -> None:
+    async def keep_api(self) -> None:
         """Run the REST interface, and start it again whenever it ended; run until cancelled.
 
-        Return at once without a ``port``.
+        Return at once where it was not requested.
         """
+        port = self._ports.api
         if port is None:
             self._api_started.set()
             return
-        program = api_program(self._record.state.file, port, starts_at)
+        program = api_program(self._record.state.file, port, self._datacenter.starts_at)
         while True:
             process = self._start(program)
             if await wait_until_listening(program, process):
@@ -66,9 +104,11 @@ class SidePrograms:
             self._api_started.set()
             await self._wait_until_ended(process, "the REST interface")
 
-    async def keep_console(self, port: int, place: Place) -> None:
+    async def keep_console(self) -> None:
         """Serve the page that shows the datacenter, like the REST interface."""
-        url = console_url(port, console_token.write(self._record.folder), place)
+        port, place, folder = self._ports.console, self._ports.console_place, self._record.folder
+        token = console_token.read if console_token.exists(folder) else console_token.write
+        url = console_url(port, token(folder), place)
         program = console_program(self._record.state.file, port, place)
         while True:
             process = self._start(program)
@@ -77,16 +117,18 @@ class SidePrograms:
             self._console_started.set()
             await self._wait_until_ended(process, "the console")
 
-    async def keep_forwarder(self, datacenter: Datacenter) -> None:
+    async def keep_forwarder(self) -> None:
         """Send alarms to their receivers by a process that is started again whenever it ended."""
-        if not datacenter.alarms:
+        if not self._datacenter.alarms:
             return
-        program = forwarder_program(self._record.state.file, datacenter.alarms)
+        program = forwarder_program(self._record.state.file, self._datacenter.alarms)
         while True:
             await self._wait_until_ended(self._start(program), "the forwarder of alarms")
 
     def _start(self, program: Program) -> RecordedProcess:
         process = start_program(program, self._record.log_of(program.name))
+        known = self._record.state.side_programs
+        self._record.update(side_programs=sorted({*known, program.name}))
         self._record.add(process)
         return process
 

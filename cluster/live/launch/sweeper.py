@@ -33,7 +33,8 @@ def main() -> int:
     """End all processes of the run whose state file is the first argument."""
     run_file, exit_code, last_line = Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
     try:
-        remove_leftovers(run_state.read(run_file))
+        if run_file.exists():  # otherwise a relay has removed everything
+            remove_leftovers(run_state.read(run_file))
     except FusionError as error:
         last_line = last_line or LaunchProgress(LaunchStep.FAILED, text=str(error)).line()
         exit_code = exit_code or 1

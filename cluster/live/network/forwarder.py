@@ -1,32 +1,69 @@
-"""Fixed address of the VRM with a standby: connections lead to the active one."""
+"""Addresses on loopback that lead elsewhere: to the active node of a pair, or another machine."""
 
 from __future__ import annotations
 
 import asyncio
+import ssl
+from collections.abc import Mapping
+
+from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.run.ports import LOOPBACK
+from fusion.errors import FusionError
 
 _PIECE_BYTES = 1 << 16
 
+#: Time limit for a connection, after which a machine that is lost costs no more descriptors.
+_CONNECT_S = 10.0
+
+
+class Forwarders:
+    """One forwarder for each route. Routes to other machines need ``tls``."""
+
+    def __init__(self, tls: Tls | None = None) -> None:
+        self._context = None if tls is None else tls.client_context()
+        self._all: dict[str, Forwarder] = {}
+
+    async def listen(self, addresses: Mapping[str, str]) -> None:
+        """Listen on the addresses of these routes. Raises ``FusionError`` where one is taken."""
+        for address in addresses.keys() - self._all.keys():
+            forwarder = Forwarder(self._context)
+            await forwarder.start(address)
+            self._all[address] = forwarder
+        self.follow(addresses)
+
+    def follow(self, routes: Mapping[str, str]) -> None:
+        """Forward connections to the first address of each route to its second one."""
+        for address, target in routes.items():
+            self._all[address].lead_to(target)
+
 
 class Forwarder:
-    """Listens on ``port`` of loopback, and forwards connections to another port there.
+    """Forwards connections to a target, with TLS beyond loopback.
 
-    ``lead_to`` changes that port and breaks all connections, so that clients connect again.
+    ``lead_to`` changes the target and breaks all connections, so that clients connect again.
     """
 
-    def __init__(self, port: int) -> None:
-        self._port = port
-        self._target: int | None = None
+    def __init__(self, context: ssl.SSLContext | None) -> None:
+        self._context = context
+        self._target = ""
         self._open: set[asyncio.Task[None]] = set()
         self._server: asyncio.Server | None = None
 
-    async def start(self, host: str) -> None:
-        """Listen from now on."""
-        self._server = await asyncio.start_server(self._accept, host, self._port)
+    async def start(self, address: str) -> None:
+        """Listen from now on. Raises ``FusionError`` where ``address`` is taken."""
+        host, _, port = address.rpartition(":")
+        try:
+            self._server = await asyncio.start_server(self._accept, host, int(port))
+        except OSError as error:
+            raise FusionError(
+                f"port {port} is taken; stop what uses it, or choose others with 'first_port' in "
+                "the datacenter file"
+            ) from error
 
-    def lead_to(self, port: int) -> None:
-        """Forward new connections to ``port``."""
-        if port != self._target:
-            self._target = port
+    def lead_to(self, target: str) -> None:
+        """Forward new connections to the address ``target``; "" refuses them."""
+        if target != self._target:
+            self._target = target
             for connection in self._open:
                 connection.cancel()
 
@@ -36,15 +73,24 @@ class Forwarder:
         self._open.add(task)
         there: asyncio.StreamWriter | None = None
         try:
-            if self._target is not None:
-                answers, there = await asyncio.open_connection("127.0.0.1", self._target)
+            if self._target:
+                answers, there = await self._connect()
                 await _first_end(_copy(reader, there), _copy(answers, writer))
         except (OSError, asyncio.CancelledError):
-            pass  # nobody answers there, or another one is active: clients connect again
+            writer.transport.abort()  # nobody answers there, or another one is active
         finally:
             self._open.discard(task)
-            for end in filter(None, (there, writer)):
-                end.transport.abort()
+            writer.close()  # after the rest of an answer that ended with its connection
+            if there is not None:
+                there.transport.abort()
+
+    async def _connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        host, _, port = self._target.rpartition(":")
+        context = None if host == LOOPBACK else self._context
+        async with asyncio.timeout(_CONNECT_S):
+            return await asyncio.open_connection(
+                host, int(port), ssl=context, server_hostname=context and COMMON_NAME
+            )
 
 
 async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -95,7 +95,8 @@ class LiveNetwork:
     peer with a new address is found. Addresses beyond 127.0.0.1 require ``tls``.
     ``public_address`` is a second address of this party, for other machines or for the namespaces
     of ``cabling``. Outgoing calls are subject to ``faults``, whose watch starts with the first
-    server. With ``names``, they send these as those of their caller.
+    server. With ``names``, they send these as those of their caller. Servers listen at the host
+    ``behind_relay`` alone if there is one: its relay forwards their ports of loopback.
     """
 
     def __init__(
@@ -108,7 +109,9 @@ class LiveNetwork:
         *,
         cabling: Cabling | None = None,
         names: Sequence[str] = (),
+        behind_relay: str = "",
     ) -> None:
+        self._behind_relay = behind_relay
         self._cabling = cabling
         self._names = tuple(names)
         self._address_of = address_of
@@ -160,7 +163,8 @@ class LiveNetwork:
         from cluster.live.network.server import start_server
 
         def listen(server: grpc.aio.Server) -> None:
-            for address in filter(None, (self._address_of(name), self._public_address)):
+            own = at_host(self._address_of(name), self._behind_relay)
+            for address in filter(None, (own, self._public_address)):
                 self._listen(server, name, address)
 
         return await start_server(register, listen, self._speed)
@@ -187,6 +191,11 @@ class LiveNetwork:
         for channel in self._channels.values():
             await channel.close()
         self._channels.clear()
+
+
+def at_host(address: str, host: str) -> str:
+    """Return the port of ``address`` at ``host``; without a host, ``address`` itself."""
+    return f"{host}:{address.rpartition(':')[2]}" if host else address
 
 
 def _on_loopback(address: str) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import ssl
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -38,6 +39,24 @@ class Tls:
             root_certificates=Path(self.ca).read_bytes(),
             require_client_auth=True,
         )
+
+    def server_context(self) -> ssl.SSLContext:
+        """Return the same for servers of Python."""
+        return self._context(ssl.Purpose.CLIENT_AUTH)
+
+    def client_context(self) -> ssl.SSLContext:
+        """Return the context for connections to servers of gRPC and of metrics."""
+        context = self._context(ssl.Purpose.SERVER_AUTH)
+        context.set_alpn_protocols(["h2"])  # gRPC refuses clients without it; others ignore it
+        return context
+
+    def _context(self, purpose: ssl.Purpose) -> ssl.SSLContext:
+        context = ssl.create_default_context(purpose, cafile=self.ca)
+        context.load_cert_chain(self.certificate, self.key)
+        context.verify_mode = ssl.CERT_REQUIRED
+        # Default since Python 3.13, but it refuses certificate authorities that gRPC accepts.
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        return context
 
 
 def needed_beyond_this_machine(*, ray_asks_for_token: bool) -> Tls:

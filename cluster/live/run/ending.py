@@ -1,10 +1,20 @@
-"""Instant at which a datacenter was shut down, on the clock of its VRM."""
+"""End of a datacenter: the request to its relay, and the instant on the clock of its VRM."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 _FILE = "ended"
+_REQUEST = "end-requested"
+
+
+def request_end(folder: Path) -> None:
+    """Have the relay of the run in ``folder`` shut it down; actors of Ray cannot handle signals."""
+    (folder / _REQUEST).touch()
+
+
+def end_is_requested(folder: Path) -> bool:
+    return (folder / _REQUEST).exists()
 
 
 def save_end(folder: Path, at_s: float) -> None:

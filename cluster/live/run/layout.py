@@ -25,31 +25,36 @@ class ChassisLayout:
 
 
 @dataclass(frozen=True, slots=True)
-class PinnedProcess:
-    """Process with a store, which has to stay on the node of that store."""
+class NodeLayout:
+    """Process of a node of a pair. Its role answers at ``role_port`` while it is active."""
 
     name: str
     port: int
     metrics_port: int
+    role_port: int
 
 
 @dataclass(frozen=True, slots=True)
-class VrmNodeLayout(PinnedProcess):
-    """Node of a VRM with a standby. The VRM itself answers at ``vrm_port`` while it is active."""
+class PinnedProcess:
+    """Process with a store, which has to stay on the machine of that store.
 
-    vrm_port: int
+    With a standby there are two ``nodes`` in its place, and its ports lead to the active one.
+    """
+
+    name: str
+    port: int
+    metrics_port: int
+    nodes: tuple[NodeLayout, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class ProcessLayout:
     """All processes of a datacenter with their ports; without clients, there is no gateway.
 
-    The launcher serves power control, the arbiter and its own metrics. If the VRM has a standby,
-    there are ``vrm_nodes``, and the launcher forwards connections to the ports of ``vrm``.
+    The launcher serves power control, the arbiter and its own metrics.
     """
 
     vrm: PinnedProcess
-    vrm_nodes: tuple[VrmNodeLayout, ...]
     arrays: tuple[PinnedProcess, ...]
     gateway: PinnedProcess | None
     bmc_port: int
@@ -63,14 +68,24 @@ class ProcessLayout:
         return (self.vrm, *self.arrays, *([self.gateway] if self.gateway else []))
 
     @property
+    def pairs(self) -> tuple[PinnedProcess, ...]:
+        """The roles with a standby."""
+        return tuple(one for one in self.pinned if one.nodes)
+
+    @property
+    def nodes(self) -> tuple[NodeLayout, ...]:
+        """The nodes of all pairs."""
+        return tuple(node for one in self.pinned for node in one.nodes)
+
+    @property
     def ports(self) -> list[int]:
-        processes: tuple[PinnedProcess | ChassisLayout, ...] = (
+        processes: tuple[PinnedProcess | NodeLayout | ChassisLayout, ...] = (
             *self.pinned,
-            *self.vrm_nodes,
+            *self.nodes,
             *self.chassis,
         )
         own = [port for one in processes for port in (one.port, one.metrics_port)]
-        own += [node.vrm_port for node in self.vrm_nodes]
+        own += [node.role_port for node in self.nodes]
         return [self.bmc_port, self.arbiter_port, *own, self.launcher_metrics_port]
 
 
@@ -83,25 +98,29 @@ def lay_out(datacenter: Datacenter, reserved: Iterable[int] = ()) -> ProcessLayo
     packed = datacenter.hosts_per_actor > 1
     names = [each.name for each in held]
     arrays = [array.name for array in datacenter.arrays]
-    _check_names(datacenter.hosts, {*PARTIES, *arrays, *(names if packed else ())})
+    pairs = pairs_of(datacenter)
+    nodes = [node for both in pairs.values() for node in both]
+    _check_names(datacenter.hosts, {*PARTIES, *arrays, *nodes, *(names if packed else ())})
     pinned = [VRM, *arrays, *([GATEWAY] if datacenter.clients else [])]
     purposes = [VRM, _metrics_of(VRM), BMC, ARBITER]
     for name in (*pinned[1:], *names):
         purposes += [name, _metrics_of(name)]
     purposes.append(_metrics_of(LAUNCHER))
-    nodes = VRM_NODES if datacenter.standby_vrm else ()
     for name in nodes:
-        purposes += [name, _metrics_of(name), f"the VRM on {name}"]
+        purposes += [name, _metrics_of(name), _role_of(name)]
     ports = choose(purposes, datacenter.first_port, reserved)
-    seats = {name: PinnedProcess(name, ports[name], ports[_metrics_of(name)]) for name in pinned}
+
+    def process(name: str) -> PinnedProcess:
+        both = (
+            NodeLayout(node, ports[node], ports[_metrics_of(node)], ports[_role_of(node)])
+            for node in pairs.get(name, ())
+        )
+        return PinnedProcess(name, ports[name], ports[_metrics_of(name)], tuple(both))
+
     return ProcessLayout(
-        vrm=seats[VRM],
-        vrm_nodes=tuple(
-            VrmNodeLayout(name, ports[name], ports[_metrics_of(name)], ports[f"the VRM on {name}"])
-            for name in nodes
-        ),
-        arrays=tuple(seats[name] for name in arrays),
-        gateway=seats.get(GATEWAY),
+        vrm=process(VRM),
+        arrays=tuple(map(process, arrays)),
+        gateway=process(GATEWAY) if datacenter.clients else None,
         bmc_port=ports[BMC],
         arbiter_port=ports[ARBITER],
         launcher_metrics_port=ports[_metrics_of(LAUNCHER)],
@@ -112,6 +131,16 @@ def lay_out(datacenter: Datacenter, reserved: Iterable[int] = ()) -> ProcessLayo
             for each in held
         ),
     )
+
+
+def pairs_of(datacenter: Datacenter) -> dict[str, Sequence[str]]:
+    """Return the nodes of each role with a standby."""
+    pairs: dict[str, Sequence[str]] = {VRM: VRM_NODES} if datacenter.standby_vrm else {}
+    return pairs | {array.name: array.nodes for array in datacenter.arrays if array.nodes}
+
+
+def _role_of(node: str) -> str:
+    return f"the role of {node}"
 
 
 def _metrics_of(name: str) -> str:

@@ -42,12 +42,16 @@ def is_here(address: str) -> bool:
     return there == from_here or ip_address(there).is_loopback
 
 
-def _identity(namespace: str) -> str:
+def boot_identity() -> str:
+    """Return an identity that changes when the machine restarts."""
     try:
-        boot = _BOOT.read_text(encoding="ascii").strip()
+        return _BOOT.read_text(encoding="ascii").strip()
     except OSError:
         return sys.platform
+
+
+def _identity(namespace: str) -> str:
     try:
-        return f"{boot} {(_NAMESPACES / namespace).readlink()}"
+        return f"{boot_identity()} {(_NAMESPACES / namespace).readlink()}"
     except OSError:  # a kernel without such namespaces
-        return boot
+        return boot_identity()

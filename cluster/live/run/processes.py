@@ -8,8 +8,12 @@ from __future__ import annotations
 
 import shutil
 import signal
+import subprocess
+import sys
+from enum import IntEnum
 from pathlib import Path
 
+from cluster.live.run.ending import request_end
 from cluster.live.run.process_table import alive, gone, identify, listed, look_up, myself, stop
 from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
@@ -18,12 +22,14 @@ from fusion.errors import FusionError
 
 __all__ = [
     "RAY_FOLDER_PREFIX",
+    "RayShutdown",
     "alive",
     "identify",
     "myself",
     "processes_of",
     "remove_leftovers",
     "shut_down",
+    "shut_down_by_ray",
     "stop",
 ]
 
@@ -31,6 +37,16 @@ __all__ = [
 RAY_FOLDER_PREFIX = "fusion-ray-"
 
 _ASK_S = 1.0  # time for processes to end after SIGTERM
+
+
+class RayShutdown(IntEnum):
+    """Exit codes of the program that ends a datacenter through Ray."""
+
+    DONE = 0
+    FAILED = 1
+    REFUSED = 2
+    NO_RAY = 3
+    NOT_RUNNING = 4
 
 
 def processes_of(state: RunState) -> list[RecordedProcess]:
@@ -87,14 +103,49 @@ def remove_leftovers(state: RunState) -> None:
 
 
 def shut_down(state: RunState, grace_s: float = 30.0) -> None:
-    """Terminate the launcher of a datacenter, if it still runs, and remove leftover processes.
+    """End a datacenter by its launcher or its relay, if that still runs, and remove leftovers.
 
     Raises ``FusionError`` with the processes that could not be ended.
     """
-    _send(state.launcher, signal.SIGTERM)
-    if not gone([state.launcher], grace_s):
+    if state.supervisor:
+        _shut_down_everywhere(state, grace_s)
+    else:
+        _send(state.launcher, signal.SIGTERM)
+    if not gone([state.launcher], 0.0 if state.supervisor else grace_s):
         stop(state.launcher, 0.0)
         gone([state.launcher], 5.0)
-    if state.file.exists() and (last := read(state.file)).launcher == state.launcher:
+    if state.file.exists() and (last := read(state.file)).folder == state.folder:
         state = last  # the launcher may have recorded more processes
     remove_leftovers(state)
+
+
+def _shut_down_everywhere(state: RunState, grace_s: float) -> None:
+    """End a datacenter on all machines, by the relay of this one or else by its Ray.
+
+    Without a Ray that answers, its processes have ended with it.
+    """
+    if alive(state.launcher):
+        request_end(Path(state.folder))
+        if gone([state.launcher], grace_s) and not state.file.exists():
+            return
+    outcome, text = shut_down_by_ray(state.ray_address, "--namespace", state.supervisor)
+    if outcome in (RayShutdown.FAILED, RayShutdown.REFUSED):
+        raise FusionError(
+            f"datacenter {state.datacenter} runs on other machines, and cannot be ended from this "
+            f"one ({text}); start the Ray node here, or run 'fusion down' on another machine"
+        )
+
+
+def shut_down_by_ray(address: str, *options: str) -> tuple[RayShutdown, str]:
+    """End a datacenter with a supervisor; return the outcome, with its name or with the reason."""
+    program = (sys.executable, "-P", "-m", "cluster.live.launch.detached.shutdown")
+    done = subprocess.run(
+        [*program, *options, "--", address],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    *_, last = ["Ray has ended the attempt", *done.stdout.splitlines()]
+    known = done.stdout and done.returncode in set(RayShutdown)
+    return RayShutdown(done.returncode) if known else RayShutdown.FAILED, last

@@ -31,6 +31,7 @@ class LaunchProgress:
     of: int = 0
     text: str = ""
     refused: bool = False
+    site: str = ""  # the second one, which is launched after the first
 
     def line(self) -> str:
         return json.dumps(asdict(self)) + "\n"

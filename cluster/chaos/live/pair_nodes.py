@@ -1,8 +1,9 @@
-"""Lost machines of the nodes of a VRM with a standby, in the live world."""
+"""Lost machines of the nodes of a VRM or an array with a standby, in the live world."""
 
 from __future__ import annotations
 
 import shutil
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,11 +14,10 @@ from cluster.chaos.live.machines import ANSWER_S, LiveRoleCrashes
 from cluster.chaos.live.process_lookup import ProcessLookup
 from cluster.live.run.fault_book import FaultBook, WrittenFault
 from cluster.network import Network
-from cluster.parties import VRM_NODES
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 
 
-class VrmNodeLosses(LiveRoleCrashes):
+class PairNodeLosses(LiveRoleCrashes):
     """A node is killed, and its stores are removed before it starts again, unless it alone has all
     records.
     """
@@ -28,9 +28,12 @@ class VrmNodeLosses(LiveRoleCrashes):
         self._network = network
 
     async def begin(self, written: WrittenFault) -> None:
-        complete = await self._is_complete()
+        lost: list[str] = []
+        for pair in self._lookup.run.nodes.values():
+            struck = [node for node in written.fault.targets if node in pair]
+            lost += struck[:1] if struck and await self._is_complete(pair) else ()
         await super().begin(written)
-        for node in written.fault.targets[:1] if complete else ():
+        for node in lost:
             shutil.rmtree(self._folder / node)
 
     async def health(self, written: WrittenFault) -> Health:
@@ -41,10 +44,10 @@ class VrmNodeLosses(LiveRoleCrashes):
         text = f"{health.detail}; {kept[0]} keeps its disk, for no other node has all records"
         return replace(health, detail=text)
 
-    async def _is_complete(self) -> bool:
+    async def _is_complete(self, pair: Sequence[str]) -> bool:
         """Return whether the standby has all records of the active node."""
         found = set()
-        for node in VRM_NODES:
+        for node in pair:
             stub = replicas_pb2_grpc.VrmNodeStub(self._network.channel(node))
             try:
                 answer = await stub.GetRole(replicas_pb2.GetRoleRequest(), timeout=ANSWER_S)

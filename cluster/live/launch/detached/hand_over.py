@@ -1,0 +1,155 @@
+"""Launch by a supervisor: the launcher starts it, and reports its progress."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from cluster.live.api import login
+from cluster.live.launch.detached.plan import SUPERVISOR, Plan, RunPlace
+from cluster.live.launch.detached.shutdown import end_datacenter
+from cluster.live.launch.detached.supervisor import SupervisorActor
+from cluster.live.launch.preparation import PreparedLaunch
+from cluster.live.launch.ray_connection import LiveActor, Node, RayConnection, error_summary
+from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.steps import (
+    failure_of,
+    leave,
+    namespace_of,
+    needed_tls,
+    reach_ray,
+    report_of_up,
+    start_time,
+)
+from cluster.live.run.processes import shut_down
+from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.run.run_state import RunState, home, read, usual_home
+from fusion.errors import FusionError
+
+_POLL_S = 0.1
+_START_S = 120.0  # time limit for the start of the supervisor
+
+
+class DetachedLaunch:
+    """Launches a datacenter that goes on without this process and its machine.
+
+    A launcher that ``stays`` waits for the signal to shut it down.
+    """
+
+    def __init__(
+        self, prepared: PreparedLaunch, report: Callable[[LaunchProgress], None], *, stays: bool
+    ) -> None:
+        self._prepared = prepared
+        self._report = report
+        self._stays = stays
+        self._namespace = namespace_of(prepared.state)
+        self._ray = RayConnection(self._namespace)
+
+    async def run_until(
+        self, stop: asyncio.Event, take_signals: Callable[[], None]
+    ) -> LaunchProgress | None:
+        """Return the report that the datacenter was up, or of a failure; None after an early
+        ``stop``. Unless it was up, its processes have ended.
+        """
+        running = asyncio.create_task(self._run(take_signals))
+        stopping = asyncio.create_task(stop.wait())
+        await asyncio.wait({running, stopping}, return_when=asyncio.FIRST_COMPLETED)
+        outcome = None
+        if running.done():
+            error = running.exception()
+            outcome = running.result() if error is None else failure_of(error)
+        running.cancel()
+        if outcome is None or outcome.step is not LaunchStep.UP:
+            if self._ray.joined:
+                await end_datacenter(self._ray, self._namespace)
+                await leave(self._ray)
+            return outcome
+        await leave(self._ray)  # Ray would end this process with the node that it has joined
+        take_signals()
+        self._prepared.claim.release()
+        self._report(outcome)
+        try:
+            await self._stay_until(stop)
+        except FusionError as error:
+            return failure_of(error)
+        return outcome
+
+    async def _stay_until(self, stop: asyncio.Event) -> None:
+        """Return when the datacenter has ended, and end it at ``stop``. Raises ``FusionError``."""
+        while self._stays and (state := self._present_state()):
+            if stop.is_set():
+                await asyncio.to_thread(shut_down, state)
+                return
+            await asyncio.sleep(_POLL_S)
+
+    def _present_state(self) -> RunState | None:
+        first = self._prepared.state
+        with suppress(FileNotFoundError):
+            state = read(first.file)
+            return state if state.folder == first.folder else None
+        return None
+
+    async def _run(self, take_signals: Callable[[], None]) -> LaunchProgress:
+        began_s = time.monotonic()
+        nodes = await reach_ray(self._ray, self._prepared, self._report)
+        take_signals()
+        plan = self._plan(nodes)
+        self._report(LaunchProgress(LaunchStep.VRM, 0, 1, "starting the supervisor"))
+        # Ray ends with its head anyway, so the supervisor adds no machine that has to stay.
+        head = next((node for node in nodes if node.head), nodes[0])
+        try:
+            async with asyncio.timeout(_START_S):
+                supervisor = await self._ray.create(
+                    SUPERVISOR, SupervisorActor, (plan.place,), head, restarts=-1
+                )
+        except TimeoutError:
+            raise FusionError(
+                f"Ray starts no supervisor on its head node within {_START_S:.0f} s; see its logs"
+            ) from None
+        last = await self._follow(supervisor, plan)
+        if last.step is LaunchStep.UP:
+            return report_of_up(last.text, time.monotonic() - began_s)
+        return last
+
+    def _plan(self, nodes: Sequence[Node]) -> Plan:
+        prepared, record = self._prepared, RunRecord(self._prepared.state)
+        files = needed_tls(prepared, nodes)
+        datacenter = start_time(prepared, record)
+        chosen = home() != usual_home()
+        return Plan(
+            place=RunPlace(
+                datacenter.name, record.folder.name, nodes[0].address, str(home()), chosen
+            ),
+            datacenter=datacenter,
+            layout=prepared.layout,
+            state=replace(record.state, supervisor=self._namespace, own_session=False),
+            tls=files,
+            programs=prepared.programs,
+            login=login.write(record.folder),
+            launchers_node=nodes[0].id,
+            variables={
+                name: value
+                for name, value in os.environ.items()
+                if name == "PATH" or name.startswith("FUSION_")
+            },
+        )
+
+    async def _follow(self, supervisor: LiveActor, plan: Plan) -> LaunchProgress:
+        """Pass the reports of the supervisor on, and return its last one."""
+        try:
+            await supervisor.ask("begin", plan)
+            while True:
+                reports: list[LaunchProgress] = await supervisor.ask("take_reports")
+                for progress in reports:
+                    if progress.step in (LaunchStep.UP, LaunchStep.FAILED):
+                        return progress
+                    self._report(progress)
+                await asyncio.sleep(_POLL_S)
+        except Exception as error:
+            raise FusionError(
+                f"the supervisor on Ray's head node failed: {error_summary(error)}"
+            ) from error

@@ -1,0 +1,203 @@
+"""Nodes for the processes of a datacenter that has to survive the loss of any machine but one."""
+
+from __future__ import annotations
+
+import asyncio
+import sqlite3
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from cluster.live.actors.actors import ProcessSettings
+from cluster.live.launch.detached.plan import Plan
+from cluster.live.launch.detached.relays import Relays
+from cluster.live.launch.placement import settings_of
+from cluster.live.launch.ray_connection import Node
+from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.terms import Terms
+from cluster.live.network.network import LiveNetwork, at_host
+from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess
+from cluster.live.run.ports import LOOPBACK
+
+_POLL_S = 0.25
+
+
+def first_routes(plan: Plan, own: Node) -> dict[str, str]:
+    """Return the routes of all relays before any process but the supervisor, on ``own``, runs."""
+    layout = plan.layout
+    if plan.tls is None:
+        return plan.state.routes
+    routes = {port: "" for port in layout.ports if port != layout.launcher_metrics_port}
+    routes |= {port: f"{own.address}:{port}" for port in (layout.bmc_port, layout.arbiter_port)}
+    return {f"{LOOPBACK}:{port}": target for port, target in routes.items()}
+
+
+class SpreadPlacement:
+    """``Placement`` of a supervisor, whose node is the first of ``nodes``.
+
+    The nodes of a pair are on different machines, and apart from the witness if there are three.
+    Other stores are with the supervisor. Hosts are spread over *slots*, one for each node of the
+    launch: a node that joins gets the slot of one that was lost, with its hosts.
+    """
+
+    def __init__(
+        self,
+        plan: Plan,
+        record: RunRecord,
+        relays: Relays,
+        terms: Terms,
+        *,
+        nodes: Sequence[Node],
+        store: sqlite3.Connection,
+    ) -> None:
+        self._plan = plan
+        self._record = record
+        self._relays = relays
+        self._terms = terms
+        self._store = store
+        self._own = nodes[0]
+        self._living = list(nodes)
+        self._numbers = {chassis.name: k for k, chassis in enumerate(plan.layout.chassis)}
+        with store:
+            store.execute(
+                "CREATE TABLE IF NOT EXISTS placed "
+                "(name TEXT PRIMARY KEY, id TEXT, address TEXT, here INTEGER)"
+            )
+        #: Last node of each process, and of each slot.
+        self._placed = {
+            name: Node(node, address, bool(here))
+            for name, node, address, here in store.execute("SELECT * FROM placed")
+        }
+        if not self._placed:
+            ordered = sorted(nodes, key=lambda node: node.id != plan.launchers_node)
+            for number, node in enumerate(ordered):
+                self._note(_slot(number), node)
+        self._slots = [
+            name for name in map(_slot, range(len(self._placed))) if name in self._placed
+        ]
+
+    def follow(self, nodes: Sequence[Node]) -> None:
+        """Take note of the living ``nodes``, and give slots of lost ones to new ones."""
+        self._living = list(nodes)
+        used = {self._placed[slot].id for slot in self._slots}
+        new = [node for node in self._usable() if node.id not in used]
+        for same_machine in (True, False):
+            for slot in self._slots:
+                lost = self._placed[slot]
+                fitting = [it for it in new if not same_machine or self._together(it, lost)]
+                if fitting and not self._lives(lost):
+                    new.remove(fitting[0])
+                    self._note(slot, fitting[0])
+
+    def returned(self) -> list[ChassisLayout]:
+        """Return the chassis that were lost with a node in whose place there is another."""
+        return [
+            chassis
+            for chassis in self._plan.layout.chassis
+            if (last := self._placed.get(chassis.name))
+            and not self._lives(last)
+            and self._lives(self._home_of(chassis))
+        ]
+
+    async def place_chassis(self, chassis: ChassisLayout) -> tuple[Node, ProcessSettings]:
+        def choose(usable: Sequence[Node]) -> Node | None:
+            other = usable[self._numbers[chassis.name] % len(usable)]
+            return next((node for node in usable if node.id == self._home_of(chassis).id), other)
+
+        return await self._place(chassis, choose)
+
+    async def place_pinned(
+        self, pinned: PinnedProcess, node: NodeLayout | None
+    ) -> tuple[Node, ProcessSettings]:
+        if node is None:
+            return await self._place(pinned, lambda _: self._own)
+        return await self._place(node, lambda usable: self._choose_for(pinned, node, usable))
+
+    def network(self) -> LiveNetwork:
+        return LiveNetwork(
+            self._record.state.addresses.__getitem__,
+            tls=self._plan.tls,
+            behind_relay=self._listening_host(self._own),
+        )
+
+    def serving_network(self, name: str, port: int) -> LiveNetwork:
+        return self.network()
+
+    def _choose_for(
+        self, pair: PinnedProcess, node: NodeLayout, usable: Sequence[Node]
+    ) -> Node | None:
+        """Return where a node of a pair can start; None: it has to wait for its machine."""
+        last = self._placed.get(node.name)
+        if last is None:
+            return self._first_node(self._plan.layout.pairs.index(pair) + pair.nodes.index(node))
+        (other,) = (self._placed[each.name] for each in pair.nodes if each != node)
+        fitting = [each for each in usable if self._together(each, last)]
+        if not fitting and self._terms.is_replaced(pair.name, node.name):
+            fitting = [each for each in usable if not self._together(each, other)]
+        return min(
+            fitting,
+            key=lambda it: (it.id != last.id, it.id == other.id, it.id == self._own.id),
+            default=None,
+        )
+
+    def _first_node(self, number: int) -> Node:
+        """Return one of the nodes for pairs in turn: that of the supervisor is the last resort."""
+        nodes = [self._placed[slot] for slot in self._slots]
+        if self._plan.tls is None:
+            apart = [node for node in nodes if node.id != self._own.id]
+        else:
+            machines = {node.address: node for node in nodes if not node.here}
+            apart = list(machines.values())
+        if len(apart) < 2:
+            apart.append(self._own)
+        return apart[number % len(apart)]
+
+    async def _place(
+        self,
+        process: PinnedProcess | NodeLayout | ChassisLayout,
+        choose: Callable[[Sequence[Node]], Node | None],
+    ) -> tuple[Node, ProcessSettings]:
+        """Wait for a node whose relay answers, and lead the ports of ``process`` there."""
+        while True:
+            usable = self._usable()
+            node = choose(usable) if usable else None
+            place = node and self._relays.place_of(node)
+            if node and place:
+                break
+            await asyncio.sleep(_POLL_S)
+        self._note(process.name, node)
+        host = self._listening_host(node)
+        if host:
+            ports = [process.port, process.metrics_port]
+            ports += [process.role_port] if isinstance(process, NodeLayout) else []
+            ours = {at: at_host(at, host) for at in (f"{LOOPBACK}:{port}" for port in ports)}
+            self._record.update(routes={**self._record.state.routes, **ours})
+        setting = settings_of(self._plan.datacenter, self._record.state, process, self._plan.tls)
+        return node, replace(
+            setting, folder=place.folder, run_file=place.run_file, behind_relay=host
+        )
+
+    def _listening_host(self, node: Node) -> str:
+        return "" if self._plan.tls is None else self._relays.machine_of(node)
+
+    def _usable(self) -> list[Node]:
+        return [node for node in self._living if self._relays.place_of(node)]
+
+    def _lives(self, node: Node) -> bool:
+        return any(each.id == node.id for each in self._living)
+
+    def _together(self, one: Node, other: Node) -> bool:
+        return self._relays.machine_of(one) == self._relays.machine_of(other)
+
+    def _home_of(self, chassis: ChassisLayout) -> Node:
+        return self._placed[self._slots[self._numbers[chassis.name] % len(self._slots)]]
+
+    def _note(self, name: str, node: Node) -> None:
+        self._placed[name] = node
+        with self._store:
+            row = (name, node.id, node.address, node.here)
+            self._store.execute("INSERT OR REPLACE INTO placed VALUES (?, ?, ?, ?)", row)
+
+
+def _slot(number: int) -> str:
+    """Return a name that no process has."""
+    return f"slot {number}"

@@ -1,0 +1,83 @@
+"""Start and supervision of the processes of a datacenter, by its launcher or its supervisor."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from cluster.live.actors.stores import LiveStores
+from cluster.live.launch.own_services import OwnServices
+from cluster.live.launch.placement import Placement
+from cluster.live.launch.power_supply import Incarnations, PowerSupply
+from cluster.live.launch.ray_connection import LiveActor, RayConnection
+from cluster.live.launch.role_processes import RoleProcesses
+from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.terms import Terms
+from cluster.live.launch.watch import LaunchWatch
+from cluster.live.run.layout import ProcessLayout
+from cluster.live.run.progress import LaunchProgress, LaunchStep
+from fusion.spec import Datacenter
+
+
+class Supervision:
+    """Power control, arbiter and processes of a datacenter; ``terms`` are those of its pairs."""
+
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        layout: ProcessLayout,
+        record: RunRecord,
+        *,
+        ray: RayConnection,
+        placement: Placement,
+        terms: Terms | None,
+    ) -> None:
+        self._datacenter = datacenter
+        self._layout = layout
+        self._record = record
+        self._placement = placement
+        self._terms = terms
+        self._processes = RoleProcesses(datacenter, layout, record, ray, placement)
+        self.services = OwnServices(layout, record, placement)
+        self.supply = PowerSupply(
+            layout.chassis,
+            self._processes.start_chassis,
+            placement.network(),
+            Incarnations(LiveStores(record.folder).open("power")),
+        )
+
+    async def adopt_hosts(self, running: Mapping[str, LiveActor]) -> None:
+        """Take over the processes of hosts among those that are ``running``."""
+        for chassis in self._layout.chassis:
+            if actor := running.get(chassis.name):
+                self._processes.watch_death(actor, await self.supply.adopt(chassis, actor))
+
+    async def run(self, running: Mapping[str, LiveActor]) -> None:
+        """Serve, and keep the processes with stores, which may be ``running``; run until cancelled.
+
+        Raises ``FusionError`` where the datacenter cannot go on.
+        """
+        await self.services.serve_power(self.supply)
+        await self.services.serve_arbiter(self._terms.witness if self._terms else None)
+        await self._processes.keep_pinned(running)
+
+    async def wait_for_pinned(self) -> None:
+        """Wait until the VRM, the arrays and the gateway have served."""
+        await self._processes.wait_for_pinned()
+
+    async def follow_launch(self, report: Callable[[LaunchProgress], None]) -> str:
+        """Report the launch until its VMs run, and return a message on those that do not, or "".
+
+        Raises ``FusionError`` where it cannot succeed.
+        """
+        report(LaunchProgress(LaunchStep.VRM, 0, 1, "starting the VRM and the storage arrays"))
+        await self.wait_for_pinned()
+        where = self._record.state.vrm_address
+        report(LaunchProgress(LaunchStep.VRM, 1, 1, f"the VRM answers at {where}"))
+        watch = LaunchWatch(self._datacenter, self._placement.network(), self.supply, report)
+        await watch.wait_for_hosts()
+        return await watch.wait_for_vms()
+
+    def close(self) -> None:
+        """Refuse further requests for power, and expect hosts to end."""
+        self.supply.close()
+        self._processes.stop_watching()

@@ -1,0 +1,113 @@
+"""A datacenter on three machines serves after the loss of each of them but Ray's head."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from tests.support.live_launch import becomes, eventually
+from tests.support.machines import DISK, Machine, ray_machines
+
+pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
+
+#: Ray and the restarts of processes are slow on a busy machine.
+PATIENCE_S = 150.0
+
+FILE = """
+datacenter: spread
+heartbeat: {interval: 1s, misses: 8}
+vrm: {standby: true}
+storage: {standby: true, lease: 15s}
+hosts:
+  - {name: "cna-{:02d}", count: 3, sockets: 2, cores: 8, mhz: 2600, memory: 64GiB}
+vms:
+  - {name: "db-{:02d}", count: 3, vcpus: 1, mhz: 2000, memory: 2GiB, boot: 1s}
+clients:
+  - {vms: ["db-{:02d}"], every: 500ms, durability: disk}
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Machine]]:
+    """Return Ray's head, the machine from which the datacenter was launched, and another."""
+    with ray_machines(tmp_path_factory.mktemp("machines")) as machines:
+        launching = machines[1]
+        (launching.folder / "spread.yaml").write_text(FILE)
+        launched = launching.fusion("up", f"{DISK}/spread.yaml", "--detach", "--ray-address=auto")
+        assert launched.returncode == 0, launched.stderr
+        yield machines
+
+
+def told(machine: Machine, *words: str) -> dict[str, Any]:
+    """Return the document of a command, or an empty one if it fails."""
+    done = machine.fusion(*words, "--json")
+    return json.loads(done.stdout) if done.returncode == 0 else {}
+
+
+def column(machine: Machine, key: str, *words: str) -> list[Any]:
+    rows = (rows for rows in told(machine, *words).values() if isinstance(rows, list))
+    return [row[key] for row in next(rows, [])]
+
+
+def state_on(machine: Machine) -> dict[str, Any]:
+    return json.loads((machine.folder / "fusion" / "spread" / "run.json").read_text())
+
+
+def wait_until_whole(machine: Machine) -> None:
+    becomes(lambda: column(machine, "state", "host", "list"), ["normal"] * 3, PATIENCE_S)
+    for pair in ("vrm", "array"):
+        becomes(
+            lambda pair=pair: sorted(column(machine, "role", pair, "status")),
+            ["active", "standby"],
+            PATIENCE_S,
+        )
+
+
+def wait_until_clients_are_answered(machine: Machine) -> None:
+    before = eventually(
+        "the gateway answers", lambda: column(machine, "answered", "client", "list")
+    )
+
+    def answered() -> list[bool]:
+        return list(map(int.__gt__, column(machine, "answered", "client", "list"), before))
+
+    becomes(answered, [True] * 3, PATIENCE_S)
+
+
+def test_the_nodes_of_each_pair_are_apart_from_each_other_and_their_witness(cluster) -> None:
+    head, launching, other = cluster
+    wait_until_whole(other)
+    state = state_on(head)
+    names = ("arbiter", "vrm-1", "vrm-2", "san-1-a", "san-1-b")
+    found = [state["routes"][state["addresses"][name]].partition(":")[0] for name in names]
+    assert found == [each.address for each in (head, launching, other, other, launching)]
+
+
+@pytest.mark.parametrize("number", [1, 2], ids=["launching", "other"])
+def test_it_serves_without_a_machine_and_is_whole_after_its_return(cluster, number) -> None:
+    head, lost, staying = cluster[0], cluster[number], cluster[3 - number]
+    wait_until_clients_are_answered(staying)
+    lost.lose()
+    becomes(lambda: column(staying, "state", "host", "list").count("faulty"), 1, PATIENCE_S)
+    becomes(lambda: column(staying, "state", "vm", "list"), ["running"] * 3, PATIENCE_S)
+    wait_until_clients_are_answered(staying)
+    rebooted = staying.fusion("vm", "reboot", "db-01")
+    assert rebooted.returncode == 0, rebooted.stderr
+
+    lost.switch_on()
+    lost.start_ray(head)
+    wait_until_whole(lost)
+    becomes(lambda: column(lost, "lost", "client", "list", "--verify"), [0] * 3, PATIENCE_S)
+
+
+def test_it_is_shut_down_from_a_machine_that_did_not_launch_it(cluster) -> None:
+    ended = cluster[2].fusion("down")
+    assert ended.returncode == 0, ended.stderr
+    for machine in cluster:
+        assert list(machine.folder.glob("fusion/*/run.json")) == []
+        ours = "ray::.*Actor|cluster[.]console"
+        becomes(lambda machine=machine, ours=ours: machine.run("pgrep", "-af", ours).stdout, "")
+        assert machine.run("pgrep", "-x", "raylet").stdout
