@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from cluster.cli.launch.launcher_process import LauncherProcess
 from cluster.cli.terminal import output
@@ -13,10 +14,11 @@ from cluster.cli.terminal.site_client import pair_sites, site_status
 from cluster.live.launch.site_launch import SECOND_SITE, groups_at, waiting_site
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState, running
-from cluster.live.run.saved_datacenter import load_datacenter
-from cluster.live.run.site_record import first_site, site_record, update_site_record
+from cluster.live.run.site_record import first_site, other_site, site_record, update_site_record
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+
+if TYPE_CHECKING:
+    from fusion.spec import Datacenter
 
 #: Wall time in which the VRM protects the groups of its file, once both sites are up.
 PROTECTED_S = 60.0
@@ -42,8 +44,8 @@ class SiteLaunchers(LauncherProcess):
     async def progress(self) -> AsyncIterator[LaunchProgress]:
         async for progress in super().progress():
             run = self.run() if progress.step is LaunchStep.UP else None
-            if run is not None:
-                datacenter = load_datacenter(Path(run.folder))
+            datacenter = None if run is None else _datacenter_of_site(run)
+            if run is not None and datacenter is not None:
                 if datacenter.second_site is not None and waiting_site(run.datacenter) is None:
                     async for step in self._launch_second(datacenter.second_site.datacenter.name):
                         yield step
@@ -73,15 +75,23 @@ class SiteLaunchers(LauncherProcess):
         if datacenter.second_site is None:
             await _pair_again(run, other, second=self._is_second)
             return
-        for here, there in ((run, other), (other, run)):
-            line = asdict(datacenter.second_site.line)
-            update_site_record(here.folder, other=there.datacenter, **line)
+        line = asdict(datacenter.second_site.line)
+        update_site_record(other.folder, other=run.datacenter, **line)
         wanted = {group.name for group in datacenter.site_groups} - {each.name for each in known}
         await _until_protected(run, wanted)
 
     async def shut_down(self) -> None:
         second = [] if self._second is None else [self._second.shut_down()]
         await asyncio.gather(super().shut_down(), *second)
+
+
+def _datacenter_of_site(run: RunState) -> Datacenter | None:
+    """Return the datacenter of ``run`` if it has another site; others need not be read."""
+    if not (waiting_site(run.datacenter) or other_site(run.folder)):
+        return None
+    from cluster.live.run.saved_datacenter import load_datacenter
+
+    return load_datacenter(Path(run.folder))
 
 
 async def _pair_again(run: RunState, other: RunState, *, second: bool) -> None:

@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
+from dataclasses import asdict, replace
+from typing import TYPE_CHECKING
 
 import grpc
 
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, running
-from cluster.live.run.site_record import other_site
+from cluster.live.run.site_record import other_site, update_site_record
 from cluster.parties import VRM
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.errors import Refused
-from fusion.spec import Datacenter
+
+if TYPE_CHECKING:  # the command line starts faster without it
+    from fusion.spec import Datacenter
 
 #: Option of the launcher for the second site of a file.
 SECOND_SITE = "--second-site"
@@ -51,6 +54,13 @@ def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool)
     taken = {vm for group in asyncio.run(groups_at(other)) for vm in group.vms}
     vms = (replace(vm, start=False) if vm.spec.name in taken else vm for vm in datacenter.vms)
     return replace(datacenter, vms=tuple(vms))
+
+
+def record_second_site(datacenter: Datacenter, folder: str) -> None:
+    """Record the second site of a datacenter, if it has one, before its processes start."""
+    site = datacenter.second_site
+    if site is not None:
+        update_site_record(folder, other=site.datacenter.name, **asdict(site.line))
 
 
 def waiting_site(name: str) -> RunState | None:
