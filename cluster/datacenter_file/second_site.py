@@ -43,7 +43,13 @@ def with_second_site(
         first,
         second_site=spec.SecondSite(second, line),
         site_groups=tuple(
-            spec.SiteGroup(group.name, tuple(patterns(group.vms)), group.every, tuple(group.order))
+            spec.SiteGroup(
+                group.name,
+                tuple(patterns(group.vms)),
+                group.every,
+                tuple(group.order),
+                tuple(group.port_groups.items()),
+            )
             for group in groups
         ),
     )

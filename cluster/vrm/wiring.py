@@ -189,6 +189,8 @@ class Wiring:
             datacenter,
             network,
             copies=group_copies,
+            hibernation=self._hibernation.service,
+            speed=1.0 if world == "simulated" else datacenter.speed,
             vms=self._vms,
             resolver=self._availability.resolver,
             resync=resync,

@@ -8,6 +8,7 @@ from cluster.datacenter_file.expansion.plan import Mistakes, VmPlan
 from cluster.datacenter_file.expansion.service_expansion import members, patterns
 from cluster.datacenter_file.schema.mistakes import did_you_mean
 from cluster.datacenter_file.schema.schema import DatacenterFile
+from fusion.policy.site_groups import LONGEST_S, SHORTEST_S
 
 
 def check_sites(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
@@ -47,6 +48,8 @@ def _check_groups(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistake
                 f"{place}.name",
                 f"{group.name!r} is also the name of {first}; give one of them another name",
             )
+        if not SHORTEST_S <= group.every <= LONGEST_S:
+            mistakes.add(f"{place}.every", "copies are possible every 10 s to 7 days")
         wanted = {"vms": patterns(group.vms), "order": group.order}
         ours = set(members(group.vms, vms))
         for key, written in wanted.items():

@@ -38,3 +38,4 @@ class SiteGroup(Entry):
     vms: Names
     every: Duration = GroupSpec("", ()).every_s
     order: Annotated[list[str], Before(listed)] = []
+    port_groups: dict[Name, Name] = {}

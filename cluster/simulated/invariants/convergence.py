@@ -11,6 +11,7 @@ from cluster.simulated.invariants.fault_tolerance import check_pairs
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.networks import check_networks
 from cluster.simulated.invariants.settling import settling_s
+from cluster.simulated.invariants.site_history import copied_vms
 from cluster.simulated.invariants.vrm_pair import check_standby_vrm
 from cluster.vrm.api.inspection import VmFact, VrmInspection
 from cluster.vrm.inventory.records import Desired
@@ -105,8 +106,10 @@ def _check_hosts(scene: Scene, facts: VrmInspection, report: Report) -> None:
 
 
 def _check_vms(scene: Scene, facts: VrmInspection, report: Report) -> None:
-    held = _held(scene)
+    held, copies = _held(scene), copied_vms(scene)
     for vm in facts.vms():
+        if vm.number in copies and vm.state is VmState.CREATING:
+            continue  # it holds the copy of a VM of the other site
         identity, there = vm_id(vm.number), held.get(vm.number)
         if vm.state is VmState.UNKNOWN and not _answers(scene, vm.host):
             continue  # its host has no power
