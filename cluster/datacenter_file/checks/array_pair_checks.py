@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from cluster.datacenter_file.expansion.plan import HostPlan, Mistakes
 from cluster.datacenter_file.expansion.storage_expansion import array, lease_and_renewal_s
 from cluster.datacenter_file.schema.schema import DatacenterFile
+from cluster.parties import VRM_NODES
 from fusion.storage.pairs import least_lease_s, longest_gap_s
 from fusion.units import format_duration
 
@@ -20,10 +21,9 @@ def check_array_pairs(
         f"storage.arrays[{index}]": array(entry, file.storage)
         for index, entry in enumerate(file.storage.arrays)
     }
-    owners = {node: spec.name for spec in arrays.values() for node in spec.nodes}
-    if not owners:
-        return
-    _check_lease(file, mistakes)
+    owners = {node: f"the array {spec.name}" for spec in arrays.values() for node in spec.nodes}
+    if owners:
+        _check_lease(file, mistakes)
     for place, spec in arrays.items():
         if spec.standby and reserved.fullmatch(spec.name):
             mistakes.add(
@@ -31,15 +31,17 @@ def check_array_pairs(
                 f"{spec.name!r} is the name of another party of the datacenter; "
                 "choose another name",
             )
-    named = [(plan.place, plan.names) for plan in hosts]
+        if file.vrm.standby and spec.name in VRM_NODES:
+            mistakes.add(f"{place}.name", _taken(spec.name, "the VRM"))
+    named = [(plan.place, plan.names) for plan in hosts] if owners else []
     for place, names in (*named, *((place, [spec.name]) for place, spec in arrays.items())):
         taken = next((name for name in names if name in owners), None)
         if taken is not None:
-            mistakes.add(
-                f"{place}.name",
-                f"{taken!r} is the name of a node of the array {owners[taken]}; "
-                "choose another name",
-            )
+            mistakes.add(f"{place}.name", _taken(taken, owners[taken]))
+
+
+def _taken(name: str, owner: str) -> str:
+    return f"{name!r} is the name of a node of {owner}; choose another name"
 
 
 def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
