@@ -20,10 +20,10 @@ from cluster.simulated.world.pair import SimulatedPair
 from cluster.storage.array import StorageArray
 from fusion.errors import NotFound
 from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import DatastoreFill, LinkCut, Parameters
+from fusion.faults.parameters import DatastoreFill, LinkCut, LinkImpairment, Parameters
 from fusion.faults.schedule import Fault
 from fusion.policy.vrm_pair import PairRole
-from fusion.spec import Datacenter
+from fusion.spec import GIB, Datacenter
 from fusion.storage.pairs import least_lease_s
 from tests.support.array_pairs import small_paired
 from tests.support.examples import long
@@ -131,6 +131,27 @@ def test_a_planned_switchover_is_no_alarm() -> None:
         assert longest_gap_s(there) < 1.3
         assert warnings(there) == []
         assert there.events()[-1].kind == "array.switchover"
+        assert there.finish() == []
+
+
+def test_a_busy_array_gets_a_distant_standby_back() -> None:
+    busy = [
+        replace(PAIRED.clients[0], name=f"client-{k}", every_s=0.1 + k / 300) for k in range(24)
+    ]
+    vms = [
+        replace(PAIRED.vms[0], spec=replace(PAIRED.vms[0].spec, name=f"db-{k}", memory_bytes=GIB))
+        for k in range(24)
+    ]
+    clients = tuple(replace(client, vm=f"db-{k}") for k, client in enumerate(busy))
+    with paired(replace(PAIRED, vms=tuple(vms), clients=clients)) as there:
+        far = LinkImpairment(peers=(B,), latency_s=0.03)
+        strike(there, FaultKind.SLOW_LINK, A, far, lasts_s=60.0)
+        strike(there, FaultKind.ARRAY_NODE_LOSS, B, lasts_s=2.5)
+        there.wait(6.0)
+        assert pair_of(there).paired, "there is always a write that the standby lacks"
+        assert pair_of(there).nodes[A].release()
+        there.wait(1.0)
+        assert active(there) == B
         assert there.finish() == []
 
 

@@ -46,7 +46,7 @@ from fusion.spec import (
 from tests.support.array_pairs import ARRAY_NODE_FAULTS, switch_arrays
 from tests.support.come_to_rest import come_to_rest
 from tests.support.examples import long
-from tests.support.vrm_pair_faults import NODE_FAULTS, small_parts, switch_over
+from tests.support.vrm_pair_faults import NODE_FAULTS, disturb, small_parts
 
 #: Faults and actions usually begin before this instant; the rest of the run is for everything to
 #: settle.
@@ -320,7 +320,7 @@ def run_trial(
         world.launch()
         trouble = [world.spawn(operations.run(busy_until_s)), world.spawn(chaos.run())]
         if datacenter.standby_vrm:
-            trouble.append(world.spawn(switch_over(world, seed, busy_until_s)))
+            trouble.append(world.spawn(disturb(world, seed, busy_until_s)))
         if datacenter.array_nodes:
             trouble.append(world.spawn(switch_arrays(world, seed, busy_until_s)))
 
@@ -341,6 +341,7 @@ def run_trial(
                     world.run_until(world.loop.now_s + 1.0)
                 if not trial.violations:
                     come_to_rest(watch, trial.violations, calm_since_s())
+                    trial.violations += operations.accepted.lost(world.vrm_facts, world.loop.now_s)
         except RunFailed as failure:
             trial.failure = f"{failure} <- {failure.__cause__!r}"
         trial.shots = marksman.shots if marksman is not None else 0

@@ -2,14 +2,45 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 from functools import partial
+from typing import Any
 
+import numpy as np
+
+from cluster.replicas.gate import Gate
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.world.pair import SimulatedPair
 from cluster.storage.inspection import ArrayInspection
 from cluster.storage.store import Write
-from fusion.arrays import places
+from fusion.arrays import Ints, places
 from fusion.vm import vm_id
+
+
+class _ShownEpochs:
+    """Epochs of one run of an array with a standby, as far as answers may depend on them."""
+
+    def __init__(self, facts: ArrayInspection, gate: Gate) -> None:
+        self._facts = facts
+        self._gate = gate
+        nothing = np.zeros(0, dtype=np.int64)
+        self._after = deque([(0, (nothing, nothing))])  # epochs after so many records
+
+    def note(self) -> None:
+        """Remember the present epochs."""
+        if self._gate.records > self._after[-1][0] and not self._gate.failed:
+            self._after.append((self._gate.records, self._facts.epochs()))
+            self._forget_older()
+
+    def epochs(self) -> tuple[Ints, Ints]:
+        """Return VM numbers and the epochs that the next run must have at least."""
+        self._forget_older()
+        return self._after[0][1]
+
+    def _forget_older(self) -> None:
+        while len(self._after) > 1 and self._after[1][0] <= self._gate.shown:
+            self._after.popleft()
 
 
 class ArrayEpochs(Invariant):
@@ -22,20 +53,20 @@ class ArrayEpochs(Invariant):
 
     def __init__(self) -> None:
         self._facts: dict[str, ArrayInspection] = {}
-        self._dropped: dict[str, int] = {}
+        self._shown: dict[str, _ShownEpochs] = {}
         self._stale: list[tuple[str, int, int, int]] = []
 
     def check(self, scene: Scene, report: Report) -> None:
         for name, array in scene.world.arrays.items():
             facts, before = array.facts, self._facts.get(name)
-            if facts is None or facts is before:
-                continue
-            self._facts[name] = facts
-            facts.follow(partial(self._written, name, facts))
-            dropped = scene.world.storage.dropped(name)
-            complete, self._dropped[name] = dropped == self._dropped.get(name, 0), dropped
-            if before is not None and complete:
-                _compare(name, before, facts, report)
+            if facts is not None and facts is not before:
+                self._facts[name] = facts
+                facts.follow(partial(self._written, name, facts))
+                shown = self._shown.pop(name, None)
+                if before is not None:
+                    _compare(name, shown.epochs() if shown else before.epochs(), facts, report)
+            if facts is not None and name in scene.world.storage.pairs:
+                self._note_shown(name, facts, scene.world.storage.pairs[name])
         for name, number, epoch, current in self._stale:
             vm = vm_id(number)
             text = f"array {name} took a write for VM {vm} of epoch {epoch}, and had {current}"
@@ -66,6 +97,11 @@ class ArrayEpochs(Invariant):
                     f"issued {issued[number[k]]}",
                 )
 
+    def _note_shown(self, name: str, facts: ArrayInspection, pair: SimulatedPair[Any]) -> None:
+        if name not in self._shown:
+            self._shown[name] = _ShownEpochs(facts, pair.served)
+        self._shown[name].note()
+
     def _written(self, name: str, facts: ArrayInspection, writes: Sequence[Write]) -> None:
         for number, _, epoch, *_ in writes:
             current = facts.epoch(number)
@@ -73,8 +109,8 @@ class ArrayEpochs(Invariant):
                 self._stale.append((name, number, epoch, current))
 
 
-def _compare(name: str, before: ArrayInspection, after: ArrayInspection, report: Report) -> None:
-    for number, epoch in zip(*(column.tolist() for column in before.epochs()), strict=True):
+def _compare(name: str, before: tuple[Ints, Ints], after: ArrayInspection, report: Report) -> None:
+    for number, epoch in zip(*(column.tolist() for column in before), strict=True):
         now = after.epoch(number)
         if now < epoch:
             vm = vm_id(number)

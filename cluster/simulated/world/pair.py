@@ -83,6 +83,12 @@ class SimulatedPair(Generic[R]):
         """Record of the witness."""
         return self._witness.terms[self.pair]
 
+    @property
+    def served(self) -> Gate:
+        """Gate of the run of the role that began to serve last."""
+        assert self._last is not None
+        return self._last[1]
+
     def is_up(self, name: str) -> bool:
         process = self.processes.get(name)
         return process is not None and process.alive
@@ -159,10 +165,12 @@ class SimulatedPair(Generic[R]):
             found = records if present == gate.generation else 0
             if present <= gate.generation:
                 self.dropped = gate.records - found
-            self.all_dropped += self.dropped
             if self.dropped > gate.records - gate.shown:
                 loss = LostRecords(process.name, process.clock.now(), gate.shown, found)
                 self.losses.append(loss)
+        if self._last is not None and self._last[1].failed:
+            self.dropped += 1  # a transaction that its disk refused
+        self.all_dropped += self.dropped
         self._last = process.name, self.gates[process.name]
 
     def _position(self, name: str) -> tuple[int, int]:

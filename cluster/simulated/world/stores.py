@@ -97,6 +97,7 @@ class SimulatedStores:
     def wipe(self) -> None:
         """Remove all data from the disk, as the loss of its machine does."""
         self._disk.images.clear()
+        self._disk.full = False
 
     def cut(self) -> None:
         """Close all stores: open transactions are rolled back, committed data is kept."""

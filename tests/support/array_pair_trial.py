@@ -1,0 +1,48 @@
+"""Trials of arrays in pairs; the seed also chooses what operators do with the disks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+
+from cluster.simulated.runs.operations import MIXES
+from fusion.spec import Datacenter
+from tests.support import (
+    clone_trial,
+    fault_tolerance_trial,
+    hibernation_trial,
+    migration_trial,
+    snapshot_trial,
+    volume_trial,
+)
+from tests.support.array_pairs import with_standby_arrays
+from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
+
+
+def _overwriting() -> Datacenter:
+    """Return a datacenter in which every second client overwrites its entries."""
+    plain = stored_datacenter(hosts_per_actor=2)
+    clients = (replace(one, overwrites=bool(k % 2)) for k, one in enumerate(plain.clients))
+    return replace(plain, clients=tuple(clients))
+
+
+#: Datacenter, faults, orders of operators, and the mean time between two of them.
+COURSES = (
+    (_overwriting, STORED_PLAN, None, 0.7),
+    (stored_datacenter, STORED_PLAN, snapshot_trial.KINDS, snapshot_trial.GAP_S),
+    (stored_datacenter, STORED_PLAN, clone_trial.KINDS, clone_trial.GAP_S),
+    (volume_trial.moving_datacenter, STORED_PLAN, volume_trial.KINDS, volume_trial.GAP_S),
+    (hibernation_trial.hibernating_datacenter, STORED_PLAN, hibernation_trial.KINDS, 0.7),
+    (migration_trial.migrating_datacenter, migration_trial.PLAN, migration_trial.KINDS, 1.0),
+    (fault_tolerance_trial.pair_datacenter, fault_tolerance_trial.PLAN, MIXES["pairs"], 2.0),
+)
+
+
+def run_array_trial(
+    seed: int, bug: Callable[[], AbstractContextManager[None]] = nullcontext
+) -> Trial:
+    """Run one of the ``COURSES`` on arrays in pairs; with odd seeds, the VRM has a standby, too."""
+    make, plan, kinds, gap_s = COURSES[seed % len(COURSES)]
+    datacenter = with_standby_arrays(replace(make(), standby_vrm=bool(seed % 2)))
+    return run_trial(seed, datacenter, plan=plan, kinds=kinds, gap_s=gap_s, bug=bug)
