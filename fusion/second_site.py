@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from fusion.seeds import derive
@@ -43,9 +44,20 @@ class SiteGroup:
     """VMs that are copied together, at least ``every_s``, to the site that does not serve them.
 
     ``vms`` and ``order`` are names or patterns. At the other site, VMs start in this order.
+    Each of ``port_groups`` is one of the first site, and the one that stands for it at the second.
     """
 
     name: str
     vms: tuple[str, ...]
     every_s: float = 900.0
     order: tuple[str, ...] = ()
+    port_groups: tuple[tuple[str, str], ...] = ()
+
+
+class RecoveryKind(StrEnum):
+    """Cause for which a site starts the VMs of a group. Only a ``FORCED`` one loses changes."""
+
+    PLANNED = "planned"
+    FORCED = "forced"
+    RESUMED = "resumed"  # the other site has given up its failover
+    TEST = "test"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
+from functools import partial
 from typing import TypeVar
 
 from cluster.chaos.balancing_outcomes import (
@@ -13,7 +14,7 @@ from cluster.chaos.balancing_outcomes import (
 )
 from cluster.chaos.client_results import client_results
 from cluster.chaos.measurements import ClientRequests
-from cluster.chaos.observer import Observer
+from cluster.chaos.observer import ONCE_S, Observer
 from cluster.chaos.outcomes import (
     alarms,
     client_outcomes,
@@ -24,11 +25,13 @@ from cluster.chaos.outcomes import (
     migration_outcomes,
 )
 from cluster.chaos.retries import retry_until_answered
+from cluster.chaos.second_site import recovery_outcomes
 from cluster.chaos.vm_traffic import traffic_outcomes
 from cluster.clock import Clock
+from cluster.rpc.v1 import vrm_pb2
 from fusion.errors import FusionError
 from fusion.experiment.classes import all_classes, requested_alarms, service_classes
-from fusion.experiment.evidence import ClientResult, Measurement, ObservedFault, Run
+from fusion.experiment.evidence import ClientResult, Measurement, ObservedFault, Run, SiteRecovery
 from fusion.experiment.formatting import FigureKey
 from fusion.experiment.reaction_times import alarmed_after_s
 from fusion.experiment.service_outages import service_outcomes, service_results
@@ -50,7 +53,9 @@ async def collect_run(
     migrations = await _request(observer.migrations, clock)
     moves = await _request(observer.recommendations, clock)
     events = await _request(observer.events, clock)
+    events, site_recoveries = await _of_sites(observer, clock, events)
     clients, outcomes = await _clients(experiment, observer, clock, lasts_s)
+    outcomes.update(recovery_outcomes(site_recoveries))
     traffic = await _request(lambda: observer.traffic_results(lasts_s), clock) or ()
     protection = await _request(lambda: observer.protection(lasts_s), clock) or ()
     for pattern in ("", *all_classes(experiment, sorted(observer.wanted))) if traffic else ():
@@ -80,6 +85,7 @@ async def collect_run(
         clients=clients,
         traffic=traffic,
         protection=protection,
+        site_recoveries=site_recoveries,
         events=events_of(events or (), zero_s),
         recommendations=(
             *(recommendation_of(each, zero_s, lasts_s) for each in moves or ()),
@@ -92,6 +98,27 @@ async def collect_run(
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))
     return replace(run, outcomes=outcomes, services=services)
+
+
+async def _of_sites(
+    observer: Observer, clock: Clock, events: list[vrm_pb2.Event] | None
+) -> tuple[list[vrm_pb2.Event] | None, tuple[SiteRecovery, ...]]:
+    """Return ``events`` with those of a second site, and the recoveries at both.
+
+    Each is left out as a whole unless both sites answer.
+    """
+    sites = observer.sites
+    if sites is None:
+        return events, ()
+    there = await _request(partial(sites.events, observer.vrm_zero_s, ONCE_S), clock)
+    found = [await _request(partial(sites.recoveries, site, ONCE_S), clock) for site in sites.sites]
+    recoveries = [each for those in found for each in those or ()] if None not in found else []
+    both = None if events is None or there is None else sorted(events + there, key=_time_s)
+    return both, tuple(sorted(recoveries, key=lambda each: each.began_s))
+
+
+def _time_s(event: vrm_pb2.Event) -> float:
+    return event.time_s
 
 
 async def _clients(

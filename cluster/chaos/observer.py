@@ -20,6 +20,7 @@ from cluster.chaos.measurements import (
     vm_samples,
     vrm_gauges,
 )
+from cluster.chaos.second_site import SecondSiteObserver, SiteLook
 from cluster.chaos.service_gauges import ServiceGauges
 from cluster.chaos.spans import Spans
 from cluster.chaos.vm_traffic import Pairs, VmTraffic
@@ -89,6 +90,8 @@ class Observer:
             if requests
             else None
         )
+        #: Observer of both sites, if there are two.
+        self.sites = SecondSiteObserver(network, datacenter) if datacenter.second_site else None
         # Without clients there is no gateway.
         self._gateway = _gateway(network) if datacenter.clients else None
         self._arrays = bool(datacenter.arrays)
@@ -139,6 +142,8 @@ class Observer:
         self.zero_s = self._clock.now()
         states = await self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=ONCE_S)
         self.vrm_zero_s = states.now_s
+        if self.sites is not None:
+            await self.sites.begin(ONCE_S)
         self._last_failover = max((each.number for each in await self.failovers()), default=0)
         self._last_migration = max((each.number for each in await self.migrations()), default=0)
         async for event in self._vrm.WatchEvents(
@@ -165,6 +170,7 @@ class Observer:
     async def measure(self) -> Measurement:
         """Measure all gauges. Those of parties that do not respond in time are missing."""
         at_s = self.now_s()
+        sites = self.sites and asyncio.ensure_future(self.sites.measure(self._limit_s))
         states, datastores, attempts, pairs = await asyncio.gather(
             self._try(self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=self._limit_s)),
             self._datastores(),
@@ -172,9 +178,11 @@ class Observer:
             self._pairs(),
         )
         values = {"vrm_up": float(states is not None)}
+        elsewhere = await sites if sites else SiteLook()
+        values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
         requests = self._requests_of(attempts)
         if states is not None:
-            hosts, vms = host_samples(states), vm_samples(states)
+            hosts, vms = host_samples(states), elsewhere.with_first(vm_samples(states))
             self.spans.record(hosts, [vm for vm in vms if vm.name in self.wanted], at_s)
             self._vms = vms
             values.update(vrm_gauges(hosts, vms, self.wanted, self._classes, self._vms_answered()))

@@ -135,8 +135,11 @@ class Orders:
         """Request ``action`` for a VM, a host or a group. Raises ``AioRpcError``."""
         if action in GROUP_ACTIONS:
             sites = SitesStub(self._network.channel(self._vrm_for(action)))
-            # Operators force it if the other site does not answer.
-            order = FailOverGroupRequest(request_id=request_id, group=target, force=True)
+            # Operators force it if the other site does not answer, and else discard changes that
+            # an earlier failover has left behind.
+            order = FailOverGroupRequest(
+                request_id=request_id, group=target, force=True, discard=True
+            )
             started: vrm_pb2.Task = await sites.FailOverGroup(order, timeout=limit_s)
             return started
         if action == WAKE:

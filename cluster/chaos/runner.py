@@ -90,11 +90,12 @@ async def settle(experiment: Experiment, context: RunContext) -> None:
     """
     observer = _observer(experiment, context)
     began_s = context.clock.now()
-    while not _is_up(look := await observer.measure()):
+    while _missing(look := await observer.measure(), context.datacenter):
         waited_s = context.clock.now() - began_s
         if context.interrupted() or waited_s > READY_S:
             raise FusionError(
-                f"after {waited_s:.0f} s the datacenter is not ready: {_missing(look)}; "
+                f"after {waited_s:.0f} s the datacenter is not ready: "
+                f"{_missing(look, context.datacenter)}; "
                 "'fusion status' shows what is missing"
             )
         context.watcher(ExperimentProgress("settling", waited_s, READY_S, look))
@@ -120,8 +121,11 @@ def _is_up(look: Measurement) -> bool:
     )
 
 
-def _missing(look: Measurement) -> str:
-    """Return a description of the hosts and VMs that are not up."""
+def _missing(look: Measurement, datacenter: Datacenter) -> str:
+    """Return a description of the hosts, VMs and copies that are not ready; empty if all are."""
+    if _is_up(look):
+        copied = "copy_age_s" in look.values or not datacenter.site_groups
+        return "" if copied else "not every group has a copy at the second site"
     if "hosts_faulty" not in look.values:
         return "the VRM does not answer"
     faulty = f"{format_count(int(look.values['hosts_faulty']), 'host')} are not normal"

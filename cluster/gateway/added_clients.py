@@ -9,6 +9,7 @@ from cluster.clock import Clock
 from cluster.gateway.client_groups import ClientGroups
 from cluster.gateway.clients import LedgerClient
 from cluster.gateway.inspection import GatewayInspection
+from cluster.gateway.sites import FollowedSites
 from fusion.errors import InvalidInput, NotFound
 from fusion.spec import ClientSpec
 
@@ -22,7 +23,7 @@ class AddedClients:
 
     def __init__(
         self,
-        groups: ClientGroups,
+        groups: ClientGroups | FollowedSites,
         facts: GatewayInspection,
         clock: Clock,
         create: Callable[[ClientSpec], LedgerClient],

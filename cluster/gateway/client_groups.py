@@ -68,15 +68,19 @@ class ClientGroups:
         self._groups: dict[_GroupKey, _Group] = {}
         self._made = 0  # number of groups made so far
         self._ranks: Counter[str] = Counter()  # number of clients so far, by VM
+        self._joining: dict[LedgerClient, asyncio.Task[None]] = {}
 
     def add(self, clients: Sequence[LedgerClient]) -> None:
         """Add ``clients``."""
         for client in clients:
-            self._tasks.create_task(self._join(client, self._ranks[client.spec.vm]))
+            join = self._join(client, self._ranks[client.spec.vm])
+            self._joining[client] = self._tasks.create_task(join)
             self._ranks[client.spec.vm] += 1
 
     def remove(self, client: LedgerClient) -> None:
-        """Remove a client that has ended from its group."""
+        """Remove a client that has ended, or has followed its VM to another site."""
+        if client in self._joining:
+            self._joining.pop(client).cancel()
         for group in self._groups.values():
             if client in group.clients:
                 group.clients.remove(client)
@@ -86,10 +90,7 @@ class ClientGroups:
         spec, locations = client.spec, self._guests.locations
         while not (location := await locations.locate(spec.vm, math.inf)) or not location.host:
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
-            if client.ended or client.guests is not self._guests:
-                return
-        if client.guests is not self._guests:  # its VM was taken over by another site
-            return
+        del self._joining[client]
         self._assign(client, _GroupKey(location.host, spec.every_s, spec.time_limit_s, rank))
 
     def _assign(self, client: LedgerClient, key: _GroupKey) -> None:

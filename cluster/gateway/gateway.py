@@ -30,7 +30,8 @@ class Gateway:
     """Role of the gateway. ``interval_s`` is the heartbeat interval of hosts.
 
     Silences of the VMs of services, ``watched``, are reported to the VRM. Clients follow VMs that
-    are taken over by ``second_site``, if there is one.
+    are taken over by ``second_site``. Where that is paired later, ``find_site`` returns its name
+    from then on.
 
     Any thread may use the ``collectors``.
     """
@@ -46,6 +47,7 @@ class Gateway:
         interval_s: float,
         watched: Collection[str] = (),
         second_site: str = "",
+        find_site: Callable[[], str] | None = None,
     ) -> None:
         self._clients = tuple(clients)
         self._paces = paces(clients, watched)
@@ -54,7 +56,7 @@ class Gateway:
         self._network = network
         self._stores = stores
         self._interval_s = interval_s
-        self._second_site = second_site
+        self._find_site = find_site or ((lambda: second_site) if second_site else None)
         self._counters = [ClientCounters(client.name, client.vm) for client in clients]
         #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
         self.facts: GatewayInspection | None = None
@@ -88,14 +90,11 @@ class Gateway:
             async with asyncio.TaskGroup() as work:
                 work.create_task(guests.locations.keep_locating())
                 work.create_task(self._keep_written(log))
-                groups = ClientGroups(guests, self._clock, work)
-                clients = self._clients_of(log, guests)
-                groups.add(clients)
-                if self._second_site:
-                    here = SiteClients("", self._network, guests, groups)
-                    sites = here, self._clients_elsewhere(work)
-                    service.sites = FollowedSites(sites, clients, self._clock, self._interval_s)
-                    work.create_task(service.sites.keep_following())
+                here = ClientGroups(guests, self._clock, work)
+                if self._find_site is not None:
+                    service.sites = self._follow_sites(here, guests, log, work, self._find_site)
+                groups = service.sites or here
+                groups.add(self._clients_of(log, guests))
                 service.added = AddedClients(
                     groups, self.facts, self._clock, lambda spec: self._added(spec, log, guests)
                 )
@@ -113,15 +112,28 @@ class Gateway:
         finally:
             await server.stop()
 
-    def _clients_elsewhere(self, work: asyncio.TaskGroup) -> SiteClients:
-        """Return the way to VMs at the second site, which nobody uses yet."""
-        network = NetworkOfSite(self._network, self._second_site)
-        guests = GuestClient(
+    def _follow_sites(
+        self,
+        groups: ClientGroups,
+        guests: GuestClient,
+        log: ClientLog,
+        work: asyncio.TaskGroup,
+        find_site: Callable[[], str],
+    ) -> FollowedSites:
+        """Return the clients of VMs here, and of those that another site has taken over."""
+        network = NetworkOfSite(self._network, find_site)
+        others = GuestClient(
             clock=self._clock, network=network, interval_s=self._interval_s, elsewhere=True
         )
-        work.create_task(guests.locations.keep_locating())
-        groups = ClientGroups(guests, self._clock, work)
-        return SiteClients(self._second_site, network, guests, groups)
+        sites = FollowedSites(
+            SiteClients(self._network, guests, groups),
+            SiteClients(network, others, ClientGroups(others, self._clock, work)),
+            log=log,
+            clock=self._clock,
+            tasks=work,
+        )
+        work.create_task(sites.keep_following(find_site))
+        return sites
 
     def _clients_of(self, log: ClientLog, guests: GuestClient) -> list[LedgerClient]:
         acknowledged = log.acknowledged().tolist()

@@ -69,6 +69,14 @@ class GatewayInspection:
             if (lasts or not durable) and outcome == Outcome.ANSWERED and vm_number >= 0:
                 yield Acknowledged(vm_number, self.clients[row].name, number, epoch, ended_s)
 
+    def answered(self, since: int = 0) -> Iterator[tuple[ClientSpec, int, float, bool]]:
+        """Yield the answers of both sites after the first ``since`` attempts: the client, the
+        number of the entry, the instant, and whether that was at the other site.
+        """
+        for row, vm_number, _, number, _, ended_s, outcome, *_ in self._log.rows_since(since):
+            if outcome == Outcome.ANSWERED:
+                yield self.clients[row], number, ended_s, vm_number < 0
+
     def has_ended(self, row: int) -> bool:
         """Return whether a client sends nothing any more."""
         return self.since_s.get(row, 0.0) == math.inf

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sqlite3
 from collections.abc import Sequence
 from itertools import chain
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
@@ -26,6 +26,12 @@ CREATE TABLE attempts (
 );
 """
 
+_FOLLOWED = """
+CREATE TABLE followed_groups (
+    name TEXT PRIMARY KEY, number INTEGER NOT NULL, elsewhere INTEGER NOT NULL, vms TEXT NOT NULL
+);
+"""
+
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))
 
@@ -37,6 +43,14 @@ _AT_ONCE = 100
 
 #: Attempt, with its fields in the order of ``ATTEMPT``.
 Row: TypeAlias = tuple[int, int, int, int, float, float, int, int, bool]
+
+
+class FollowedGroup(NamedTuple):
+    """VMs that two sites replicate, with the highest number at which one has served them."""
+
+    number: int
+    elsewhere: bool
+    vms: tuple[str, ...]
 
 
 class ClientLog:
@@ -67,8 +81,22 @@ class ClientLog:
         Raises ``FusionError`` if the store is damaged, or was written by a newer version.
         """
         title, remedy = "the gateway's store", "remove it and launch again"
-        with opening(stores, NAME, (_TABLES,), title=title, remedy=remedy) as connection:
+        with opening(stores, NAME, (_TABLES, _FOLLOWED), title=title, remedy=remedy) as connection:
             return ClientLog(connection, clients, now_s)
+
+    def followed_groups(self) -> dict[str, FollowedGroup]:
+        """Return the groups that clients follow, by name."""
+        rows = self._connection.execute("SELECT name, number, elsewhere, vms FROM followed_groups")
+        return {
+            name: FollowedGroup(number, bool(elsewhere), tuple(vms.split()))
+            for name, number, elsewhere, vms in rows
+        }
+
+    def follow_group(self, name: str, group: FollowedGroup) -> None:
+        """Store a group at once."""
+        row = name, group.number, group.elsewhere, " ".join(group.vms)
+        with self._connection:
+            self._connection.execute("REPLACE INTO followed_groups VALUES (?, ?, ?, ?)", row)
 
     def add_client(self, name: str) -> int:
         """Return the number of a new client; it has no attempts."""

@@ -3,34 +3,41 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
 
 import grpc
 import structlog
 
 from cluster.clock import Clock
 from cluster.gateway.client_groups import ClientGroups
-from cluster.gateway.clients import LedgerClient
-from cluster.gateway.guest_client import GuestClient
+from cluster.gateway.clients import LedgerClient, port_of
+from cluster.gateway.guest_client import GuestClient, GuestUnavailable
+from cluster.gateway.log import ClientLog, FollowedGroup
 from cluster.network import Network, Plane, Registration, Server
 from cluster.parties import VRM, at_site
-from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from cluster.rpc.v1 import recoveries_pb2 as pb
+from cluster.rpc.v1 import service_pb2
+from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 
 log = structlog.get_logger()
 
-SERVING = "serving"
+#: Heartbeats for which a VM that was taken over may take to answer: it reads its ledger first.
+PROBE = 10
 
 
 class NetworkOfSite:
     """Network of a party at one site, whose channels lead to the parties of the other one."""
 
-    def __init__(self, network: Network, site: str) -> None:
+    def __init__(self, network: Network, find_site: Callable[[], str]) -> None:
         self._network = network
-        self._site = site
+        self._find_site = find_site
+        self._site = ""
 
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
+        self._site = self._find_site() or self._site
         return self._network.channel(at_site(peer, self._site), plane)
 
     async def serve(
@@ -41,69 +48,123 @@ class NetworkOfSite:
 
 @dataclass(frozen=True, slots=True)
 class SiteClients:
-    """Clients that call the VMs of one site, by its own network."""
+    """Clients that call the VMs of one site, by its own network.
 
-    name: str
+    VMs are ``unanswered`` from their arrival there until their first answer, with whether a request
+    is under way.
+    """
+
     network: Network
     guests: GuestClient
     groups: ClientGroups
+    unanswered: dict[str, bool] = field(default_factory=dict)
 
 
 class FollowedSites:
     """Moves clients to the site that serves their VM, as soon as its VRM states a higher number
-    than that of the other one.
+    than all before. The numbers are stored, so that no client returns after a restart.
     """
 
     def __init__(
         self,
-        sites: Sequence[SiteClients],
-        clients: Iterable[LedgerClient],
+        here: SiteClients,
+        there: SiteClients,
+        *,
+        log: ClientLog,
         clock: Clock,
-        interval_s: float,
+        tasks: asyncio.TaskGroup,
     ) -> None:
-        self._sites = sites
-        self._clients: dict[str, list[LedgerClient]] = {}
-        for client in clients:
-            self._clients.setdefault(client.spec.vm, []).append(client)
-        self._clock = clock
-        self._interval_s = interval_s
-        self._numbers: dict[str, int] = {}  # of each group, highest one that was served
+        self._sites = here, there
+        self._log, self._clock, self._tasks = log, clock, tasks
+        self._interval_s = here.guests.interval_s
+        self._clients = defaultdict[str, list[LedgerClient]](list)  # by VM
+        self._groups = log.followed_groups()
+        self._elsewhere = {
+            vm for group in self._groups.values() if group.elsewhere for vm in group.vms
+        }
 
     def guests_of(self, vm: str) -> GuestClient:
         """Return the way to ``vm`` at the site that serves it."""
-        clients = self._clients.get(vm)
-        return clients[0].guests if clients else self._sites[0].guests
+        return self._site_of(vm).guests
 
-    async def keep_following(self) -> None:
-        """Ask both VRMs at every heartbeat interval, until cancelled."""
-        while True:
-            await asyncio.gather(*map(self._ask, self._sites))
+    def add(self, clients: Sequence[LedgerClient]) -> None:
+        """Have ``clients`` call their VMs, wherever these are served."""
+        for client in clients:
+            site = self._site_of(client.spec.vm)
+            self._clients[client.spec.vm].append(client)
+            client.guests = site.guests
+            site.groups.add([client])
+
+    def remove(self, client: LedgerClient) -> None:
+        """Remove a client that has ended."""
+        self._clients[client.spec.vm].remove(client)
+        self._site_of(client.spec.vm).groups.remove(client)
+
+    async def keep_following(self, find_site: Callable[[], str]) -> None:
+        """Ask both VRMs at every heartbeat interval, once there is another site."""
+        while not find_site():
             await self._clock.sleep(self._interval_s)
+        self._tasks.create_task(self._sites[1].guests.locations.keep_locating())
+        await asyncio.gather(*map(self._keep_asking, self._sites))
+
+    def _site_of(self, vm: str) -> SiteClients:
+        return self._sites[vm in self._elsewhere]
+
+    async def _keep_asking(self, site: SiteClients) -> None:
+        while True:
+            began_s = self._clock.now()
+            with suppress(grpc.aio.AioRpcError):  # clients stay where they are
+                await self._ask(site)
+            for vm in [vm for vm, asked in site.unanswered.items() if not asked]:
+                site.unanswered[vm] = True
+                self._tasks.create_task(self._probe(site, vm))
+            await self._clock.sleep(began_s + self._interval_s - self._clock.now())
 
     async def _ask(self, site: SiteClients) -> None:
-        stub = SitesStub(site.network.channel(VRM))
-        try:
-            status = await stub.GetSites(pb.GetSitesRequest(), timeout=self._interval_s)
-        except grpc.aio.AioRpcError:
-            return  # clients stay where they are
-        for group in status.groups:
-            number = group.seat.number
-            if group.seat.role == SERVING and number > self._numbers.get(group.name, 0):
-                self._numbers[group.name] = number
-                self._move(group.vms, site)
+        request = pb.FollowGroupsRequest(
+            followed={name: group.number for name, group in self._groups.items()},
+            unanswered=site.unanswered,
+            elsewhere=site.guests.elsewhere,
+        )
+        stub = RecoveriesStub(site.network.channel(VRM))
+        reply = await stub.FollowGroups(request, timeout=self._interval_s)
+        for served in reply.groups:
+            known = self._groups.get(served.name)
+            group = FollowedGroup(served.number, site is self._sites[1], tuple(served.vms))
+            if known is None or group.number > known.number:
+                self._follow(served.name, group, starts=group.number > 1)
+            elif group != known and group.elsewhere == known.elsewhere:
+                # It has other VMs, or was protected anew where they are.
+                self._follow(served.name, group, starts=False)
 
-    def _move(self, vms: Iterable[str], site: SiteClients) -> None:
-        moved = [
-            client
-            for vm in vms
-            for client in self._clients.get(vm, ())
-            if client.guests is not site.guests
-        ]
-        if not moved:
-            return
-        log.info("clients follow their VMs to another site", site=site.name, clients=len(moved))
+    def _follow(self, name: str, group: FollowedGroup, *, starts: bool) -> None:
+        self._groups[name] = group
+        self._log.follow_group(name, group)
+        site, other = self._sites[group.elsewhere], self._sites[not group.elsewhere]
+        moved = []
+        for vm in group.vms:
+            other.unanswered.pop(vm, None)
+            if starts and self._clients.get(vm):
+                site.unanswered.setdefault(vm, False)
+            if self._site_of(vm) is other:
+                self._elsewhere ^= {vm}
+                moved += self._clients.get(vm, ())
         for client in moved:
-            for other in self._sites:
-                other.groups.remove(client)
+            other.groups.remove(client)
             client.guests = site.guests
-        site.groups.add(moved)
+        if moved:
+            site.groups.add(moved)
+            log.info("clients follow their VMs to another site", group=name, clients=len(moved))
+
+    async def _probe(self, site: SiteClients, vm: str) -> None:
+        """Find out whether a VM answers on the port of its first client, which may send seldom."""
+        for client in self._clients.get(vm, ())[:1]:
+            spec = client.spec
+            request = service_pb2.ReadLedgerRequest(vm=vm, client=spec.name, port=port_of(spec))
+            try:
+                await site.guests.read_ledger(request, PROBE * self._interval_s)
+            except GuestUnavailable:
+                if vm in site.unanswered:
+                    site.unanswered[vm] = False
+                return
+        site.unanswered.pop(vm, None)

@@ -128,6 +128,39 @@ class ObservedRecommendation:
     cost_s: float = 0.0
 
 
+@dataclass(frozen=True, slots=True)
+class StartStep:
+    """VMs that start together at a site; instants are None unless they were reached."""
+
+    vms: tuple[str, ...]
+    started_s: float | None
+    answered_s: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class SiteRecovery:
+    """Start of a group at a site that has taken it over, from its copy of the instant ``copy_s``.
+
+    It was ordered at ``began_s``. All VMs answered at ``ended_s``, unless there was a ``problem``.
+    Without a further failure, that takes at most ``bound_s``.
+    """
+
+    group: str
+    site: str
+    kind: str  # see ``fusion.second_site.RecoveryKind``
+    began_s: float
+    served_s: float
+    copy_s: float
+    ended_s: float | None
+    bound_s: float
+    steps: tuple[StartStep, ...]
+    problem: str = ""
+
+    @property
+    def lasted_s(self) -> float | None:
+        return None if self.ended_s is None else self.ended_s - self.began_s
+
+
 class OrderOutcome(StrEnum):
     """Outcome of a request of an operator at the end of the run."""
 
@@ -292,6 +325,7 @@ class Run:
     traffic: tuple[TrafficResult, ...] = ()
     protection: tuple[Span, ...] = ()  # of VMs with fault tolerance
     services: tuple[ServiceResult, ...] = ()
+    site_recoveries: tuple[SiteRecovery, ...] = ()
 
 
 #: Control of an experiment without faults: it would be the same run again.

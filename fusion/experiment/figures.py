@@ -104,6 +104,12 @@ FIGURES: dict[str, Figure] = {
             "largest distance of a host's CPU load from the mean of its cluster",
         ),
         Figure(
+            "copy_age_s",
+            FigureKind.GAUGE,
+            "s",
+            "age of the oldest copy of a group at the other site",
+        ),
+        Figure(
             "rto_s", FigureKind.OUTCOME, "s", "the longest failover that ended with its VM running"
         ),
         Figure(
@@ -115,6 +121,24 @@ FIGURES: dict[str, Figure] = {
             FigureKind.OUTCOME,
             "failovers",
             "lost VMs that still wait for a restart",
+        ),
+        Figure(
+            "site_rto_s",
+            FigureKind.OUTCOME,
+            "s",
+            "the longest time from an order to fail a group over until all of its VMs answered",
+        ),
+        Figure(
+            "site_overrun_s",
+            FigureKind.OUTCOME,
+            "s",
+            "the most by which the recovery of a group exceeded the time of its formula",
+        ),
+        Figure(
+            "starts_out_of_order",
+            FigureKind.OUTCOME,
+            "VMs",
+            "VMs of groups that started before those of the step before answered",
         ),
         Figure(
             "longest_gap_s",

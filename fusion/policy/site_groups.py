@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from fnmatch import fnmatchcase
 
 from fusion.errors import InvalidInput
@@ -11,8 +11,18 @@ from fusion.names import suggestion
 #: Shortest and longest interval between two copies, in emulated seconds.
 SHORTEST_S, LONGEST_S = 10.0, 7 * 86_400.0
 
+#: Share of the interval for which a copy may have to wait.
+RESERVE = 0.2
 
-def members(patterns: Sequence[str], names: Collection[str]) -> list[str]:
+#: Heartbeats without an answer after which the other site counts as silent.
+SILENT_HEARTBEATS = 6
+
+#: Heartbeats that a step takes beside the boot: the host reports the guest, the gateway finds it,
+#: reports its answer, and the VRM reads that.
+STEP_HEARTBEATS = 4
+
+
+def members(patterns: Sequence[str], names: Collection[str], key: str = "vms") -> list[str]:
     """Return the names that match any of ``patterns``, in their order.
 
     Raises ``InvalidInput`` for a pattern without any.
@@ -20,7 +30,8 @@ def members(patterns: Sequence[str], names: Collection[str]) -> list[str]:
     for pattern in patterns:
         if not any(fnmatchcase(name, pattern) for name in names):
             hint = suggestion(pattern.strip("*"), names, "'fusion vm list' shows all")
-            raise InvalidInput(f"vms: no VM matches {pattern!r}; {hint}")
+            among = "" if key == "vms" else "of the group "
+            raise InvalidInput(f"{key}: no VM {among}matches {pattern!r}; {hint}")
     return [name for name in names if any(fnmatchcase(name, each) for each in patterns)]
 
 
@@ -44,9 +55,23 @@ def check_interval(interval_s: float) -> None:
         )
 
 
-def next_copy_s(copied_s: float, interval_s: float, lasted_s: float, margin_s: float) -> float:
+def next_copy_s(copied_s: float, interval_s: float, lasted_s: float, heartbeat_s: float) -> float:
     """Return when the next copy is to begin, so that it is complete before the last one is too old.
 
-    It may take twice as long as the last one, and ``margin_s`` more.
+    It may take twice as long as the last one, after a wait for VMs that migrate or boot.
     """
-    return copied_s + max(interval_s - 2.0 * lasted_s - margin_s, 0.0)
+    reserve_s = max(RESERVE * interval_s, 2.0 * heartbeat_s)
+    return copied_s + max(interval_s - 2.0 * lasted_s - reserve_s, 0.0)
+
+
+def start_bound_s(boots_s: Iterable[float], heartbeat_s: float) -> float:
+    """Return the longest time from the takeover of a group until its last VM answers.
+
+    ``boots_s`` has the longest boot of each step.
+    """
+    return heartbeat_s + sum(boot_s + STEP_HEARTBEATS * heartbeat_s for boot_s in boots_s)
+
+
+def silence_bound_s(heartbeat_s: float) -> float:
+    """Return the longest time from an order with force to the takeover from a site that is lost."""
+    return (SILENT_HEARTBEATS + 1) * heartbeat_s

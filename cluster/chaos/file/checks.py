@@ -46,6 +46,7 @@ OF_TRAFFIC = (
 OF_SERVICES = (
     *("service_up_share", "service_lost_s", "service_longest_outage_s", "service_degraded_s"),
 )
+OF_RECOVERIES = ("site_rto_s", "site_overrun_s", "starts_out_of_order")
 OF_MIGRATIONS = ("migrations_moved", "migration_downtime_s")
 OF_BALANCING = ("moves", "returns")
 OF_FAILOVERS = ("rto_s", "detection_s")
@@ -183,6 +184,8 @@ class _Conditions:
             order.action not in (START, HIBERNATE, WAKE, *GROUP_ACTIONS)
             for order in experiment.orders
         )
+        self._copied = bool(datacenter.site_groups)
+        self._fails_over = any(order.action in GROUP_ACTIONS for order in experiment.orders)
         self._metered = all(host.power_watts for host in datacenter.hosts)
         self._mistakes = mistakes
 
@@ -250,6 +253,10 @@ class _Conditions:
             return " is of services, and the datacenter has none; add services"
         if figure in OF_MIGRATIONS and not self._migrates:
             return " needs migrations, and there are none; add orders"
+        if figure in OF_RECOVERIES and not self._fails_over:
+            return " needs a failover to another site, and there is none; add an order fail_over"
+        if figure == "copy_age_s" and not self._copied:
+            return " is of copies at another site, and there are none; add site_groups"
         if figure in OF_BALANCING and not self._planned:
             return " is of balancing, and no cluster has it; add drs to one"
         if figure == "energy_kwh" and not self._metered:

@@ -11,6 +11,7 @@ from cluster.chaos.report.blast import blast_radius
 from cluster.chaos.report.charts.elements import Child, Markup, element, joined
 from cluster.chaos.report.findings import findings, measures, summary, verdict, warnings
 from cluster.chaos.report.phases import stacked
+from cluster.chaos.report.site_recoveries import site_recoveries
 from cluster.chaos.report.tables import tables
 from cluster.chaos.report.timeline import axis_of, timeline
 from fusion.experiment.evidence import Evidence
@@ -38,6 +39,7 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         section("Recovery of each VM", stacked(run.recoveries), recovered)
         if run.recoveries
         else None,
+        section("Recovery at another site", site_recoveries(run)) if run.site_recoveries else None,
         section("Blast radius", blast_radius(evidence.blast)),
         section("In detail", tables(evidence)),
         section("To repeat it", provenance(evidence.command, _facts(evidence))),

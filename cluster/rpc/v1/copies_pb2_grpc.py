@@ -35,6 +35,11 @@ class GroupCopiesStub(object):
         Args:
             channel: A grpc.Channel.
         """
+        self.CheckCopy = channel.unary_unary(
+                '/fusion.v1.GroupCopies/CheckCopy',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.BeginCopyRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.CheckCopyReply.FromString,
+                _registered_method=True)
         self.BeginCopy = channel.unary_unary(
                 '/fusion.v1.GroupCopies/BeginCopy',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.BeginCopyRequest.SerializeToString,
@@ -55,6 +60,13 @@ class GroupCopiesStub(object):
 class GroupCopiesServicer(object):
     """Served by a VRM for that of the datacenter that serves a group. All requests can be repeated.
     """
+
+    def CheckCopy(self, request, context):
+        """Changes nothing. INVALID_ARGUMENT: something that a VM needs is missing here.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
 
     def BeginCopy(self, request, context):
         """Begins to receive a copy, and discards what has arrived of an earlier one that is not complete.
@@ -82,6 +94,11 @@ class GroupCopiesServicer(object):
 
 def add_GroupCopiesServicer_to_server(servicer, server):
     rpc_method_handlers = {
+            'CheckCopy': grpc.unary_unary_rpc_method_handler(
+                    servicer.CheckCopy,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.BeginCopyRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.CheckCopyReply.SerializeToString,
+            ),
             'BeginCopy': grpc.unary_unary_rpc_method_handler(
                     servicer.BeginCopy,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_copies__pb2.BeginCopyRequest.FromString,
@@ -108,6 +125,33 @@ def add_GroupCopiesServicer_to_server(servicer, server):
 class GroupCopies(object):
     """Served by a VRM for that of the datacenter that serves a group. All requests can be repeated.
     """
+
+    @staticmethod
+    def CheckCopy(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.GroupCopies/CheckCopy',
+            cluster_dot_rpc_dot_v1_dot_copies__pb2.BeginCopyRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_copies__pb2.CheckCopyReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
 
     @staticmethod
     def BeginCopy(request,

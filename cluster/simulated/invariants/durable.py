@@ -9,6 +9,7 @@ from typing import TypeAlias
 
 from cluster.gateway.inspection import Acknowledged
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import periods_at_risk
 from cluster.storage.inspection import ArrayInspection
 from cluster.storage.store import Write
 from fusion.guest.ledger import encoded
@@ -106,6 +107,10 @@ class DurableEntries(Invariant):
         spec, _ = scene.facts.configuration(one.vm_number) if scene.facts else (None, "")
         if spec is not None and not has_own_first(spec):
             return  # an operator took the volume
+        if spec is not None and any(
+            each.has(one.at_s) for each in periods_at_risk(scene, spec.name)
+        ):
+            return  # the other site took over by force
         if (
             known is None
             or one.vm_number >= len(known.vm_state)

@@ -7,6 +7,7 @@ from operator import add
 from cluster.simulated.network.wires import KEEPALIVE_S
 from fusion.migration.forecast import forecast
 from fusion.policy.availability.restarts import LONGEST_BACK_OFF_S
+from fusion.policy.site_groups import silence_bound_s, start_bound_s
 from fusion.spec import Datacenter
 from fusion.storage.load_boots import longest_boots_s
 
@@ -41,7 +42,17 @@ def settling_s(datacenter: Datacenter) -> float:
     if not datacenter.arrays:
         return settling_s
     failover_s = 2 * datacenter.lease_s + datacenter.renewal_s + LONGEST_BACK_OFF_S
+    settling_s += _sites_s(datacenter, boots_s)
     return settling_s + failover_s + BOOT_WAVES * boots_s + MIGRATION_WAVES * _emptied_s(datacenter)
+
+
+def _sites_s(datacenter: Datacenter, boot_s: float) -> float:
+    """Return the time for a group to go to the other site, whose steps each take ``boot_s``."""
+    steps = max((len(group.order) + 1 for group in datacenter.site_groups), default=0)
+    heartbeat_s = datacenter.heartbeat_interval_s
+    if not steps:
+        return 0.0
+    return silence_bound_s(heartbeat_s) + start_bound_s([boot_s] * steps, heartbeat_s)
 
 
 def _emptied_s(datacenter: Datacenter) -> float:

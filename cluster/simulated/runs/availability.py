@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 import grpc
@@ -115,10 +115,11 @@ def bound_s(datacenter: Datacenter) -> float:
     return longest_s
 
 
-async def read_back(world: SimulatedWorld) -> ReadBack:
+async def read_back(world: SimulatedWorld, but: Collection[str] = ()) -> ReadBack:
     """Read all ledgers through the gateway, and compare them with the acknowledged entries.
 
-    Those of VMs from which an operator has taken the volume with the ledger are left out.
+    Those of VMs from which an operator has taken the volume with the ledger are left out, and
+    those of the VMs ``but``.
     """
     channel = world.network("operator").channel(GATEWAY, Plane.SERVICE)
     request = pb.ReadClientsRequest(verify=True)
@@ -131,7 +132,7 @@ async def read_back(world: SimulatedWorld) -> ReadBack:
     facts = world.vrm_facts
     vms = facts.vms() if facts is not None else ()
     without = {vm.spec.name for vm in vms if vm.spec.volumes and not has_own_first(vm.spec)}
-    clients = [client for client in reply.clients if client.vm not in without]
+    clients = [client for client in reply.clients if client.vm not in {*without, *but}]
     return ReadBack(
         lost=sum(client.lost for client in clients),
         lost_durable=sum(client.lost_durable for client in clients),

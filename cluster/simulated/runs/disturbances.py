@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.chaos.aimed_faults import AimedFaults
-from cluster.simulated.invariants import settling_s
+from cluster.simulated.invariants import Violation, settling_s
 from cluster.simulated.runs.changes import (
     AddedFault,
     Change,
@@ -17,6 +17,7 @@ from cluster.simulated.runs.changes import (
 )
 from cluster.simulated.runs.operations import MIXES, Operations
 from cluster.simulated.runs.sent_requests import SentRequests
+from cluster.simulated.runs.site_orders import SiteOrders
 from cluster.simulated.world.world import SimulatedWorld
 from fusion import seeds
 from fusion.errors import Refused
@@ -39,6 +40,7 @@ class Disturbances:
         self._world = world
         self._chaos: FaultRunner | None = None
         self._operator: Operations | None = None
+        self._site_orders: SiteOrders | None = None
         self._aimed: AimedFaults | None = None
         self._requests = SentRequests(world, request.for_s)
         schedule, elsewhere = schedule_of(request), second_schedule_of(request)
@@ -61,6 +63,15 @@ class Disturbances:
                 kinds=MIXES.get(request.orders_for),
             )
             world.spawn(self._operator.run(orders_until_s(request)))
+            if request.datacenter.site_groups and not request.orders_for:
+                self._order_at_sites(request, request.orders_every_s)
+
+    def _order_at_sites(self, request: RunRequest, mean_gap_s: float) -> None:
+        first, second = (site.network("operator") for site in self._world.sites)
+        generator = seeds.generator(request.seed, "operators of sites")
+        orders = SiteOrders(request.datacenter, (first, second), self._world.clock, generator)
+        self._site_orders = orders
+        self._world.spawn(orders.run(mean_gap_s, orders_until_s(request)))
 
     def apply(self, change: Change) -> None:
         """Carry out ``change`` now. Raises ``FusionError`` where that is not possible."""
@@ -84,13 +95,20 @@ class Disturbances:
         """Return the requests of changes, with their outcomes at this instant."""
         return self._requests.outcomes()
 
+    def lost_orders(self) -> list[Violation]:
+        """Return a violation for each order that a VRM with a standby accepted, and has lost."""
+        if self._operator is None:
+            return []
+        return self._operator.accepted.lost(self._world.vrm_facts, self._world.loop.now_s)
+
     @property
     def calm_since_s(self) -> float:
         """Instant since which there was no disturbance; the current one while there are any."""
         now_s = self._world.loop.now_s
         last_s = max(_last_change_s(self._world.datacenter, now_s), self._requests.last_s)
-        if self._operator is not None:
-            last_s = max(last_s, self._operator.last_order_s)
+        for operator in (self._operator, self._site_orders):
+            if operator is not None:
+                last_s = max(last_s, operator.last_order_s)
         if self._chaos is None:
             return last_s
         healed_at_s = self._chaos.healed_at_s

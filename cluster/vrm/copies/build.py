@@ -18,10 +18,8 @@ from cluster.vrm.core import Core
 from cluster.vrm.networks.build import Networks
 from cluster.vrm.snapshots.snapshots import VmSnapshots
 from cluster.vrm.transfers.clients import TransferArrays
-from cluster.vrm.transfers.translation import Translation
 from cluster.vrm.vms.build import VmParts
 from cluster.vrm.volumes.clients import VolumeArrays
-from fusion.networks.switching.config import NetworkConfig
 from fusion.spec import Datacenter
 
 
@@ -41,9 +39,6 @@ def build(
         network, core.clock, limit_s=datacenter.lease_s, retry_s=datacenter.renewal_s
     )
 
-    def network_config() -> NetworkConfig | None:
-        return networks.switch.configuration.config if networks.switch is not None else None
-
     array_turns = ArrayTurns(agents.arrays.specs)
     log = CopyLog(core, snapshots)
     process_of = agents.client.process_of
@@ -58,12 +53,7 @@ def build(
     incoming = IncomingCopies(
         core,
         log=log,
-        descriptions=Descriptions(
-            core,
-            translation=Translation(core.inventory, list(agents.arrays.array_of), network_config),
-            volumes=vms.volumes,
-            check_cards=networks.check_cards,
-        ),
+        descriptions=Descriptions(core, networks=networks, volumes=vms.volumes),
         instants=instants,
         arrays=agents.arrays,
         snapshot_arrays=snapshots.arrays,
@@ -77,6 +67,7 @@ def build(
         core,
         datacenter.name,
         log=log,
+        networks=networks,
         instants=instants,
         contents=contents,
         array_turns=array_turns,

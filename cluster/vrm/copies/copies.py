@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import KW_ONLY, dataclass
 from typing import NamedTuple
 
@@ -64,19 +64,21 @@ class GroupCopies:
         async with self.log.turns[group]:
             interruption = self._sending[group] = Interruption()
             try:
-                with interruption:
-                    return self._copy(await self.outgoing.send(group, vms, peer, turn))
+                return self._copy(await self.outgoing.send(group, vms, peer, turn, interruption))
             finally:
                 del self._sending[group]
 
-    async def give_up(self, group: str) -> None:
+    async def give_up(self, group: str, members: Collection[Vm] | None = None) -> None:
         """Make the VMs of a group copies, which nobody can start, so that the peer can serve them.
 
-        A copy that is being sent is given up. Raises ``Refused`` unless all of them are stopped.
+        VMs of earlier copies that are no ``members`` any longer stay as they are. A copy that is
+        being sent is given up. Raises ``Refused`` unless all of them are stopped.
         """
-        self._interrupt(group, "the group was given up")
+        self.interrupt(group, "the group was given up")
         async with self.log.turns[group]:
             record = self.log.group(group)
+            if record.served and members is not None:
+                self._keep_only(group, {vm.number for vm in members})
             numbers = {vm.vm_number for copy in record.copies for vm in copy.vms}
             vms = [vm for vm in map(self.core.inventory.vms.get, sorted(numbers)) if vm is not None]
             for vm in vms if record.served else ():
@@ -96,10 +98,11 @@ class GroupCopies:
         except NotFound:
             return None
 
-    async def take_over(self, group: str) -> tuple[Vm, ...]:
+    async def take_over(self, group: str, names: Collection[str] | None = None) -> tuple[Vm, ...]:
         """Make stopped VMs of the newest copy; from now on, copies of the group are refused here.
 
-        Raises ``NotFound`` without a complete copy. It can be repeated.
+        Those without one of the ``names`` have left the group since, and are deleted. Raises
+        ``NotFound`` without a complete copy. It can be repeated.
         """
         async with self.log.turns[group]:
             record = self.log.group(group)
@@ -109,6 +112,11 @@ class GroupCopies:
             await self.incoming.restore(record)
             with self.core.store.transaction():
                 self.incoming.discard_incoming(record)
+                vms = [vm for vm in vms if names is None or vm.name in names]
+                ours = {vm.number for vm in vms}
+                others = {vm.vm_number for copy in record.copies for vm in copy.vms} - ours
+                self._keep_only(group, ours)
+                self.incoming.delete(record, others)
                 self.core.inventory.created(vms)
                 record.served = True
                 self.log.put(group)
@@ -129,7 +137,7 @@ class GroupCopies:
 
     async def drop(self, group: str) -> None:
         """Delete all copies of a group here, with their VMs unless the group is served here."""
-        self._interrupt(group, "all copies of the group are deleted")
+        self.interrupt(group, "all copies of the group are deleted")
         async with self.log.turns[group]:
             record = self.log.group(group)
             with self.core.store.transaction():
@@ -139,8 +147,15 @@ class GroupCopies:
                     self.incoming.delete(record, numbers)
                 self.log.forget(group)
 
-    def _interrupt(self, group: str, why: str) -> None:
-        """End the copy that is being sent."""
+    def _keep_only(self, group: str, numbers: Collection[int]) -> None:
+        """Take all VMs without one of the ``numbers`` out of the copies of a group."""
+        for copy in self.log.group(group).copies:
+            for vm in [vm for vm in copy.vms if vm.vm_number not in numbers]:
+                copy.vms.remove(vm)
+        self.log.put(group)
+
+    def interrupt(self, group: str, why: str) -> None:
+        """End the copy that is being sent, if there is one."""
         if group in self._sending:
             self._sending[group].interrupt(Refused(why))
 

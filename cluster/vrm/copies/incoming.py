@@ -55,23 +55,19 @@ class IncomingCopies:
             raise Refused(f"group {request.group} is served here")
         common = [copy for copy in record.copies if copy.id in request.bases]
         base = common[-1] if common else pb.StoredCopy()
-        known = {each.key: each.vm_number for each in base.vms}
-        changed = record.changed
+        # With several copies, the volumes may have the content of another one than the base.
+        changed = record.changed or len(record.copies) > 1
         with self.core.store.transaction():
             self.discard_incoming(record)
+            self.log.put(request.group)
+        planned = self._plan(request, base)  # an error within a transaction would end the VRM
+        kept = [vm is not None for vm, _ in planned]
+        with self.core.store.transaction():
             incoming = pb.StoredCopy(id=request.copy)
-            kept: list[bool] = []
-            for wanted in request.vms:
-                vm = self.core.inventory.vms.get(known.get(wanted.key, 0))
-                update = None
-                if vm is not None and not wanted.whole:
-                    update = self.descriptions.update(wanted, vm.spec)
-                kept.append(update is not None)
-                if vm is None or update is None:
-                    update = self.descriptions.new(wanted, request.places)
-                    vm = self._create(request.group, update)
+            for wanted, (old, spec) in zip(request.vms, planned, strict=True):
+                vm = old or self._create(spec)
                 self.core.inventory.raise_epoch(vm)
-                incoming.vms.add(key=wanted.key, vm_number=vm.number, spec=vm_to_message(update))
+                incoming.vms.add(key=wanted.key, vm_number=vm.number, spec=vm_to_message(spec))
             record.incoming.CopyFrom(incoming)
             record.changed = True
             self.log.put(request.group)
@@ -81,7 +77,35 @@ class IncomingCopies:
         if changed:
             await self.revert(base)
         await self._enlarge(incoming)
-        return pb.BeginCopyReply(base=base.id if base.vms else None, changes_only=kept)
+        return pb.BeginCopyReply(
+            base=base.id if base.vms else None, changes_only=kept, now_s=self.core.clock.now()
+        )
+
+    def check(self, request: pb.BeginCopyRequest) -> None:
+        """Raise ``InvalidInput`` if the VMs of a copy cannot be here."""
+        self._plan(request, pb.StoredCopy())
+
+    def _plan(
+        self, request: pb.BeginCopyRequest, base: pb.StoredCopy
+    ) -> list[tuple[Vm | None, VmSpec]]:
+        """Return the specification of each VM, after the one here that it has in ``base``."""
+        record = self.log.group(request.group)
+        own = {each.vm_number for copy in (*record.copies, record.incoming) for each in copy.vms}
+        known = {each.key: each.vm_number for each in base.vms}
+        planned, taken = list[tuple[Vm | None, VmSpec]](), set[str]()
+        for wanted in request.vms:
+            there = self.core.inventory.vm_named(wanted.spec.name)
+            if there is not None and there.number not in own:
+                raise InvalidInput(
+                    f"there is a VM {there.title} already; delete one of them, or leave it out"
+                )
+            vm, spec = self.core.inventory.vms.get(known.get(wanted.key, 0)), None
+            if vm is not None and not wanted.whole:
+                spec = self.descriptions.update(wanted, vm.spec, request.places, taken)
+            if spec is None:
+                vm, spec = None, self.descriptions.new(wanted, request.places, taken)
+            planned.append((vm, spec))
+        return planned
 
     async def write(self, request: pb.WriteCopyRequest) -> None:
         """Write blocks. Raises ``Refused`` if another copy was begun, or without room."""
@@ -129,10 +153,9 @@ class IncomingCopies:
         if record.copies and record.copies[-1].id == request.copy:
             return
         incoming = self._incoming(group, request.copy)
-        instant_s = self.core.clock.now() - request.age_s
         vms = self.vms_of(incoming)
         snapshots, _ = await self.instants.take(vms, user_of(group))
-        copy = pb.StoredCopy(id=request.copy, instant_s=instant_s, complete=True)
+        copy = pb.StoredCopy(id=request.copy, instant_s=request.instant_s, complete=True)
         for snapshot, each in zip(snapshots, incoming.vms, strict=True):
             copy.vms.add(key=each.key, vm_number=each.vm_number, snapshot=snapshot.number)
         with self.core.store.transaction():
@@ -147,6 +170,7 @@ class IncomingCopies:
                 if vm.spec != spec:
                     self.core.inventory.configure(vm, spec, unsure=False)
             self.log.put(group)
+            self.core.hooks.copy_arrived(group)
 
     async def revert(self, copy: pb.StoredCopy) -> None:
         """Return the volumes of copies to the content of ``copy``, at their present epochs."""
@@ -197,16 +221,9 @@ class IncomingCopies:
         self.delete(record, {each.vm_number for each in record.incoming.vms} - before)
         record.ClearField("incoming")
 
-    def _create(self, group: str, spec: VmSpec) -> Vm:
+    def _create(self, spec: VmSpec) -> Vm:
         """Create the VM of a copy; it has another name while one of that name is replaced."""
-        there = self.core.inventory.vm_named(spec.name)
-        if there is not None:
-            own = {each.vm_number for copy in self.log.group(group).copies for each in copy.vms}
-            if there.number not in own:
-                raise InvalidInput(
-                    f"there is a VM {there.title} already, so group {group} cannot be copied here; "
-                    "delete or rename one of them"
-                )
+        if self.core.inventory.vm_named(spec.name) is not None:
             spec = self._with_free_name(spec)
         (vm,) = self.core.inventory.create([(spec, "")])
         return vm

@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.interruption import Interruption
 from cluster.rpc.v1 import registry_pb2
 from cluster.vrm.agents.array_client import ArrayClient, ArrayUnavailable
 from cluster.vrm.copies.hosts import HoldingHosts
@@ -23,9 +24,6 @@ from cluster.vrm.vms.migration_check import check_not_migrating
 from fusion.errors import FusionError, Refused
 from fusion.vm import VmState
 
-#: Longest wait for VMs that migrate, start or are restarted.
-PATIENCE_S = 300.0
-
 
 @dataclass(eq=False)
 class JointSnapshots:
@@ -39,16 +37,20 @@ class JointSnapshots:
     arrays: SnapshotArrays
     locks: ArrayClient
 
-    async def take(self, vms: Sequence[Vm], user: ImageUser) -> tuple[list[VmSnapshot], float]:
+    async def take(
+        self, vms: Sequence[Vm], user: ImageUser, interruption: Interruption | None = None
+    ) -> tuple[list[VmSnapshot], float]:
         """Return a snapshot of each VM with a reference by ``user``, and their instant.
 
         VMs that cannot be paused now are waited for. Raises ``Refused`` after several attempts.
+        An ``interruption`` ends the wait, but no attempt: that would leave guests paused.
         """
         for gap_s in GAPS_S:
             try:
                 return await self._attempt(vms, user)
             except (Refused, ArrayUnavailable):
-                await self.core.clock.sleep(gap_s)
+                with interruption or nullcontext():
+                    await self.core.clock.sleep(gap_s)
         return await self._attempt(vms, user)
 
     async def _attempt(self, vms: Sequence[Vm], user: ImageUser) -> tuple[list[VmSnapshot], float]:

@@ -6,19 +6,23 @@ import asyncio
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 
+from cluster.interruption import Interruption
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import storage_pb2, transfers_pb2
 from cluster.vrm.copies.array_turns import ArrayTurns
 from cluster.vrm.copies.instants import JointSnapshots
-from cluster.vrm.copies.peers import Peer, ask
+from cluster.vrm.copies.peers import Peer, ask, ask_once
 from cluster.vrm.copies.records import CopyLog, user_of
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Vm
+from cluster.vrm.networks.build import Networks
 from cluster.vrm.transfers.clients import TransferArrays
-from cluster.vrm.vms.migration_check import check_unprotected
 from fusion.attached_volumes import copied_volumes, volumes_in
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.networks.card_numbers import by_number
+from fusion.networks.switching.config import Binding
+from fusion.spec import Vnic
 from fusion.vm import VmState
 
 #: Volumes of a group that are sent at the same time.
@@ -33,9 +37,12 @@ class _Unrelated(Exception):
         self.key = key
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _Order:
-    """Copy to be sent. The VMs with the keys in ``whole`` are sent with all of their content."""
+    """Copy to be sent. The VMs with the keys in ``whole`` are sent with all of their content.
+
+    The clock of the peer is at least ``ahead_s``, so that no delay makes a copy seem newer there.
+    """
 
     group: str
     vms: Sequence[Vm]
@@ -43,6 +50,7 @@ class _Order:
     peer: Peer
     turn: int
     whole: set[str] = field(default_factory=set)
+    ahead_s: float = 0.0
 
 
 @dataclass(eq=False)
@@ -53,11 +61,21 @@ class OutgoingCopies:
     datacenter: str
     _: KW_ONLY
     log: CopyLog
+    networks: Networks
     instants: JointSnapshots
     contents: TransferArrays
     array_turns: ArrayTurns
 
-    async def send(self, group: str, vms: Sequence[Vm], peer: Peer, turn: int) -> pb.StoredCopy:
+    async def check(self, group: str, vms: Sequence[Vm], peer: Peer) -> None:
+        """Raise ``FusionError`` unless ``peer`` has everything that ``vms`` need."""
+        request = pb.BeginCopyRequest(group=group, places=peer.places)
+        for vm in vms:
+            request.vms.add(spec=vm_to_message(vm.spec))
+        await ask_once(peer, lambda stub: stub.CheckCopy, request)
+
+    async def send(
+        self, group: str, vms: Sequence[Vm], peer: Peer, turn: int, interruption: Interruption
+    ) -> pb.StoredCopy:
         """Copy ``vms`` as they are at one instant; return once ``peer`` has everything.
 
         Raises ``FusionError``; the peer then still has the copy before.
@@ -67,7 +85,7 @@ class OutgoingCopies:
         if record.copies and not record.served:
             raise Refused(f"group {group} is served at datacenter {peer.datacenter}")
         keys = self._keys(record, vms)
-        snapshots, instant_s = await self.instants.take(vms, user_of(group))
+        snapshots, instant_s = await self.instants.take(vms, user_of(group), interruption)
         identity = pb.CopyId(
             datacenter=self.datacenter, number=snapshots[0].number, taken_s=instant_s
         )
@@ -79,17 +97,18 @@ class OutgoingCopies:
         self.log.put(group)
         order = _Order(group, vms, copy, peer, turn)
         try:
-            while not await self._send_content(order):
-                pass
+            with interruption:
+                while not await self._send_content(order):
+                    pass
         except FusionError:
             record.copies.remove(copy)
             self.log.put(group)
             raise
         # From now on, the peer may have it.
-        complete = pb.CompleteCopyRequest(
-            group=group, copy=identity, age_s=self.core.clock.now() - instant_s
-        )
-        await ask(peer, self.core.clock, lambda stub: stub.CompleteCopy, complete)
+        there_s = instant_s + order.ahead_s
+        complete = pb.CompleteCopyRequest(group=group, copy=identity, instant_s=there_s)
+        with interruption:
+            await ask(peer, self.core.clock, lambda stub: stub.CompleteCopy, complete)
         copy.complete = True
         self._keep_only(group, copy)
         return copy
@@ -114,6 +133,7 @@ class OutgoingCopies:
         reply = await ask(
             order.peer, self.core.clock, lambda stub: stub.BeginCopy, self._begin(order)
         )
+        order.ahead_s = reply.now_s - self.core.clock.now()
         base: dict[str, int] = {}
         if reply.HasField("base"):
             copies = self.log.group(order.group).copies
@@ -146,11 +166,26 @@ class OutgoingCopies:
         )
         for vm, stored in zip(order.vms, order.copy.vms, strict=True):
             volumes = copied_volumes(vm.spec, stored.snapshot)
-            spec = replace(vm.spec, volumes=tuple(replace(each, index=0) for each in volumes))
+            volumes = tuple(replace(each, index=0) for each in volumes)
+            spec = replace(vm.spec, volumes=volumes, vnics=self._cards(vm))
             request.vms.add(
                 key=stored.key, spec=vm_to_message(spec), whole=stored.key in order.whole
             )
         return request
+
+    def _cards(self, vm: Vm) -> tuple[Vnic, ...]:
+        """Return the network cards of a VM, with the addresses that their ports keep."""
+        switch = self.networks.switch
+        if switch is None:
+            return vm.spec.vnics
+        groups = switch.configuration.config.port_groups
+        addresses = {
+            port.vnic: port.addresses[0]
+            for port in switch.ports.of(vm)
+            if port.addresses and groups[port.group].binding is Binding.STATIC
+        }
+        cards = by_number(vm.spec.vnics).items()
+        return tuple(replace(card, address=addresses.get(k, card.address)) for k, card in cards)
 
     async def _send_vm(
         self, order: _Order, place: int, since: int, at_once: asyncio.Semaphore
@@ -163,7 +198,9 @@ class OutgoingCopies:
             )
             async with at_once:
                 async for blocks in self._blocks(spec.array, wanted, stored.key):
-                    await peer.link.transfer(sum(block.size_bytes for block in blocks))
+                    size_bytes = sum(block.size_bytes for block in blocks)
+                    peer.sent_bytes += size_bytes
+                    await peer.link.transfer(size_bytes)
                     part = pb.WriteCopyRequest(
                         group=order.group,
                         copy=order.copy.id,
@@ -196,7 +233,13 @@ def check_copyable(group: str, vms: Sequence[Vm]) -> None:
     if not vms:
         raise Refused(f"group {group} has no VM")
     for vm in vms:
-        check_unprotected(vm)
+        if vm.spec.fault_tolerance is not None or vm.pair is not None:
+            raise Refused(
+                f"VM {vm.title} has a standby on another host, which would not pause with it for "
+                f"a copy; run 'fusion vm unprotect {vm.name}' first"
+            )
+        if vm.deleted:
+            raise Refused(f"VM {vm.title} was deleted")
         if vm.state is VmState.CREATING:
             raise Refused(f"VM {vm.title} is being created, or is a copy itself")
         if not vm.spec.volumes:

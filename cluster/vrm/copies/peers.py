@@ -4,21 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
 from cluster.clock import Clock
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1.copies_pb2_grpc import GroupCopiesStub
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
-Reply = TypeVar("Reply")
-
 #: Time limit of a request, and pauses before it is repeated.
 LIMIT_S = 60.0
 GAPS_S = (1.0, 2.0, 5.0, 10.0)
+
+#: Time limit of a request for which an operator waits.
+BRIEF_S = 4.0
 
 #: Errors after which a request is not repeated.
 _FINAL = (Refused, NotFound, InvalidInput)
@@ -46,17 +47,18 @@ class SiteLink:
             await self._clock.sleep(self._free_s - now_s)
 
 
-@dataclass(frozen=True)
+@dataclass
 class Peer:
     """VRM of the other datacenter. ``channel`` returns the present connection to it.
 
-    ``places`` are the names to be used there.
+    ``places`` are the names to be used there. ``sent_bytes`` counts the blocks sent to it.
     """
 
     datacenter: str
     channel: Callable[[], grpc.aio.Channel]
     link: SiteLink
     places: pb.CopyPlaces = field(default_factory=pb.CopyPlaces)
+    sent_bytes: int = 0
 
 
 async def ask(
@@ -66,20 +68,27 @@ async def ask(
 
     Raises its own error if it refuses, and ``PeerSilent`` after the last attempt.
     """
-
-    async def attempt() -> Any:
-        call: Awaitable[Any] = method(GroupCopiesStub(peer.channel()))(request, timeout=LIMIT_S)
-        try:
-            return await call
-        except grpc.aio.AioRpcError as failure:
-            error = error_of(failure)
-            if isinstance(error, _FINAL):
-                raise error from None
-            raise PeerSilent(f"datacenter {peer.datacenter} does not answer ({error})") from None
-
     for gap_s in GAPS_S:
         try:
-            return await attempt()
+            return await ask_once(peer, method, request, LIMIT_S)
         except PeerSilent:
             await clock.sleep(gap_s)
-    return await attempt()
+    return await ask_once(peer, method, request, LIMIT_S)
+
+
+async def ask_once(
+    peer: Peer, method: Callable[[GroupCopiesStub], Any], request: Any, limit_s: float = BRIEF_S
+) -> Any:
+    """Return the answer of ``peer``. Raises its own error if it refuses, or ``PeerSilent``."""
+    call: Awaitable[Any] = method(GroupCopiesStub(peer.channel()))(request, timeout=limit_s)
+    try:
+        return await call
+    except grpc.aio.AioRpcError as failure:
+        error = error_of(failure)
+        if isinstance(error, _FINAL):
+            raise next(kind for kind in _FINAL if isinstance(error, kind))(
+                f"{peer.datacenter}: {error}"
+            ) from None
+        if failure.code() in NO_ANSWER:
+            raise PeerSilent(f"{peer.datacenter} does not answer") from None
+        raise PeerSilent(f"{peer.datacenter}: {error}") from None

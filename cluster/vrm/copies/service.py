@@ -17,9 +17,14 @@ class GroupCopiesService(copies_pb2_grpc.GroupCopiesServicer):
     copies: GroupCopies
 
     @unary
+    async def CheckCopy(self, request: pb.BeginCopyRequest) -> pb.CheckCopyReply:
+        self.copies.incoming.check(request)
+        return pb.CheckCopyReply()
+
+    @unary
     async def BeginCopy(self, request: pb.BeginCopyRequest) -> pb.BeginCopyReply:
-        self.copies.core.hooks.check_copy(request.group, request.turn)
         async with self.copies.log.turns[request.group]:
+            self.copies.core.hooks.check_copy(request.group, request.turn)
             return await self.copies.incoming.begin(request)
 
     @unary

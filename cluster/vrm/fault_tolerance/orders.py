@@ -198,6 +198,7 @@ class PairOrders:
 
     def _check_idle(self, vm: Vm) -> None:
         """Raise ``Refused`` unless ``vm`` runs, could migrate, and is idle."""
+        self.core.hooks.check_standby(vm)
         if vm.state in (VmState.STOPPED, VmState.HIBERNATED):
             raise Refused(
                 f"VM {vm.title} is {vm.state}, and only running VMs can have a standby; start it "

@@ -58,8 +58,12 @@ class Hooks:
     vm_deleted: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if others need the volumes of a VM that is to be deleted.
     check_deletable: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if a VM must not have a standby on another host.
+    check_standby: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if a copy of a group, sent at a number of its site, is not to be received.
     check_copy: Event[[str, int]] = field(default_factory=Event)
+    #: A copy of a group has become complete here; within the transaction.
+    copy_arrived: Event[[str]] = field(default_factory=Event)
     #: An array has no volumes of deleted VMs any more; within a transaction.
     volumes_gone: Event[[Sequence[int]]] = field(default_factory=Event)
     #: A VM was taken from a lost host; within the transaction.

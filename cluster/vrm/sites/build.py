@@ -7,15 +7,23 @@ from cluster.vrm.availability.resync import HostResync
 from cluster.vrm.availability.state_resolver import VmStateResolver
 from cluster.vrm.copies.copies import GroupCopies
 from cluster.vrm.core import Core
-from cluster.vrm.sites.answers import ClientAnswers
+from cluster.vrm.hibernation.orders import Hibernation
+from cluster.vrm.sites.answers import ClientAnswers, RecoveriesService
+from cluster.vrm.sites.copy_ages import CopyAges
 from cluster.vrm.sites.failovers import SiteFailovers
 from cluster.vrm.sites.group_log import GroupLog
+from cluster.vrm.sites.isolation import IsolatedNetworks
+from cluster.vrm.sites.launch import SiteLaunch
 from cluster.vrm.sites.partner import Partner
 from cluster.vrm.sites.protection import GroupProtection
+from cluster.vrm.sites.recovery_log import RecoveryLog
+from cluster.vrm.sites.recovery_tests import RecoveryTests
 from cluster.vrm.sites.replication import Replication
 from cluster.vrm.sites.roles import SiteRoles
+from cluster.vrm.sites.room import GroupRoom
 from cluster.vrm.sites.seats import SeatExchange
 from cluster.vrm.sites.service import SitePeerService, SitesService
+from cluster.vrm.sites.serving import GroupServing
 from cluster.vrm.sites.starting import OrderedStart
 from cluster.vrm.sites.stopping import GroupStop
 from cluster.vrm.vms.build import VmParts
@@ -35,26 +43,64 @@ def build(
     vms: VmParts,
     resolver: VmStateResolver,
     resync: HostResync,
+    hibernation: Hibernation,
+    speed: float,
 ) -> None:
     """Build the parts. Without another site, they wait for one and send nothing."""
-    log = GroupLog(core)
+    log, recoveries, answers = GroupLog(core), RecoveryLog(core), ClientAnswers(core)
     limit_s = LIMIT * core.interval_s
-    partner = Partner(datacenter.name, log, network, core.clock, limit_s=limit_s)
-    exchange = SeatExchange(core, log=log, partner=partner)
-    replication = Replication(core, log=log, copies=copies, partner=partner, network=network)
-    protection = GroupProtection(core, log=log, partner=partner, exchange=exchange, copies=copies)
-    failovers = SiteFailovers(core, log=log, copies=copies, exchange=exchange, partner=partner)
+    partner = Partner(datacenter.name, log, network, core.clock, limit_s=limit_s, speed=speed)
+    exchange = SeatExchange(core, log=log, partner=partner, copies=copies, recoveries=recoveries)
+    replication = Replication(
+        core, log=log, copies=copies, partner=partner, exchange=exchange, network=network
+    )
+    room = GroupRoom(vms.starter)
+    stopping = GroupStop(core, lifecycle=vms.lifecycle, hibernation=hibernation)
+    starting = OrderedStart(
+        core,
+        group_start=GroupStart(core, starter=vms.starter, resolver=resolver),
+        room=room,
+        recoveries=recoveries,
+        arrays=datacenter.arrays,
+    )
+    tests = RecoveryTests(
+        core,
+        log=log,
+        copies=copies,
+        recoveries=recoveries,
+        starting=starting,
+        stopping=stopping,
+        networks=IsolatedNetworks(copies.outgoing.networks.switch),
+    )
+    protection = GroupProtection(
+        core, log=log, partner=partner, copies=copies, replication=replication, tests=tests
+    )
+    failovers = SiteFailovers(
+        core,
+        log=log,
+        copies=copies,
+        exchange=exchange,
+        recoveries=recoveries,
+        tests=tests,
+        room=room,
+        resync=resync,
+    )
     roles = SiteRoles(
         core,
         log=log,
         exchange=exchange,
         copies=copies,
         replication=replication,
-        stopping=GroupStop(core, lifecycle=vms.lifecycle),
-        starting=OrderedStart(
+        ages=CopyAges(core, log=log, partner=partner),
+        stopping=stopping,
+        serving=GroupServing(
             core,
-            group_start=GroupStart(core, starter=vms.starter, resolver=resolver),
-            answers=ClientAnswers(core),
+            log=log,
+            copies=copies,
+            recoveries=recoveries,
+            starting=starting,
+            answers=answers,
+            tests=tests,
         ),
         resync=resync,
     )
@@ -62,9 +108,12 @@ def build(
     def begin() -> None:
         core.spawn(exchange.run())
         core.spawn(roles.run())
+        core.spawn(protection.drop_leftovers())
+        if datacenter.second_site is not None:
+            launch = SiteLaunch(core, datacenter, log=log, partner=partner, protection=protection)
+            core.spawn(launch.run(datacenter.second_site))
 
     core.hooks.serving.follow(begin)
-    core.hooks.look_at_conditions.follow(replication.check_ages)
     core.published.serve(
         SitesService(
             core,
@@ -73,7 +122,9 @@ def build(
             protection=protection,
             failovers=failovers,
             replication=replication,
+            tests=tests,
         ),
         SitePeerService(core, log=log, exchange=exchange, protection=protection),
+        RecoveriesService(core, log=log, recoveries=recoveries, answers=answers),
     )
-    core.published.show(log)
+    core.published.show(log, recoveries)

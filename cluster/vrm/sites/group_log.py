@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from cluster.parties import VRM, at_site
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.vrm.core import Core
-from cluster.vrm.inventory.records import Vm
+from cluster.vrm.inventory.records import Desired, Vm
 from cluster.vrm.tasks.broadcast import Broadcast
 from cluster.vrm.tasks.table import Form, Table
 from fusion.errors import NotFound, Refused
 from fusion.names import suggestion
 from fusion.policy.sites import GroupSeat, SiteRole, may_start, restart
+from fusion.second_site import LineSpec
 
 #: Fields that are stored; the others are of one run of the VRM.
 _STORED = (
     *("name", "first", "seat", "settings", "members", "copied_s", "copied_bytes", "lasted_s"),
-    "starts",
+    *("starts", "late"),
 )
 
 _SEAT = Form(
@@ -29,10 +32,19 @@ _SEAT = Form(
 
 
 class OtherSite(NamedTuple):
-    """The other datacenter. Without an ``address``, its VRM runs on the same machine."""
+    """The other datacenter. Without an ``address``, its VRM runs on the same machine.
+
+    Copies that are sent there share ``bandwidth_bps``.
+    """
 
     name: str
     address: str = ""
+    bandwidth_bps: float = LineSpec().bandwidth_bps
+
+    @property
+    def vrm(self) -> str:
+        """Name of its VRM in the network."""
+        return at_site(VRM, self.address or self.name)
 
 
 @dataclass(slots=True, eq=False)
@@ -40,11 +52,13 @@ class SiteGroup:
     """A group, at one of its sites.
 
     ``copied_s`` is the instant of the last complete copy by the clock of this site, and that of the
-    protection before the first one. The last copy had ``copied_bytes`` and ``lasted_s``. While it
-    ``starts``, its VMs are to be started here.
+    protection before the first one; after a planned failover, that of the failover, up to which
+    nothing has changed. The last copy had ``copied_bytes`` and ``lasted_s``. It is ``late`` while
+    there is an alarm about its age. While the group ``starts``, its VMs are to be started here.
 
     ``other`` is the seat of the other site as it stated that last, with its ``other_problem``.
-    ``reason`` is why the last procedure here did not succeed.
+    ``reason`` is why the last procedure here did not succeed. The next copy is ``urgent`` after a
+    change of the settings. The last failover to this site was ``ordered_s``.
     """
 
     name: str
@@ -56,6 +70,9 @@ class SiteGroup:
     copied_bytes: int = 0
     lasted_s: float = 0.0
     starts: bool = False
+    late: bool = False
+    urgent: bool = False
+    ordered_s: float = 0.0
     other: GroupSeat | None = None
     other_problem: str = ""
     reason: str = ""
@@ -69,10 +86,11 @@ class GroupLog:
         self._core = core
         self._table = Table(core.store, "site_groups", SiteGroup, _STORED, {"seat": _SEAT})
         self._groups = {group.name: group for group in self._table.read("ORDER BY name")}
-        rows = core.store.read("SELECT name, address FROM sites")
+        rows = core.store.read("SELECT name, address, bandwidth_bps FROM sites")
         self.other: OtherSite | None = OtherSite(*rows[0]) if rows else None
         #: Notifies of new and removed groups.
         self.changed = Broadcast()
+        self._barred: dict[SiteGroup, list[Vm]] = {}
         for group in self._groups.values():
             self._bar(group)
 
@@ -95,7 +113,7 @@ class GroupLog:
 
     def group_of(self, vm: Vm) -> SiteGroup | None:
         """Return the group that has ``vm``."""
-        has = (group for group in self if any(each == vm.id for each in group.members.ids))
+        has = (group for group in self if vm.id in group.members.ids)
         return next(has, None)
 
     def vms(self, group: SiteGroup) -> list[Vm]:
@@ -115,19 +133,22 @@ class GroupLog:
         with self._core.store.transaction():
             self._core.store.write("DELETE FROM sites")
             if other is not None:
-                self._core.store.write("INSERT INTO sites VALUES (?, ?)", other)
+                self._core.store.write("INSERT INTO sites VALUES (?, ?, ?)", other)
         self.other = other
         self.changed.notify()
 
-    def put(self, group: SiteGroup) -> None:
-        """Store a new or changed group."""
-        is_new = group not in self
+    def add(self, group: SiteGroup) -> None:
+        """Store a new group."""
         self._groups[group.name] = group
-        self._table.put(group)
-        self._bar(group)
-        group.changed.notify()
-        if is_new:
-            self.changed.notify()
+        self.put(group)
+        self.changed.notify()
+
+    def put(self, group: SiteGroup) -> None:
+        """Store a changed group, unless it was removed meanwhile."""
+        if group in self:
+            self._table.put(group)
+            self._bar(group)
+            group.changed.notify()
 
     def sit(self, group: SiteGroup, seat: GroupSeat) -> None:
         """Give a group another seat."""
@@ -141,8 +162,7 @@ class GroupLog:
         """Forget a group; its VMs stay, and are like any others."""
         del self._groups[group.name]
         self._core.store.write("DELETE FROM site_groups WHERE name = ?", (group.name,))
-        for vm in self.vms(group):
-            vm.holds.barred = ""
+        self._unbar(group)
         group.changed.notify()
         self.changed.notify()
 
@@ -150,8 +170,39 @@ class GroupLog:
         """Let the VMs of a group start here, or bar them."""
         site = self.other.name if self.other is not None else "the other site"
         reason = why_barred(group, site)
-        for vm in self.vms(group):
+        if not reason:
+            self._unbar(group)
+            return
+        for vm in self._barred.get(group, ()):
+            vm.holds.barred = ""
+        self._barred[group] = self.vms(group)
+        for vm in self._barred[group]:
             vm.holds.barred = reason
+
+    def _unbar(self, group: SiteGroup) -> None:
+        vms = self._barred.pop(group, ())
+        for vm in vms:
+            vm.holds.barred = ""
+        if any(vm.failing_over for vm in vms):
+            self._core.hooks.room_made()  # their restarts have waited
+
+
+async def next_change(core: Core, group: SiteGroup, limit_s: float | None) -> None:
+    """Return when ``group`` changes, or after ``limit_s``."""
+    with suppress(TimeoutError):
+        async with core.clock.timeout(limit_s):
+            await group.changed.wait()
+
+
+def note_stopped(group: SiteGroup, vms: Sequence[Vm]) -> None:
+    """Record the VMs that operators have stopped, so that no failover starts them."""
+    if not group.starts:
+        group.settings.stopped[:] = [vm.name for vm in vms if is_stopped(vm)]
+
+
+def is_stopped(vm: Vm) -> bool:
+    """Return whether an operator has stopped ``vm``; a hibernated one boots after a failover."""
+    return vm.desired is Desired.STOPPED and not vm.image_epoch
 
 
 def why_barred(group: SiteGroup, site: str) -> str:

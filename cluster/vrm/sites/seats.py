@@ -6,14 +6,18 @@ from collections.abc import Iterable
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.rpc.v1 import sites_pb2 as pb
+from cluster.vrm.copies.copies import GroupCopies
 from cluster.vrm.core import Core
-from cluster.vrm.sites.group_log import GroupLog, SiteGroup
+from cluster.vrm.sites.group_log import GroupLog, SiteGroup, note_stopped
 from cluster.vrm.sites.partner import Partner
+from cluster.vrm.sites.recovery_log import RecoveryLog
 from cluster.vrm.tasks.broadcast import Broadcast
 from cluster.vrm.tasks.events import Severity
 from fusion.errors import FusionError
 from fusion.policy import sites as rules
+from fusion.policy.site_groups import SILENT_HEARTBEATS
 from fusion.policy.sites import GroupSeat, SiteRole
+from fusion.second_site import RecoveryKind
 
 #: Kind of events about changes of the site that serves.
 KIND, OVERTAKEN = "site.role", "site.overtaken"
@@ -33,12 +37,27 @@ class SeatExchange:
     _: KW_ONLY
     log: GroupLog
     partner: Partner
+    copies: GroupCopies
+    recoveries: RecoveryLog
 
     def __post_init__(self) -> None:
         self._wanted = Broadcast()
+        self._hurried = False
+        self._asked_s = self.core.clock.now()  # since then, the other site is asked all the time
+
+    @property
+    def silent_s(self) -> float:
+        """Time for which the other site has been asked in vain."""
+        return self.core.clock.now() - max(self._asked_s, self.partner.answered_s)
+
+    @property
+    def silent(self) -> bool:
+        """Whether the other site counts as lost, or as cut off."""
+        return self.silent_s > SILENT_HEARTBEATS * self.core.interval_s
 
     def hurry(self) -> None:
         """Exchange seats at once."""
+        self._hurried = True
         self._wanted.notify()
 
     async def run(self) -> None:
@@ -46,8 +65,12 @@ class SeatExchange:
         while True:
             if not any(self.log):
                 await self.log.changed.wait()
+                self._asked_s = self.core.clock.now()
                 continue
+            self._hurried = False
             await self.exchange()
+            if self._hurried:
+                continue
             try:
                 async with self.core.clock.timeout(self.core.interval_s):
                     await self._wanted.wait()
@@ -90,15 +113,46 @@ class SeatExchange:
         if answer:
             seat = rules.confirm(seat, other)
         if other.number >= before.number or answer:
-            group.other, group.other_problem = other, stated.problem
-        if seat.role is SiteRole.SERVING and before.role is not SiteRole.SERVING:
-            group.starts = True
-        self.log.sit(group, seat)
-        if seat.role is not before.role:
-            self.report(group)
-            self.hurry()
+            is_new, group.other, group.other_problem = group.other != other, other, stated.problem
+            if is_new:
+                group.changed.notify()
+        self.move(group, seat)
 
-    def report(self, group: SiteGroup) -> None:
+    def move(self, group: SiteGroup, seat: GroupSeat, *, by_force: bool = False) -> None:
+        """Store another seat of a group with all that follows from it, and state it at once."""
+        before = group.seat
+        if seat.role is before.role and not by_force:
+            self.log.sit(group, seat)
+            return
+        with self.core.store.transaction():
+            if before.role is SiteRole.SERVING:
+                self._end_serving(group)
+            if seat.role is SiteRole.SERVING:
+                self._begin_serving(group, seat, by_force=by_force)
+            self.log.sit(group, seat)
+            self._report(group)
+        self.hurry()
+
+    def _end_serving(self, group: SiteGroup) -> None:
+        note_stopped(group, self.log.vms(group))
+        group.starts = False
+        recovery = self.recoveries.under_way(group.name)
+        if recovery is not None:
+            self.recoveries.end(recovery, "another failover came before all VMs had started")
+
+    def _begin_serving(self, group: SiteGroup, seat: GroupSeat, *, by_force: bool) -> None:
+        now_s, copy = self.core.clock.now(), self.copies.newest(group.name)
+        kind = RecoveryKind.FORCED if by_force else RecoveryKind.RESUMED
+        if not by_force and group.seat == GroupSeat(seat.number, SiteRole.ASKING, group.seat.sure):
+            kind = RecoveryKind.PLANNED
+        began_s = now_s if kind is RecoveryKind.RESUMED else group.ordered_s
+        copy_s = 0.0 if copy is None else copy.instant_s
+        self.recoveries.open(group.name, kind, seat.number, began_s=began_s, copy_s=copy_s)
+        if kind is RecoveryKind.PLANNED:
+            group.copied_s = now_s
+        group.starts = group.urgent = True
+
+    def _report(self, group: SiteGroup) -> None:
         """Record that the role of this site has changed."""
         site = self.log.partner().name
         role = group.seat.role

@@ -11,16 +11,16 @@ from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.sites_pb2_grpc import SitePeerServicer, SitesServicer
 from cluster.vrm import messages
-from cluster.vrm.copies.copies import GroupCopies
 from cluster.vrm.core import Core
-from cluster.vrm.sites.failovers import FAIL_OVER, PATIENCE, SiteFailovers
+from cluster.vrm.sites.failovers import FAIL_OVER, SiteFailovers
 from cluster.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.vrm.sites.partner import Partner
 from cluster.vrm.sites.protection import UNPROTECT, GroupProtection
+from cluster.vrm.sites.recovery_tests import TEST, RecoveryTests
 from cluster.vrm.sites.replication import Replication
 from cluster.vrm.sites.seats import SeatExchange, named_seat, seat_message
 from cluster.vrm.tasks.tasks import Task
-from fusion.policy.sites import SiteRole
+from fusion.policy.site_groups import SILENT_HEARTBEATS
 
 
 @dataclass(eq=False)
@@ -34,13 +34,14 @@ class SitesService(SitesServicer):
     protection: GroupProtection
     failovers: SiteFailovers
     replication: Replication
+    tests: RecoveryTests
 
     def __post_init__(self) -> None:
         self.core.published.metrics(self._status, site_metrics)
 
     @unary
     async def PairSite(self, request: pb.PairSiteRequest) -> pb.PairSiteReply:
-        self.protection.pair(request.site, request.address)
+        self.protection.pair(request.site, request.address, request.bandwidth_bps)
         return pb.PairSiteReply()
 
     @unary
@@ -59,8 +60,9 @@ class SitesService(SitesServicer):
         other = self.log.other
         if other is not None:
             status.other, status.address = other.name, other.address
+            status.bandwidth_bps = other.bandwidth_bps
             silent_s = self.core.clock.now() - self.partner.answered_s
-            status.answers = silent_s <= PATIENCE * self.core.interval_s
+            status.answers = silent_s <= SILENT_HEARTBEATS * self.core.interval_s
             status.silent_s = silent_s if math.isfinite(silent_s) else -1.0
         status.groups.extend(map(self._message, self.log))
         return status
@@ -91,13 +93,22 @@ class SitesService(SitesServicer):
 
     @unary
     async def TestGroup(self, request: pb.TestGroupRequest) -> vrm_pb2.Task:
-        raise NotImplementedError
+        def start() -> Task:
+            group = self.log.group(request.group)
+            return self.tests.begin(group, request.request_id, request.keep_s)
+
+        return messages.task_once(self.core.tasks, request.request_id, TEST, request.group, start)
+
+    @unary
+    async def DiscardGroup(self, request: pb.DiscardGroupRequest) -> pb.SiteGroup:
+        group = self.log.group(request.group)
+        self.failovers.discard(group)
+        return self._message(group)
 
     def _message(self, group: SiteGroup) -> pb.SiteGroup:
         """Return a group as operators see it."""
-        now_s, copied = self.core.clock.now(), self._copied_s(group)
+        now_s, age_s = self.core.clock.now(), self.replication.age_s(group)
         next_s = self.replication.next_s(group)
-        age_s = -1.0 if copied is None else now_s - copied
         return pb.SiteGroup(
             name=group.name,
             seat=seat_message(group),
@@ -109,25 +120,14 @@ class SitesService(SitesServicer):
             bytes=sum(
                 volume.size_bytes for vm in self.log.vms(group) for volume in vm.spec.volumes
             ),
-            age_s=age_s,
+            age_s=-1.0 if age_s is None else age_s,
             next_s=-1.0 if next_s is None else max(next_s - now_s, 0.0),
             copied_bytes=group.copied_bytes,
-            late=age_s > group.settings.interval_s and group.seat.role is SiteRole.SERVING,
+            late=group.late,
             reason=group.reason,
             port_groups=group.settings.port_groups,
             order=group.settings.order,
         )
-
-    def _copied_s(self, group: SiteGroup) -> float | None:
-        """Return the instant of the last complete copy, if there is one."""
-        if group.seat.role is SiteRole.SERVING:
-            return group.copied_s if group.lasted_s else None
-        copy = self.copies.newest(group.name)
-        return None if copy is None else copy.instant_s
-
-    @property
-    def copies(self) -> GroupCopies:
-        return self.replication.copies
 
 
 @dataclass(eq=False)

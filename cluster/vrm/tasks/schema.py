@@ -228,11 +228,13 @@ CREATE TABLE services (name TEXT PRIMARY KEY, at_s REAL NOT NULL, state TEXT NOT
     "CREATE TABLE group_copies (name TEXT PRIMARY KEY, record BLOB NOT NULL);",
     # The other site, and groups of VMs that both replicate.
     """
-CREATE TABLE sites (name TEXT PRIMARY KEY, address TEXT NOT NULL);
+CREATE TABLE sites (name TEXT PRIMARY KEY, address TEXT NOT NULL, bandwidth_bps REAL NOT NULL);
+CREATE TABLE site_recoveries (number INTEGER PRIMARY KEY, record BLOB NOT NULL);
 CREATE TABLE site_groups (
     name TEXT PRIMARY KEY, first INTEGER NOT NULL, number INTEGER NOT NULL, role TEXT NOT NULL,
     settings BLOB NOT NULL, members BLOB NOT NULL, copied_s REAL NOT NULL,
-    copied_bytes INTEGER NOT NULL, lasted_s REAL NOT NULL, starts INTEGER NOT NULL
+    copied_bytes INTEGER NOT NULL, lasted_s REAL NOT NULL, starts INTEGER NOT NULL,
+    late INTEGER NOT NULL
 );
 """,
     # Log of accepted requests, if the VRM has a standby; otherwise that is a store of its own.

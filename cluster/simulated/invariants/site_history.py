@@ -1,0 +1,74 @@
+"""Groups that two sites replicate, and the entries that a failover by force may lose."""
+
+from __future__ import annotations
+
+import math
+from typing import NamedTuple
+
+from cluster.rpc.v1.recoveries_pb2 import Recovery
+from cluster.simulated.invariants.scene import Scene
+from cluster.vrm.copies.copies import GroupCopies
+from cluster.vrm.sites.group_log import GroupLog, SiteGroup
+from cluster.vrm.sites.recovery_log import RecoveryLog
+from fusion.second_site import RecoveryKind
+
+
+class Period(NamedTuple):
+    """Time after ``from_s`` and until ``to_s``."""
+
+    from_s: float
+    to_s: float
+
+    def has(self, at_s: float) -> bool:
+        return self.from_s < at_s <= self.to_s
+
+
+def groups_at(site: Scene) -> dict[str, SiteGroup]:
+    """Return the groups of a site as its VRM has them, or had them at its death."""
+    return {} if site.facts is None else {each.name: each for each in site.facts.part(GroupLog)}
+
+
+def takeovers_at(site: Scene) -> list[Recovery]:
+    """Return the recoveries at a site that were no tests."""
+    recoveries = site.facts.part(RecoveryLog) if site.facts is not None else ()
+    return [each for each in recoveries if each.kind != RecoveryKind.TEST]
+
+
+def copied_vms(site: Scene) -> set[int]:
+    """Return the numbers of the VMs at a site that hold copies for the other one."""
+    if site.facts is None:
+        return set()
+    log = site.facts.part(GroupCopies).log
+    records = [record for record in map(log.group, log) if not record.served]
+    copies = [copy for record in records for copy in (*record.copies, record.incoming)]
+    return {vm.vm_number for copy in copies for vm in copy.vms}
+
+
+def periods_at_risk(site: Scene, vm: str) -> list[Period]:
+    """Return the periods whose answers of ``vm`` at ``site`` an operator has given up by force.
+
+    Each begins with the instant of the copy. At a site that was overtaken, it lasts until that
+    serves again.
+    """
+    if site.other is None:
+        return []
+    periods, here = [], takeovers_at(site)
+    for where in (site, site.other):
+        groups = groups_at(where)
+        for forced in takeovers_at(where):
+            names = groups[forced.group].settings.vms if forced.group in groups else ()
+            is_member = vm in names or any(vm in step.vms for step in forced.steps)
+            if forced.kind != RecoveryKind.FORCED or not is_member:
+                continue
+            later = [each for each in here if each.group == forced.group]
+            ends_s = [each.served_s for each in later if each.seat >= forced.seat]
+            periods.append(Period(forced.copy_s, min(ends_s, default=math.inf)))
+    return periods
+
+
+def was_changed(site: Scene, vm: str) -> bool:
+    """Return whether an operator has undone entries of ``vm`` at a site, by a snapshot."""
+    if site.facts is None:
+        return False
+    found = site.facts.part(GroupCopies).core.inventory.vm_named(vm)
+    return found is not None and bool(site.facts.snapshots.restores(found.number))

@@ -1,0 +1,147 @@
+"""Invariants of two sites: one serves each group, and starts its VMs in their order."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+import numpy as np
+
+from cluster.rpc.enumerations import VM_STATES
+from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import groups_at, takeovers_at
+from cluster.vrm.api.inspection import VrmInspection
+from cluster.vrm.sites.group_log import GroupLog, SiteGroup
+from fusion.policy.site_groups import start_steps
+from fusion.policy.sites import SiteRole
+from fusion.second_site import RecoveryKind
+from fusion.vm import VmState
+
+_WORKING = [VM_STATES[VmState.RUNNING], VM_STATES[VmState.MIGRATING]]
+_ACTIVE = [*_WORKING, *(VM_STATES[each] for each in (VmState.STARTING, VmState.REBOOTING))]
+
+
+@dataclass(slots=True)
+class _Excuse:
+    """Failover by force at ``seat``, when the other site had the run ``facts`` of its VRM."""
+
+    seat: int
+    facts: VrmInspection | None
+
+
+class OneSiteServes(Invariant):
+    """VMs of a group never run at both sites.
+
+    After a failover by force, the other site may go on until it finds that out, or is lost: once it
+    has no VM of the group and another run of its VRM, it has to ask.
+    """
+
+    name = "1 (one site serves)"
+
+    def __init__(self) -> None:
+        self._forced = set[tuple[str, int]]()
+        self._excuses: dict[tuple[str, bool], _Excuse] = {}  # by group, and for the first site
+
+    def check(self, scene: Scene, report: Report) -> None:
+        if not scene.is_first_site or scene.other is None:
+            return
+        sites = scene, scene.other
+        groups = [groups_at(site) for site in sites]
+        for site, there in zip(sites, groups, strict=True):
+            self._excuse(site, there)
+        for name in [name for name in groups[0] if name in groups[1]]:
+            here, there = (
+                _instances(site, each[name], _ACTIVE)
+                for site, each in zip(sites, groups, strict=True)
+            )
+            if here and there and not any(key[0] == name for key in self._excuses):
+                text = f"group {name} runs at both sites: {here[0]} here, and {there[0]} there"
+                report(name, text=text)
+
+    def _excuse(self, site: Scene, groups: dict[str, SiteGroup]) -> None:
+        """Update the groups that may run at ``site`` although the other one serves them."""
+        assert site.other is not None
+        for each in takeovers_at(site.other):
+            if each.kind == RecoveryKind.FORCED and (each.group, each.seat) not in self._forced:
+                self._forced.add((each.group, each.seat))
+                self._excuses[each.group, site.is_first_site] = _Excuse(each.seat, site.facts)
+        for name, group in groups.items():
+            excuse = self._excuses.get((name, site.is_first_site))
+            if excuse is None:
+                continue
+            # With a higher number it is the other site that has to stop.
+            stops = site.other if group.seat.number > excuse.seat else site
+            ours = groups_at(stops).get(name)
+            if ours is None or _instances(stops, ours):
+                continue
+            restarted = stops is site and site.facts is not excuse.facts and not ours.seat.sure
+            if (ours.seat.role is not SiteRole.SERVING and _is_idle(stops, ours)) or restarted:
+                del self._excuses[name, site.is_first_site]
+
+    def finish(self, scene: Scene, report: Report) -> None:
+        """Check that both sites agree on the one that serves, once everything has settled."""
+        if not (scene.is_first_site and scene.settled and scene.other is not None):
+            return
+        theirs = groups_at(scene.other)
+        for name, here in groups_at(scene).items():
+            if name not in theirs:
+                continue
+            pairs = (scene, here), (scene.other, theirs[name])
+            (_, serving), (site, other) = sorted(
+                pairs, key=lambda pair: pair[1].seat.role is not SiteRole.SERVING
+            )
+            waits = other.seat.role in (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
+            if serving.seat != (other.seat.number, SiteRole.SERVING, True) or not waits:
+                seats = " and ".join(f"{g.seat.role} at {g.seat.number}" for _, g in pairs)
+                report(name, text=f"the sites of group {name} have not settled: {seats}")
+            elif running := _instances(site, other):
+                report(name, text=f"{running[0]} runs at the site that does not serve {name}")
+
+
+class OrderOfStarts(Invariant):
+    """While a group is started, no VM boots before those of the earlier steps have worked."""
+
+    name = "1 (order of starts)"
+
+    def __init__(self) -> None:
+        self._worked: dict[tuple[str, int], set[str]] = {}  # by group and seat of the takeover
+
+    def check(self, scene: Scene, report: Report) -> None:
+        if scene.other is None or not scene.instances_changed or scene.facts is None:
+            return
+        groups, starting = groups_at(scene), [VM_STATES[VmState.STARTING]]
+        for recovery in takeovers_at(scene):
+            group = groups.get(recovery.group)
+            if recovery.ended_s >= 0 or group is None:
+                continue
+            worked = self._worked.setdefault((group.name, recovery.seat), set())
+            worked.update(_instances(scene, group, _WORKING))
+            log = scene.facts.part(GroupLog)
+            ordered = {
+                task.entity for task in scene.facts.tasks() if task.started_s >= recovery.served_s
+            }  # by operators, or after failures
+            vms = [vm for vm in log.vms(group) if vm.id not in ordered and not vm.failing_over]
+            names = [vm.name for vm in vms if vm.name not in group.settings.stopped]
+            boots, missing = _instances(scene, group, starting), list[str]()
+            for step in start_steps(names, group.settings.order):
+                early = [name for name in step if name in boots]
+                if early and missing:
+                    report(group.name, text=f"{early[0]} boots before {missing[0]} has worked")
+                missing += [name for name in step if name not in worked]
+
+
+def _instances(site: Scene, group: SiteGroup, states: Collection[int] = ()) -> list[str]:
+    """Return the VMs of a group that hosts have; with ``states``, only those that act in one."""
+    assert site.facts is not None
+    names = {vm.number: vm.name for vm in site.facts.part(GroupLog).vms(group)}
+    held = site.instances
+    ours = np.isin(held.number, [*names])
+    if states:
+        ours &= np.isin(held.state, [*states]) & site.answers[held.host_row] & ~site.stale
+    return [names[number] for number in held.number[ours].tolist()]
+
+
+def _is_idle(site: Scene, group: SiteGroup) -> bool:
+    """Return whether no request to start a VM of a group is under way."""
+    assert site.facts is not None
+    return all(vm.host is None for vm in site.facts.part(GroupLog).vms(group))
