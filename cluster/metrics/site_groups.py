@@ -46,7 +46,7 @@ def site_metrics(datacenter: str, status: pb.SitesStatus) -> Iterator[Metric]:
     roles = GaugeMetricFamily(
         "fusion_site_group_role",
         "1 for the present role of this site for a group",
-        labels=["datacenter", "group", "role"],
+        labels=["datacenter", "group", "state"],
     )
     for group in status.groups:
         for role in SiteRole:

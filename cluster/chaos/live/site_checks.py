@@ -55,7 +55,7 @@ async def violations_of_sites(
     if datacenter.second_site is None:
         return found
     name = datacenter.second_site.datacenter.name
-    there = NetworkOfSite(network, name)
+    there = NetworkOfSite(network, lambda: name)
     found += tuple(f"at {name}: {each}" for each in await violations(there, clock))
     grouped = {vm for group in (await _status(network)).groups for vm in group.vms}
     twice = grouped & await _running(network) & await _running(there)
