@@ -30,6 +30,8 @@ class Gate:
         self.generation = 0  # of this run, from its first record on
         self.records = 0
         self.shown = 0
+        #: Whether the run has ended with a failed write, so that its memory had more than that.
+        self.failed = False
 
     @property
     def waiting(self) -> int:

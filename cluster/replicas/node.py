@@ -246,6 +246,8 @@ class PairNode:
 
     async def _check_store(self, seats: SeatStore, witness: WitnessClient) -> None:
         """Give up the role if the stores are older than the pair's records, or may be."""
+        if seats.boot != self._boot and seats.seat.asked is None:  # no grant can be under way
+            seats.set(vrm_pair.distrust(seats.seat))
         rebooted = seats.boot != self._boot and seats.seat.role is not PairRole.JOINING
         if rebooted or seats.seat.role in ACTIVE:
             present, other = await asyncio.gather(witness.read(), self._ask_other())
@@ -357,7 +359,8 @@ class PairNode:
                 work.create_task(consult())
         except ExceptionGroup as failures:
             others = failures.split(_RoleLost)[1]
-            if others is None or disk_error(others):
+            replication.gate.failed = bool(disk_error(others))
+            if others is None or replication.gate.failed:
                 self._lost_role()
             if others is not None:
                 raise others from None

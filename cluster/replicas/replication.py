@@ -99,6 +99,10 @@ class Replication:
         self._part_answered_s = clock.now()
         self._attempts = _Attempts(interval_s, lease_s)
         self._role = seats.seat.role
+        self._quiet = False
+        # Records when the node began to arm, or fell silent. Nothing has left that depends on
+        # later ones, unless the standby has them; under load there are always some.
+        self._needed = 0
         self._wanted = asyncio.Event()
 
     def lag(self) -> tuple[int, float]:
@@ -121,8 +125,8 @@ class Replication:
         """Let messages pass that may leave now, and act on another role without delay."""
         self.gate.update()
         seat = self._seats.seat
-        if seat.quiet or seat.role is not self._role:
-            self._role = seat.role
+        if seat.quiet != self._quiet or seat.role is not self._role:
+            self._role, self._quiet, self._needed = seat.role, seat.quiet, self.gate.records
             self._wanted.set()
 
     def _add(self, transaction: Transaction) -> None:
@@ -151,7 +155,7 @@ class Replication:
                 await self._send_part(self._copy)
             elif seat.role is PairRole.ALONE:
                 await self._find_standby()
-            elif seat.quiet and seat.stored >= self.gate.records:
+            elif seat.quiet and self._has_needed():
                 await self._release()
             else:
                 await self._update_standby()
@@ -203,6 +207,10 @@ class Replication:
     def _stores_records(self) -> bool:
         """Return whether the other node has stored a copy, and gets what follows it."""
         return self._copied and self._copy is None
+
+    def _has_needed(self) -> bool:
+        """Return whether the other node has all on which an answer or a command has depended."""
+        return self._stores_records() and self._seats.seat.stored >= self._needed
 
     def _drop_copy(self) -> None:
         self._close_copy()
@@ -305,11 +313,7 @@ class Replication:
         elif silent and seat.role is PairRole.ARMING:
             self._drop_copy()
             self._seats.set(vrm_pair.disarm(seat))
-        elif (
-            seat.role is PairRole.ARMING
-            and self._stores_records()
-            and seat.stored >= self.gate.records
-        ):
+        elif seat.role is PairRole.ARMING and self._has_needed():
             self._seats.set(vrm_pair.ask(seat, Change.PAIR))
 
     async def _release(self) -> None:

@@ -2,6 +2,7 @@
 
 import os
 from collections import Counter
+from dataclasses import replace
 from importlib import resources
 from pathlib import Path
 
@@ -30,14 +31,19 @@ def percents(datacenter: Datacenter) -> np.ndarray:
 def test_every_scenario_starts_with_what_it_is_for() -> None:
     assert scenarios() == [
         *("balancing", "boot-storm", "consolidation", "demo", "desktops", "ha", "hosting"),
-        *("images", "memory", "migration", "nights", "pairs", "planetlab", "seeds", "thousand"),
-        "two-vrms",
-        "virtual-desktops",
+        *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
+        *("seeds", "thousand", "two-vrms", "virtual-desktops", "vrm-seeds"),
     ]
     for name in scenarios():
         text = (resources.files("cluster.scenarios") / f"{name}.yaml").read_text(encoding="utf-8")
         assert text.startswith("# For ")
         assert f"\ndatacenter: {name}\n" in text
+
+
+def test_vrm_seeds_differs_from_seeds_in_its_standby_and_its_faults() -> None:
+    seeds = load("seeds")
+    paired = replace(seeds, name="vrm-seeds", standby_vrm=True, faults=None)
+    assert replace(load("vrm-seeds"), faults=None) == paired
 
 
 def test_demo_is_small_and_varied() -> None:

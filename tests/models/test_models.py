@@ -36,7 +36,7 @@ LONG = {
     "fault-tolerance": ("durable-two-arrays", "reprotect", "reprotect-two-arrays"),
     "hibernation": ("stop", "delete", "migrate", "elsewhere", "overlap"),
     "snapshots": ("basic", "delete", "all"),
-    "vrm-pair": ("launch", "crashes", "doubts", "commands", "machine", "planned"),
+    "vrm-pair": ("launch", "crashes", "doubts", "commands", "machine", "planned", "reboots"),
     "sites": ("both-forced", "restarts"),
 }
 

@@ -30,6 +30,7 @@ LEASE_S = 1.0
 class Config(NamedTuple):
     """``crashes`` leave the store, ``losses`` do not, and happen only while the pair is complete.
 
+    With ``reboots``, such a node returns with a store that lacks its last record.
     ``doubts`` are times that a node gives up the other one although it lives, ``switches`` planned
     switchovers. With ``commands``, hosts are modelled. Without ``clocks``, a node may take a lease
     that has ended for a valid one. A ``launch`` begins with two nodes that have nothing.
@@ -45,14 +46,16 @@ class Config(NamedTuple):
     witness: bool = True
     clocks: bool = True
     launch: bool = False
+    reboots: bool = False
 
 
 class Node(NamedTuple):
-    """Node of the pair, with its store ``log``."""
+    """Node of the pair, with its store ``log``, which may be old if it has ``rebooted``."""
 
     up: bool
     log: str
     seat: Seat
+    rebooted: bool = False
 
 
 class Ack(NamedTuple):
@@ -179,13 +182,13 @@ class VrmPair(Model):
         ),
         "hold-while-arming": Rule("from then on it acts as in a pair", PURE + "may_act", "crashes"),
         "arm-complete": Rule(
-            "a standby gets its right only when it has everything",
+            "a standby gets its right only when it has all on which anything has depended",
             "cluster/replicas/replication.py:Replication._decide",
             "crashes",
         ),
         "snapshot": Rule(
             "a joining node replaces its store by a snapshot",
-            "cluster/replicas/transactions.py:replace",
+            "cluster/replicas/replica.py:Replica._replace",
             "doubts",
         ),
         "asked-snapshot": Rule(
@@ -218,6 +221,11 @@ class VrmPair(Model):
             PURE + "restart",
             "machines",
         ),
+        "distrust-reboot": Rule(
+            "so does one whose machine has restarted, since its store may be old",
+            PURE + "distrust",
+            "reboots",
+        ),
         "quiet-first": Rule(
             "in a planned switchover, the active node falls silent before it releases the role",
             PURE + "release",
@@ -240,6 +248,7 @@ class VrmPair(Model):
         "commands": Config(doubts=2, commands=True),
         "machine": Config(crashes=1, losses=1),
         "machines": Config(losses=2),
+        "reboots": Config(losses=1, reboots=True),
         "planned": Config(crashes=1, switches=1),
         "link-cut": Config(crashes=2, link=False),
         "witness-away": Config(doubts=3, witness=False),
@@ -396,7 +405,8 @@ class VrmPair(Model):
                     state = self.with_seat(state, 1 - index, early)
                 yield Step(f"{name} stores that it gets a standby", state, True)
         else:
-            if seat.stored >= len(node.log) or not self.has["arm-complete"]:
+            relied_on = (s.shown, *(each.log for each in (s.carried_out, *s.commands)))
+            if seat.stored >= max(1, *map(len, relied_on)) or not self.has["arm-complete"]:
                 state = self.ask(s, index, Change.PAIR)
                 yield Step(f"{name} asks for a term with a standby", state, True)
             back = self.with_seat(s, index, rules.disarm(seat))
@@ -605,9 +615,12 @@ class VrmPair(Model):
             yield Step(f"{name} dies", state, False)
         if s.losses and (self.may_lose_one(node, other) or self.may_lose_one(other, node)):
             gone = Node(False, "", Seat(promise_end_s=seat.promise_end_s))
+            if self.config.reboots and len(node.log) > 1:
+                gone = Node(False, node.log[:-1], seat._replace(lease_end_s=0.0), rebooted=True)
             state = self.with_node(s, index, gone)._replace(losses=s.losses - 1)
             state = self.without_calls(state, index)
-            yield Step(f"{name} loses its machine and its store", state, False)
+            lost = "its last record" if gone.rebooted else "its store"
+            yield Step(f"{name} loses its machine and {lost}", state, False)
 
     def without_calls(self, s: State, index: int) -> State:
         """Return the state without the snapshot for which a dead node had asked."""
@@ -625,6 +638,9 @@ class VrmPair(Model):
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[index]
         seat, has_store = node.seat, bool(node.log)
         present = s.terms[-1]
+        if node.rebooted and self.has["distrust-reboot"]:
+            seat = rules.distrust(seat)
+        node = node._replace(rebooted=False)
         if not has_store and not self.has["store-proves-role"] and present.holder == name:
             seat, has_store = Seat(PairRole.PAIRED, present.number), True
         lease_s = LEASE_S if self.has["restart-promise"] else 0.0

@@ -24,7 +24,6 @@ from tests.support.site import Site, site
 from tests.support.small_worlds import small_datacenter
 from tests.support.trial import run_trial, seeds_from, stored_datacenter
 from tests.support.vrm_gaps import LIMIT_S, longest_gap_s
-from tests.support.vrm_pair_bugs import without
 
 PAIRED = replace(small_datacenter(), standby_vrm=True)
 LEASE_S = PairTimes.of(PAIRED).lease_s
@@ -125,24 +124,6 @@ def test_random_faults_with_arrays_and_clients(seed: int) -> None:
     datacenter = replace(stored_datacenter(), standby_vrm=True)
     found = run_trial(seed, datacenter, plan=trial.STORED_PLAN)
     assert not found.found, f"seed {seed}: {found.found}"
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(
-    ("rule", "seed", "invariant"),
-    [
-        ("reply-after-ack", 6, "4 (shown records)"),
-        ("lease", 3, "1 (one active VRM)"),
-        ("promise", 1, "1 (one active VRM)"),
-        ("restart-promise", 6, "1 (one active VRM)"),
-        ("alone-after-grant", 1, "6 (convergence)"),
-        ("store-before-ack", 1, "4 (equal databases)"),
-    ],
-)
-def test_a_missing_rule_is_found(rule: str, seed: int, invariant: str) -> None:
-    datacenter = replace(trial.small_datacenter(), standby_vrm=True)
-    found = run_trial(seed, datacenter, bug=lambda: without(rule))
-    assert found.violations[0].invariant == invariant, found.found
 
 
 def test_arrays_refuse_a_vrm_that_was_replaced() -> None:

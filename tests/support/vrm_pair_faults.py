@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from unittest import mock
 
 from cluster.parties import VRM_NODES
-from cluster.replicas import copying
+from cluster.replicas import copying, seat_store
 from cluster.simulated.world.world import SimulatedWorld
 from fusion import seeds
+from fusion.errors import FusionError
 from fusion.faults.distributions import Exponential, LogNormal
 from fusion.faults.kinds import FaultKind
 from fusion.faults.plan import Recurrence
@@ -20,8 +21,9 @@ NODE_FAULTS = {
     FaultKind.VRM_NODE_LOSS: Recurrence(after=Exponential(60.0), lasts=LogNormal(4.5, 1.0)),
 }
 
-#: Mean time between two planned switchovers.
-SWITCHOVER_S = 100.0
+#: Further disturbances, and the mean time between two of them.
+DISTURBANCES = ("switchover", "crash of the witness", "full disk", "old store")
+DISTURBANCE_S = 25.0
 
 
 def small_parts() -> AbstractContextManager[object]:
@@ -29,14 +31,51 @@ def small_parts() -> AbstractContextManager[object]:
     return mock.patch.object(copying, "PART_BYTES", 16 << 10)
 
 
-async def switch_over(world: SimulatedWorld, seed: int, until_s: float) -> None:
-    """Ask random nodes to release the role, at random instants before ``until_s``."""
+def disk_of(world: SimulatedWorld, node: str) -> dict[str, bytes]:
+    """Return all stores of a node as they are now."""
     assert world.vrm_pair is not None
-    draw = seeds.generator(seed, "switchovers")
+    stores = world.vrm_pair.processes[node].stores
+    return {name: stores.image(name) for name in (world.vrm_pair.store, seat_store.NAME)}
+
+
+async def return_with(
+    world: SimulatedWorld, node: str, disk: dict[str, bytes], *, rebooted: bool
+) -> None:
+    """Start a node anew on the stores of ``disk``, perhaps after a restart of its machine."""
+    assert world.vrm_pair is not None
+    world.vrm_pair.kill(node)
+    world.disk(node).images = dict(disk)
+    world.disk(node).boots += rebooted
+    with suppress(FusionError):  # killed by another fault, which starts it again
+        await world.vrm_pair.start(node)
+
+
+async def disturb(world: SimulatedWorld, seed: int, until_s: float) -> None:
+    """Cause what files have no faults for, at random instants before ``until_s``: planned
+    switchovers, crashes of the witness, full disks, and machines that restart with old stores.
+    """
+    pair, clock = world.vrm_pair, world.clock
+    assert pair is not None
+    draw = seeds.generator(seed, "disturbances of the pair")
+    old: dict[str, dict[str, bytes]] = {}
     while True:
-        await world.clock.sleep(float(draw.exponential(SWITCHOVER_S)))
-        if world.clock.now() >= until_s:
+        pause_s = float(draw.exponential(DISTURBANCE_S))
+        lasts_s = min(float(draw.lognormal(1.5, 1.0)), until_s - clock.now() - pause_s)
+        if lasts_s <= 0:
             return
-        name = str(draw.choice(VRM_NODES))
-        if world.vrm_pair.nodes[name].release():
-            world.trace.note(world.clock.now(), f"{name} releases its role")
+        await clock.sleep(pause_s)
+        name, kind = str(draw.choice(VRM_NODES)), str(draw.choice(DISTURBANCES))
+        world.trace.note(clock.now(), f"{kind} of {name}")
+        if kind == "switchover":
+            pair.nodes[name].release()
+        elif kind == "crash of the witness":
+            async with world.arbiter_down():
+                await clock.sleep(lasts_s)
+        elif kind == "full disk":
+            pair.processes[name].stores.set_full(True)
+            await clock.sleep(lasts_s)
+            pair.processes[name].stores.set_full(False)
+        elif pair.paired and name in old:
+            await return_with(world, name, old[name], rebooted=True)
+        if pair.paired:
+            old[name] = disk_of(world, name)

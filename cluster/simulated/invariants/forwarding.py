@@ -31,6 +31,7 @@ class Forwarding(Invariant):
     def __init__(self) -> None:
         self._followed: dict[str, Agent] = {}
         self._admitted_s: dict[tuple[str, str, int], float] = {}  # last time, by ends and port
+        self._revisions: dict[str, tuple[int, float]] = {}  # of each process, and since when
 
     def check(self, scene: Scene, report: Report) -> None:
         if not scene.datacenter.traffic:
@@ -42,6 +43,13 @@ class Forwarding(Invariant):
                 if agent.traffic is not None:
                     check = partial(self._check_requests, scene, agent, report)
                     agent.traffic.receivers.followers.append(check)
+        if scene.regular:
+            self._note_revisions(scene.now_s)
+
+    def _note_revisions(self, now_s: float) -> None:
+        for name, agent in self._followed.items():
+            if name not in self._revisions or self._revisions[name][0] != agent.switches.revision:
+                self._revisions[name] = agent.switches.revision, now_s
 
     def finish(self, scene: Scene, report: Report) -> None:
         facts = scene.facts
@@ -68,13 +76,24 @@ class Forwarding(Invariant):
         grace_s = GRACE_INTERVALS * scene.datacenter.heartbeat_interval_s
         for sender, receiver, request in zip(ends.senders, ends.receivers, requests, strict=True):
             key = sender.vm, receiver.vm, request.port
-            why = _why_not_received(agent.switches.config, sender, receiver, request.port)
-            why = why or self._why_not_sent(agent, sender, receiver, request.port)
+            refused = _why_not_received(agent.switches.config, sender, receiver, request.port)
+            why = refused or self._why_not_sent(agent, sender, receiver, request.port)
             if not why:
                 self._admitted_s[key] = now_s
             elif now_s > self._admitted_s.get(key, -grace_s) + grace_s:
+                # A cut link can hold a request back until the port of its sender has changed.
+                if not refused and self._has_changed(sender.vm, now_s, request.time_limit_s):
+                    continue
                 text = f"{receiver.vm} answered {sender.vm} on port {request.port}, although {why}"
                 report(receiver.vm, sender.vm, text=text, at_s=now_s)
+
+    def _has_changed(self, vm: str, now_s: float, within_s: float) -> bool:
+        """Return whether a host of ``vm`` has applied another revision in the last ``within_s``."""
+        self._note_revisions(now_s)
+        return any(
+            self._revisions[name][1] > now_s - within_s and agent.switches.number_of(vm) is not None
+            for name, agent in self._followed.items()
+        )
 
     def _why_not_sent(self, agent: Agent, sender: Port, receiver: Port, port: int) -> str:
         """Return the reason why no host lets the request out; empty if one does.

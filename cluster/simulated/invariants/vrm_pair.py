@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-import sqlite3
-from typing import Any
-
-from cluster.parties import VRM_NODES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.simulated.world.pair import SimulatedPair
-from fusion.policy import vrm_pair
+from fusion.vm import vm_id
 
 
 class OneActiveVrm(Invariant):
@@ -18,13 +13,7 @@ class OneActiveVrm(Invariant):
 
     def check(self, scene: Scene, report: Report) -> None:
         pair = scene.world.vrm_pair
-        if pair is None:
-            return
-        acting = [
-            name
-            for name in VRM_NODES
-            if pair.is_up(name) and vrm_pair.may_act(pair.nodes[name].seat, 0, scene.now_s)
-        ]
+        acting = pair.acting(scene.now_s) if pair is not None else []
         if len(acting) > 1:
             report(*acting, text=f"{' and '.join(acting)} are both active")
 
@@ -40,6 +29,26 @@ class ShownRecords(Invariant):
             report(loss.node, text=str(loss), at_s=loss.at_s)
 
 
+class OneOwnerOfEachEpoch(Invariant):
+    """No two hosts ever get a VM at the same epoch, whichever VRM gave it to them."""
+
+    name = "1 (one owner of each epoch)"
+
+    def __init__(self) -> None:
+        self._owners: dict[tuple[int, int], int] = {}  # row of the host, by VM and epoch
+
+    def check(self, scene: Scene, report: Report) -> None:
+        if scene.world.vrm_pair is None:
+            return
+        for process, before in scene.moved.items():
+            for number, row, holding in scene.holdings(process, process.held.since(before)):
+                first = self._owners.setdefault((number, holding.epoch), row)
+                if first != row:
+                    vm, hosts = vm_id(number), (scene.names[first], scene.names[row])
+                    text = f"{' and '.join(hosts)} both got VM {vm} at epoch {holding.epoch}"
+                    report(vm, *hosts, text=text)
+
+
 class EqualDatabases(Invariant):
     """In the end, the standby has the database of the active VRM."""
 
@@ -47,26 +56,13 @@ class EqualDatabases(Invariant):
 
     def finish(self, scene: Scene, report: Report) -> None:
         pair = scene.world.vrm_pair
-        if pair is None or not pair.complete:
-            return
-        first, second = (_content(pair, name) for name in VRM_NODES)
-        if first != second:
+        if pair is not None and pair.complete and not pair.has_equal_databases():
             report(text="the databases of the active and the standby VRM differ")
 
 
 def check_standby_vrm(scene: Scene, report: Report) -> None:
     """Report a VRM that has not got its standby back."""
     pair = scene.world.vrm_pair
-    if pair is not None and not pair.complete:
+    if pair is not None and not pair.paired:
         roles = ", ".join(f"{name} is {node.seat.role}" for name, node in pair.nodes.items())
         report(text=f"the VRM has no standby: {roles}, and the witness has {pair.term}")
-
-
-def _content(pair: SimulatedPair[Any], name: str) -> list[str]:
-    """Return the database of a node as statements."""
-    copy = sqlite3.connect(":memory:")
-    try:
-        copy.deserialize(pair.processes[name].stores.image(pair.store))
-        return list(copy.iterdump())
-    finally:
-        copy.close()

@@ -16,7 +16,7 @@ from cluster.parties import VRM
 from cluster.rpc.convert import COMPRESSION_OF, vm_to_message
 from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, vrm_pb2_grpc
-from cluster.simulated.runs import balancing_orders, snapshot_orders
+from cluster.simulated.runs import balancing_orders, snapshot_orders, vrm_pair_orders
 from cluster.simulated.runs.clone_orders import CloneOrders
 from cluster.simulated.runs.disk_load_orders import LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
@@ -134,7 +134,9 @@ class Operations:
         kinds: Mapping[str, int] | None = None,
     ) -> None:
         self._datacenter = datacenter
-        self._network = network
+        #: Empty unless the VRM has a standby.
+        self.accepted = vrm_pair_orders.AcceptedOrders(network)
+        self._network = network = self.accepted if datacenter.standby_vrm else network
         self._clock = clock
         self._rng = rng
         self._mean_gap_s = mean_gap_s
@@ -185,6 +187,8 @@ class Operations:
                     await self._balancing.perform(
                         action.kind, action.pick, action.amount, self._limit_s
                     )
+                elif action.kind in vrm_pair_orders.KINDS:
+                    await vrm_pair_orders.switch_over(self._network, self._limit_s)
                 elif action.kind in self._parts:
                     part = self._parts[action.kind]
                     self._vms += await part.perform(action, subject, self._limit_s)
@@ -348,6 +352,7 @@ def _kinds(datacenter: Datacenter) -> Mapping[str, int]:
     """Return all kinds of actions that are possible in ``datacenter``."""
     kinds = KINDS | MIGRATIONS | snapshot_orders.PLAIN if datacenter.arrays else KINDS
     kinds = kinds | NETWORKS if datacenter.network is not None else kinds
+    kinds = kinds | vrm_pair_orders.KINDS if datacenter.standby_vrm else kinds
     return kinds | balancing_orders.kinds_for(datacenter)
 
 
