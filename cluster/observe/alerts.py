@@ -63,6 +63,7 @@ def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
         *_of_hosts(f'datacenter="{datacenter}"', times),
         *_of_the_vrm(datacenter, times),
         *_of_pairs(f'datacenter="{datacenter}"', times),
+        *_of_sites(f'datacenter="{datacenter}"', times),
         *_of_vms(f'datacenter="{datacenter}"', times),
         Alert(
             "FusionServiceDown",
@@ -196,6 +197,38 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "{{ $labels.node }} cannot write to its disk",
             "It can be neither active nor the standby. Free space on its machine; the node then "
             "joins by itself.",
+            times.settled,
+        ),
+    )
+
+
+def _of_sites(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    return (
+        Alert(
+            "FusionSiteCopyLate",
+            AlertSeverity.WARNING,
+            f"fusion_site_copy_late{{{of}}} == 1",
+            "The last copy of group {{ $labels.group }} is older than its interval",
+            "The loss of its site would cost more data than the interval promises. The other site "
+            "is silent, or the link is too slow for what the VMs write.",
+            times.settled,
+        ),
+        Alert(
+            "FusionSiteSilent",
+            AlertSeverity.WARNING,
+            f"fusion_site_peer_up{{{of}}} == 0",
+            "The site {{ $labels.site }} does not answer",
+            "It is lost, or the link to it is cut. No group fails over until an operator requests "
+            "that.",
+            times.settled,
+        ),
+        Alert(
+            "FusionSiteOvertaken",
+            AlertSeverity.WARNING,
+            f'fusion_site_group_role{{{of},state="overtaken"}} == 1',
+            "The other site has taken group {{ $labels.group }} over",
+            "It did so while this site was silent, and lacks what the VMs wrote here after their "
+            "last copy.",
             times.settled,
         ),
     )

@@ -293,6 +293,50 @@ _PAIRS = PanelRow(
     ),
 )
 
+_SITES = PanelRow(
+    "Other site",
+    (
+        Lines(
+            "Age of copies",
+            "Time since the last complete copy of each group, and the most that it is to be "
+            "(emulated).",
+            (
+                Query(f"fusion_site_copy_age_seconds{{{HERE}}}", "{{group}}"),
+                Query(f"fusion_site_copy_interval_seconds{{{HERE}}}", "{{group}}: interval"),
+            ),
+            Unit.DURATION,
+        ),
+        Lines(
+            "Size of copies",
+            "Data that the last copy of each group has sent, and the size of its volumes.",
+            (
+                Query(f"fusion_site_copy_bytes{{{HERE}}}", "{{group}}: sent"),
+                Query(f"fusion_site_group_bytes{{{HERE}}}", "{{group}}: volumes"),
+            ),
+            Unit.BYTES,
+        ),
+        States(
+            "Roles for groups",
+            "Roles that this site has had for each group.",
+            (
+                Query(
+                    f"max by (group, state) (fusion_site_group_role{{{HERE}}}) == 1",
+                    "{{group}}: {{state}}",
+                ),
+            ),
+            Unit.STATE,
+            states=(("no", Colour.IDLE), ("yes", Colour.BUSY)),
+        ),
+        States(
+            "Link to the other site",
+            "Times at which the other site answered.",
+            (Query(f"max by (site) (fusion_site_peer_up{{{HERE}}})", "{{site}}"),),
+            Unit.STATE,
+            states=(("silent", Colour.BAD), ("answers", Colour.GOOD)),
+        ),
+    ),
+)
+
 _RESTARTS = Annotation(
     "VM restarted",
     f'ALERTS{{{HERE}, alertname="FusionVmRestarted", alertstate="firing"}}',
@@ -305,6 +349,6 @@ AVAILABILITY = Dashboard(
     "Availability and chaos",
     "Failures, recovery, and the effect on clients.",
     WITH_HOSTS,
-    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS),
+    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS, _SITES),
     (*FAULTS, _RESTARTS),
 )

@@ -110,6 +110,36 @@ groups:
       summary: '{{ $labels.node }} cannot write to its disk'
       description: It can be neither active nor the standby. Free space on its machine; the node then
         joins by itself.
+  - alert: FusionSiteCopyLate
+    expr: fusion_site_copy_late{datacenter="@datacenter@"} == 1
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: The last copy of group {{ $labels.group }} is older than its interval
+      description: The loss of its site would cost more data than the interval promises. The other site
+        is silent, or the link is too slow for what the VMs write.
+  - alert: FusionSiteSilent
+    expr: fusion_site_peer_up{datacenter="@datacenter@"} == 0
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: The site {{ $labels.site }} does not answer
+      description: It is lost, or the link to it is cut. No group fails over until an operator requests
+        that.
+  - alert: FusionSiteOvertaken
+    expr: fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: The other site has taken group {{ $labels.group }} over
+      description: It did so while this site was silent, and lacks what the VMs wrote here after their
+        last copy.
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
       < @news@
