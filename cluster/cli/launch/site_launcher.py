@@ -66,10 +66,13 @@ class SiteLaunchers(LauncherProcess):
         other = launched or waiting_site(run.datacenter)
         if other is None:
             return
-        known = await groups_at(other)
-        taken = {vm for group in known for vm in group.vms}
-        stopped = [vm.spec.name for vm in datacenter.vms if vm.spec.name in taken]
-        update_site_record(run.folder, stopped=stopped)
+        own = {vm.spec.name for vm in datacenter.vms}
+        earlier = [each.name for each in await groups_at(other) if own.isdisjoint(each.vms)]
+        if earlier:
+            output.warning(
+                f"{other.datacenter} has {', '.join(earlier)} from before this launch, whose VMs "
+                f"{run.datacenter} does not create; see 'fusion site status'"
+            )
         if launched is not None:
             update_site_record(launched.folder, second=True)
         if datacenter.second_site is None:
@@ -77,7 +80,7 @@ class SiteLaunchers(LauncherProcess):
             return
         line = asdict(datacenter.second_site.line)
         update_site_record(other.folder, other=run.datacenter, **line)
-        wanted = {group.name for group in datacenter.site_groups} - {each.name for each in known}
+        wanted = {group.name for group in datacenter.site_groups} - set(earlier)
         await _until_protected(run, wanted)
 
     async def shut_down(self) -> None:
@@ -126,17 +129,11 @@ def _without(arguments: Sequence[str], options: Sequence[str]) -> list[str]:
 
 
 def announce_sites(run: RunState) -> None:
-    """Print the other site of a datacenter that is up, and the VMs that it has kept stopped."""
-    record = site_record(run.folder)
-    if record.other:
-        print(f"  other site   {record.other}: fusion site status", flush=True)
+    """Print the other site of a datacenter that is up, if it has one."""
+    if other := other_site(run.folder):
+        print(f"  other site   {other}: fusion site status", flush=True)
     if second_site_of(run) is not None:
         print("  both end     fusion down", flush=True)
-    if record.stopped:
-        output.warning(
-            f"VMs that {record.other} has in its groups were not started here; 'fusion site "
-            "status' shows how to go on"
-        )
 
 
 def second_site_of(run: RunState) -> RunState | None:

@@ -12,7 +12,7 @@ from typing import Annotated, Any
 import typer
 
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import VrmClient, connect
+from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.exits import Unreachable
 from cluster.cli.terminal.options import DatacenterName, Json, duration
 from cluster.cli.terminal.rows import ENDED, Row, task_status
@@ -24,13 +24,10 @@ from cluster.cli.terminal.submission import (
     SubmitOptions,
     submit,
     submits_tasks,
-    watch,
 )
 from cluster.cli.terminal.task_lines import task_lines
 from cluster.live.run.run_state import find
 from cluster.live.run.site_gateway import gateway_address, start_gateway
-from cluster.live.run.site_record import site_record, update_site_record
-from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import ListRecoveriesRequest
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
@@ -87,6 +84,8 @@ def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> 
             f"{target.site.other} does not answer {target.name}. If it no longer serves group "
             f"{group}, give --force: what {target.name} lacks is lost then"
         )
+    if target.site.answers and target.group.seat.role == SiteRole.OVERTAKEN:
+        output.note(f"the changes of {group} that only {target.name} has are discarded")
     # Without the other site, the changes here are the newest that are left.
     _take_over(target, options, force=force, discard=target.site.answers)
 
@@ -140,8 +139,6 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
 
 async def _discard(datacenter: str | None, group: str) -> str:
     places = await _places(datacenter, group)
-    if await _delete_relaunched(places):
-        return places[0].site.other
     target = _chosen(places, datacenter) or places[-1]
     await sites_call(target.name, "DiscardGroup", pb.DiscardGroupRequest(group=group))
     return target.name
@@ -183,9 +180,8 @@ async def _first_site(datacenter: str | None, group: str) -> GroupAt:
     name = places[0].site.other
     if first is None and not (places[0].serves and places[0].site.answers):
         raise Unreachable(f"{name}, the first site of group {group}, does not answer")
-    if first is not None and not _lacks_copy(first):
+    if first is not None and not (_lacks_copy(first) and first.site.answers):
         return first
-    await _delete_relaunched(places)
     output.note(f"{name} has no copy of {group}; waiting for one")
     began_s = asyncio.get_running_loop().time()
     while first is None or _lacks_copy(first):
@@ -200,25 +196,6 @@ async def _first_site(datacenter: str | None, group: str) -> GroupAt:
 
 def _lacks_copy(at: GroupAt) -> bool:
     return at.group.seat.role == SiteRole.FOLLOWING and at.group.age_s < 0
-
-
-async def _delete_relaunched(places: Sequence[GroupAt]) -> bool:
-    """Delete the new VMs that a site has kept stopped at its launch; return whether it had any."""
-    known = places[0]
-    if len(places) > 1 or known.site.address or not known.site.answers:
-        return False
-    run = find(known.site.other)
-    kept = site_record(run.folder).stopped
-    names = set(kept) & set(known.group.vms)
-    async with connect(run.datacenter) as client:
-        vms = [vm for vm in await client.vms() if vm.spec.name in names]
-        for vm in vms:
-            if vm.state != common.VM_STATE_STOPPED:
-                raise Refused(f"VM {vm.spec.name} was started at {run.datacenter}; stop it first")
-        tasks = [await client.change_vm_state("delete", vm.id) for vm in vms]
-        SubmissionOutcome("vm", await watch(client, tasks) if tasks else []).check()
-    update_site_record(run.folder, stopped=[name for name in kept if name not in names])
-    return bool(vms)
 
 
 # Tasks

@@ -120,7 +120,7 @@ async def _unpair(datacenter: str | None) -> list[str]:
     # A site with groups refuses, before the other one has changed anything.
     for site in sorted(ours, key=lambda site: not site.groups):
         await sites_call(site.site, "UnpairSite", pb.UnpairSiteRequest())
-        update_site_record(find(site.site).folder, other="", second=False, stopped=())
+        update_site_record(find(site.site).folder, other="", second=False)
     return [site.site for site in ours]
 
 
@@ -265,7 +265,7 @@ def status(datacenter: DatacenterName = None, json: Json = False) -> None:
     console.print()
     empty = "There are no groups; add one with 'fusion site protect'."
     tables.show(console, group_columns(rows), empty)
-    for remark in (remark for row in rows for remark in group_remarks(row)):
+    for remark in (remark for row in rows for remark in group_remarks(row, found)):
         output.warning(remark)
 
 

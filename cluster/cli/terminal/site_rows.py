@@ -114,10 +114,16 @@ def pair_lines(sites: Sites) -> Iterator[str]:
         yield f"{site.site} and {site.other}: {state}"
 
 
-def group_remarks(row: Row) -> Iterator[str]:
+def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
     """Yield what an operator has to know about a group beyond its row."""
     name = row["name"]
-    if row["state"] == "overtaken":
+    serving = sites.named(row["served_by"])
+    if serving is not None and all(group.name != name for group in serving.groups):
+        yield (
+            f"nobody serves {name}, which {serving.site} has lost; 'fusion site fail-over {name} "
+            f"--force' starts its last copy, and 'fusion site unprotect {name} --force' deletes it"
+        )
+    elif row["state"] == "overtaken":
         yield (
             f"{row['copied_to']} has changes of {name} that {row['served_by']} lacks, and takes no "
             f"copies; 'fusion site discard {name}' or 'fusion site fail-back {name}' gives them up"

@@ -30,8 +30,8 @@ ANSWER_S = 10.0
 def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool) -> Datacenter:
     """Return ``datacenter``, or its ``second`` site, as it is to be launched.
 
-    A site that returns asks the other one first, and leaves the VMs of its groups stopped.
-    Raises ``Refused``.
+    A site that returns asks the other one first, and does not create the VMs of its groups: they
+    would run twice, and their empty disks would replace the copies. Raises ``Refused``.
     """
     site = datacenter.second_site
     if site is not None and in_namespaces:
@@ -52,8 +52,7 @@ def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool)
     if other is None:
         return datacenter
     taken = {vm for group in asyncio.run(groups_at(other)) for vm in group.vms}
-    vms = (replace(vm, start=False) if vm.spec.name in taken else vm for vm in datacenter.vms)
-    return replace(datacenter, vms=tuple(vms))
+    return replace(datacenter, vms=tuple(vm for vm in datacenter.vms if vm.spec.name not in taken))
 
 
 def record_second_site(datacenter: Datacenter, folder: str) -> None:

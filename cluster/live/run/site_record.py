@@ -18,13 +18,11 @@ _FILE = "site.json"
 class SiteRecord:
     """Relation of a run to another datacenter on this machine; ``other`` is empty without one.
 
-    A ``second`` one was launched by the file of the other. The ``stopped`` VMs were not started at
-    the launch, because the other site has them in its groups. The rest describes the line.
+    A ``second`` one was launched by the file of the other. The rest describes the line.
     """
 
     other: str = ""
     second: bool = False
-    stopped: tuple[str, ...] = ()
     delay_s: float = 0.0
     bandwidth_bps: float = 0.0  # 0: no limit
     loss: float = 0.0
@@ -33,9 +31,8 @@ class SiteRecord:
 def site_record(folder: str | Path) -> SiteRecord:
     """Return the record of the run in ``folder``."""
     try:
-        raw = json.loads((Path(folder) / _FILE).read_text(encoding="utf-8"))
-        return SiteRecord(**{**raw, "stopped": tuple(raw["stopped"])})
-    except (OSError, ValueError, TypeError, KeyError):
+        return SiteRecord(**json.loads((Path(folder) / _FILE).read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError):
         return SiteRecord()
 
 
