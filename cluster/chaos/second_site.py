@@ -81,7 +81,9 @@ class SecondSiteObserver:
     async def measure(self, limit_s: float) -> SiteLook:
         """Measure what can be measured within ``limit_s``."""
         first, second, vms = await asyncio.gather(
-            *(self._groups_at(site, limit_s) for site in self.sites), self._vms(limit_s)
+            self._groups_at(self.sites[0], limit_s),
+            self._groups_at(self._name, limit_s),
+            self._vms(limit_s),
         )
         ages_s: dict[str, float] = {}
         for group in (*first, *second):

@@ -141,7 +141,7 @@ class FollowedSites:
         self._groups[name] = group
         self._log.follow_group(name, group)
         site, other = self._sites[group.elsewhere], self._sites[not group.elsewhere]
-        moved = []
+        moved: list[LedgerClient] = []
         for vm in group.vms:
             other.unanswered.pop(vm, None)
             if starts and self._clients.get(vm):

@@ -50,7 +50,7 @@ def located(world: SimulatedWorld, vrm: str) -> float:
 
     async def ask() -> float:
         began_s = world.clock.now()
-        stub = vrm_pb2_grpc.VrmStub(world.network("operator").channel(vrm))
+        stub = vrm_pb2_grpc.VrmStub(world.network("peer").channel(vrm))
         await stub.Locate(vrm_pb2.LocateRequest(vms=["web-01"]), timeout=5.0)
         return world.clock.now() - began_s
 

@@ -14,6 +14,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.vrm.copies.copies import Copy, GroupCopies
 from cluster.vrm.copies.peers import Peer, SiteLink
 from cluster.vrm.inventory.records import Vm
+from cluster.vrm.sites.group_log import GroupLog
 from fusion.guest.ledger import encoded
 from fusion.second_site import LineSpec, SecondSite
 from fusion.spec import ClientSpec, Datacenter, Durability, VmSpec
@@ -136,6 +137,12 @@ def both(vms: Sequence[VmSpec] = (), there: Sequence[VmSpec] = ()) -> Datacenter
     return replace(datacenter("paris", vms), second_site=SecondSite(lyon, LineSpec(DELAY_S)))
 
 
+def unpair(world: SimulatedWorld) -> None:
+    """End the pair that the launch has made, whose sites take only copies of protected groups."""
+    for site in world.sites:
+        site.vrm_facts.part(GroupLog).pair(None)
+
+
 @contextmanager
 def two_sites(
     vms: Sequence[VmSpec] = (), there: Sequence[VmSpec] = (), seed: int = 1
@@ -152,4 +159,5 @@ def two_sites(
         if there:
             lyon.settle()
         paris.wait(3.0)
+        unpair(world)
         yield paris, lyon

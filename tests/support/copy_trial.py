@@ -16,7 +16,7 @@ from fusion.errors import FusionError
 from fusion.faults.drawing import draw
 from fusion.guest.client_log import Outcome
 from fusion.guest.ledger import encoded
-from tests.support.copied_groups import GROUP, CopyingSite, both
+from tests.support.copied_groups import GROUP, CopyingSite, both, unpair
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm
 from tests.support.trial import STORED_PLAN
 
@@ -65,6 +65,7 @@ def run_copy_trial(
         lyon = CopyingSite(world.second_site, world)
         world.launch()
         paris.settle()
+        unpair(world)
         began_s = world.loop.now_s
         runners = [
             _disturb(site.world, seeds.derive(seed, name))

@@ -11,6 +11,7 @@ from cluster.agent.hibernation.memory_image import MemoryImageReader
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import copied_vms
 from cluster.storage.inspection import ArrayInspection
 from cluster.vrm.api.inspection import VrmInspection
 from cluster.vrm.inventory.image_orders import HIBERNATE, WAKE
@@ -34,9 +35,10 @@ class HibernatedMemory(Invariant):
 
     Only a boot may have cost it earlier ones. During a boot a guest acknowledges nothing, so an
     interval without entries that is as long as a boot ends the comparison. A VM leaves its image by
-    a wake, or by its return to a snapshot: a start that boots it would lose its memory. If it has
-    the memory of a snapshot, later entries are rolled back (see ``SnapshotMemory``). No array has a
-    later epoch of it: hosts open volumes after the grant of the home array.
+    a wake, or by its return to a snapshot: a start that boots it would lose its memory. An
+    operator may also discard it for the VM of another site. If it has the memory of a snapshot,
+    later entries are rolled back (see ``SnapshotMemory``). No array has a later epoch of it: hosts
+    open volumes after the grant of the home array.
     """
 
     name = "7 (hibernated memory)"
@@ -52,7 +54,7 @@ class HibernatedMemory(Invariant):
             state = int(known.vm_state[number])
             if state != _HIBERNATED:
                 del self._checked[number]
-                if state and not _left_image(facts, number):
+                if state and not (_left_image(facts, number) or number in copied_vms(scene)):
                     text = f"VM {vm_id(number)} was hibernated, and was not woken"
                     report(vm_id(number), text=text)
         for number in places(known.vm_state == _HIBERNATED).tolist():

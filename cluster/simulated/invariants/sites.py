@@ -47,8 +47,8 @@ class OneSiteServes(Invariant):
             return
         sites = scene, scene.other
         groups = [groups_at(site) for site in sites]
-        for site, there in zip(sites, groups, strict=True):
-            self._excuse(site, there)
+        for site, ours in zip(sites, groups, strict=True):
+            self._excuse(site, ours)
         for name in [name for name in groups[0] if name in groups[1]]:
             here, there = (
                 _instances(site, each[name], _ACTIVE)

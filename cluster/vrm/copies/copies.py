@@ -19,6 +19,7 @@ from cluster.vrm.snapshots.restoring import check_at_rest
 from cluster.vrm.tasks.tasks import Task
 from fusion.clones import CloneSettings
 from fusion.errors import NotFound, Refused
+from fusion.vm import VmState
 
 
 class Copy(NamedTuple):
@@ -72,7 +73,8 @@ class GroupCopies:
         """Make the VMs of a group copies, which nobody can start, so that the peer can serve them.
 
         VMs of earlier copies that are no ``members`` any longer stay as they are. A copy that is
-        being sent is given up. Raises ``Refused`` unless all of them are stopped.
+        being sent is given up. Raises ``Refused`` unless all of them are stopped, or
+        hibernated: then they lose their memory.
         """
         self.interrupt(group, "the group was given up")
         async with self.log.turns[group]:
@@ -82,9 +84,13 @@ class GroupCopies:
             numbers = {vm.vm_number for copy in record.copies for vm in copy.vms}
             vms = [vm for vm in map(self.core.inventory.vms.get, sorted(numbers)) if vm is not None]
             for vm in vms if record.served else ():
-                check_at_rest(vm, "only stopped VMs can be given up")
+                if vm.state is not VmState.HIBERNATED:
+                    check_at_rest(vm, "only stopped VMs can be given up")
             with self.core.store.transaction():
                 if record.served:
+                    for vm in vms:
+                        if vm.image_epoch:
+                            self.core.inventory.take_down(vm)
                     self.core.inventory.keep_as_copy(vms)
                     record.served, record.changed = False, True
                     self.log.put(group)

@@ -138,11 +138,13 @@ class JointSnapshots:
 
 
 def _rests_otherwise(vm: Vm) -> bool:
-    """Return whether ``vm`` writes nothing although it is not stopped.
+    """Return whether ``vm`` writes nothing although it is not stopped for good.
 
     A copy of another VM is creating. Hosts resume those that they have paused themselves.
     """
     if vm.state in (VmState.HIBERNATED, VmState.CREATING):
         return True
+    if vm.failing_over and vm.state is VmState.STOPPED:  # it may wait long for a host
+        return vm.host is None and vm.operation is None and not vm.being_fenced
     held = vm.held != registry_pb2.HOLD_CAUSE_UNSPECIFIED
     return vm.state is VmState.PAUSED and vm.operation is None and not held

@@ -53,6 +53,7 @@ class SiteRoles:
             await self.log.changed.wait()
 
     async def _keep(self, group: SiteGroup) -> None:
+        await self.core.clock.sleep(self.core.interval_s)  # for hosts to report their VMs
         while group in self.log:
             seat = group.seat
 
@@ -117,8 +118,5 @@ class SiteRoles:
         vms = self.log.vms(group)
         await self.stopping.switch_off(vms, holds)
         if holds():
-            for vm in vms:
-                if vm.image_epoch:
-                    self.core.inventory.take_down(vm)
             await self.copies.give_up(group.name, vms)
             group.changed.notify()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.rpc.v1 import common_pb2
@@ -50,7 +51,11 @@ class GroupStop:
                 states = [f"{vm.name} ({vm.state})" for vm in left]
                 raise Refused(f"VMs do not stop: {some_of(states)}")
             for vm in left:
-                self._order(vm, tasks, forced=clock.now() > force_s)
+                if vm.state is VmState.HIBERNATED:
+                    with suppress(Refused), vm.holds.unbarred():
+                        self.hibernation.wake(vm, "")
+                else:
+                    self._order(vm, tasks, forced=clock.now() > force_s)
             await clock.sleep(self.core.interval_s / LOOKS)
 
     async def switch_off(self, vms: Sequence[Vm], wanted: Callable[[], bool]) -> None:
@@ -71,9 +76,7 @@ class GroupStop:
             return
         try:
             with vm.holds.unbarred():
-                if vm.state is VmState.HIBERNATED:
-                    tasks[vm] = self.hibernation.wake(vm, "")
-                elif forced or vm.frozen or vm.state is VmState.STARTING:
+                if forced or vm.frozen or vm.state is VmState.STARTING:
                     tasks[vm] = self.lifecycle.stop(vm, FORCE, "")
                 elif vm.state is VmState.PAUSED:
                     tasks[vm] = self.lifecycle.resume(vm, "")

@@ -1,0 +1,59 @@
+"""Rules of two sites, each left out of the product."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+from unittest.mock import patch
+
+from cluster.vrm.sites import group_log
+from cluster.vrm.sites.replication import Replication
+from cluster.vrm.sites.starting import OrderedStart
+from cluster.vrm.sites.stopping import GroupStop, is_at_rest
+from fusion.policy.sites import SiteRole
+
+
+@contextmanager
+def returning_sites_do_not_ask() -> Iterator[None]:
+    """Let a VRM that has started again trust the seat that it had stored."""
+    with patch.object(group_log, "restart", lambda seat: seat):
+        yield
+
+
+@contextmanager
+def last_changes_left_behind() -> Iterator[None]:
+    """Release a group without a copy of its stopped VMs."""
+    send = Replication.send
+
+    async def send_while_running(replication: Replication, group: Any) -> None:
+        stopped = all(map(is_at_rest, replication.log.vms(group)))
+        if not (group.seat.role is SiteRole.RELEASING and stopped):
+            await send(replication, group)
+
+    with patch.object(Replication, "send", send_while_running):
+        yield
+
+
+@contextmanager
+def overtaken_sites_go_on() -> Iterator[None]:
+    """Leave VMs running that the other site has taken over."""
+
+    async def leave(*_: Any) -> None:
+        pass
+
+    with patch.object(GroupStop, "switch_off", leave):
+        yield
+
+
+@contextmanager
+def steps_in_reverse() -> Iterator[None]:
+    """Start the last step of a group first."""
+    plan = OrderedStart._plan
+
+    def plan_backwards(starting: OrderedStart, order: Any, bound_s: float) -> None:
+        plan(starting, order, bound_s)
+        order.recovery.steps.reverse()
+
+    with patch.object(OrderedStart, "_plan", plan_backwards):
+        yield
