@@ -233,7 +233,10 @@ class PairNode:
         await self._check_store(seats, witness)
         while True:
             if seats.seat.role in ACTIVE:
-                await self._act(seats, witness, planned=replica.was_released)
+                try:
+                    await self._act(seats, witness, planned=replica.was_released)
+                finally:
+                    replica.forget()
             else:
                 await self._follow(seats, witness, replica)
 

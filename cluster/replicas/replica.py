@@ -58,6 +58,9 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
         self._open()
         self._start = repr(self._clock.now())
         self._collected = None
+
+    def forget(self) -> None:
+        """Forget which records the database had, since the role has written to it."""
         self.generation = self.stored = 0
         self.was_released = False
 

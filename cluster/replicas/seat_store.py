@@ -5,7 +5,9 @@ from __future__ import annotations
 import sqlite3
 from collections.abc import Callable
 
+from cluster.replicas.disks import disk_error
 from cluster.stores import Stores, opening
+from fusion.errors import FusionError
 from fusion.policy.vrm_pair import Change, PairRole, Seat, Switchover
 
 #: Store of the role. It belongs to the machine, and is never copied to the other one.
@@ -48,12 +50,16 @@ class SeatStore:
 
     @staticmethod
     def open(stores: Stores) -> SeatStore:
-        """Open the store. Raises ``FusionError`` if it is damaged."""
+        """Open the store. Raises ``FusionError`` if it is damaged, or cannot be created."""
         remedy = "remove it: the node then joins the other one"
-        with opening(
-            stores, NAME, _STEPS, title="the store of the node's role", remedy=remedy
-        ) as connection:
-            return SeatStore(connection)
+        title = "the store of the node's role"
+        try:
+            with opening(stores, NAME, _STEPS, title=title, remedy=remedy) as connection:
+                return SeatStore(connection)
+        except FusionError as error:
+            if reason := disk_error(error):
+                raise FusionError(f"{title} cannot be written ({reason})") from error
+            raise
 
     def set(self, seat: Seat) -> None:
         """Replace the seat."""

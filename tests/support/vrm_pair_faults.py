@@ -71,11 +71,11 @@ async def disturb(world: SimulatedWorld, seed: int, until_s: float) -> None:
         elif kind == "crash of the witness":
             async with world.arbiter_down():
                 await clock.sleep(lasts_s)
-        elif kind == "full disk":
+        elif kind == "full disk" and pair.is_up(name):  # a node cannot start on a full, new disk
             pair.processes[name].stores.set_full(True)
             await clock.sleep(lasts_s)
             pair.processes[name].stores.set_full(False)
-        elif pair.paired and name in old:
+        elif kind == "old store" and pair.paired and name in old:
             await return_with(world, name, old[name], rebooted=True)
         if pair.paired:
             old[name] = disk_of(world, name)

@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import suppress
+
 import typer
 
 from cluster.cli.terminal import pair_nodes
-from cluster.cli.terminal.client import killed
+from cluster.cli.terminal.client import VrmClient, ask, killed
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find
 from cluster.parties import VRM_NODES
-from fusion.errors import Refused
+from fusion.errors import FusionError, Refused
+
+#: Time for which hosts are awaited after a switchover, and the pause between two looks.
+HOSTS_S, POLL_S = 3.0, 0.1
 
 vrm_nodes = typer.Typer(help="Active and standby VRM.", no_args_is_help=True)
 
@@ -25,6 +31,15 @@ def status(datacenter: DatacenterName = None, json: Json = False) -> None:
 def switch(datacenter: DatacenterName = None, json: Json = False) -> None:
     """Let the standby take over, and wait until it is active."""
     pair_nodes.switch_over(_run(datacenter), VRM_NODES, "the VRM", json=json)
+    with suppress(FusionError, TimeoutError):
+        ask(datacenter, _wait_for_hosts)
+
+
+async def _wait_for_hosts(vrm: VrmClient) -> None:
+    """Return when hosts have reported their VMs; until then, the VRM refuses most orders."""
+    async with asyncio.timeout(HOSTS_S):
+        while any(cluster.vms_unknown for cluster in await vrm.clusters()):  # noqa: ASYNC110
+            await asyncio.sleep(POLL_S)
 
 
 def _run(datacenter: str | None) -> RunState:

@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from cluster.simulated.invariants.scene import Scene
 from cluster.simulated.invariants.violation import Report
+from fusion.spec import Datacenter
 
 __all__ = ["Invariant", "Report", "Scene"]
 
@@ -17,6 +18,10 @@ class Invariant:
     """
 
     name: ClassVar[str]
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        """Return False where ``datacenter`` lacks the capability, so that it costs nothing."""
+        return True
 
     def check(self, scene: Scene, report: Report) -> None:
         """Check ``scene`` at the end of an instant in which a view or record changed."""

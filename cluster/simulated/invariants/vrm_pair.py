@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from fusion.spec import Datacenter
 from fusion.vm import vm_id
 
 
@@ -10,6 +11,9 @@ class OneActiveVrm(Invariant):
     """At most one node may send commands and answers at a time."""
 
     name = "1 (one active VRM)"
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return datacenter.standby_vrm
 
     def check(self, scene: Scene, report: Report) -> None:
         pair = scene.world.vrm_pair
@@ -22,6 +26,9 @@ class ShownRecords(Invariant):
     """The VRM that becomes active has all records on which an answer or a command depended."""
 
     name = "4 (shown records)"
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return datacenter.standby_vrm
 
     def check(self, scene: Scene, report: Report) -> None:
         pair = scene.world.vrm_pair
@@ -36,6 +43,9 @@ class OneOwnerOfEachEpoch(Invariant):
 
     def __init__(self) -> None:
         self._owners: dict[tuple[int, int], int] = {}  # row of the host, by VM and epoch
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return datacenter.standby_vrm
 
     def check(self, scene: Scene, report: Report) -> None:
         if scene.world.vrm_pair is None:
