@@ -477,7 +477,7 @@ class FaultKind(StrEnum):
         "site_partition",
         FaultSpec(
             sort=FaultSort.SITE,
-            effect="the line between both sites is cut",
+            effect="the line between both sites is cut; clients and operators reach both",
             targets=(PartyRole.SITE,),
         ),
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import sqlite3
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from contextvars import Context
@@ -65,4 +66,8 @@ class SimulatedPortFaults:
             context = Context()
             context.run(PARTY.set, process.party)
             mistakes = port_mistakes(each.fault for each in self._under_way)
-            context.run(switch.mistakes.replace, mistakes)
+            try:
+                context.run(switch.mistakes.replace, mistakes)
+            except sqlite3.OperationalError:  # its disk is full, which ends that VRM
+                self._outdated = True
+                await self._world.clock.sleep(RETRY_S)

@@ -7,11 +7,14 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 from cluster.network import Plane
-from cluster.parties import SITE_MARK
+from cluster.parties import GATEWAY, SITE_MARK
 from cluster.simulated.network.fabric import Fabric, Route
 from cluster.simulated.network.wires import LinkKey, Quality, Wires
 from fusion.errors import NotFound
 from fusion.second_site import LineSpec
+
+#: Parties that are at neither site. They have the delay of the line, and none of its faults.
+OUTSIDE = GATEWAY, "operator"
 
 
 class SiteLine:
@@ -26,6 +29,8 @@ class SiteLine:
             latency_s=line.delay_s, bandwidth_bps=line.bandwidth_bps, loss=line.loss
         )
         self._wires = Wires(first.loop, seed, self._quality)
+        for link in self._links(Plane.SERVICE):
+            self._wires.shape(*link, Quality(latency_s=line.delay_s))
         for site, fabric in sites.items():
             self._wires.changed.follow(fabric.watch_silence)
             fabric.join(site, self)
@@ -57,9 +62,8 @@ class SiteLine:
         for link in self._links():
             self._wires.mend(*link)
 
-    def _links(self) -> tuple[LinkKey, LinkKey]:
-        there = self._first, self._second, Plane.MANAGEMENT
-        return there, (self._second, self._first, Plane.MANAGEMENT)
+    def _links(self, plane: Plane = Plane.MANAGEMENT) -> tuple[LinkKey, LinkKey]:
+        return (self._first, self._second, plane), (self._second, self._first, plane)
 
     def check_name(self, peer: str) -> None:
         """Raise ``NotFound`` where ``peer`` is no party of one of the sites."""
@@ -71,7 +75,7 @@ class SiteLine:
     def route(self, source_site: str, source: str, peer: str) -> Route:
         """Return the route of calls from ``source`` at ``source_site`` to ``peer`` elsewhere."""
         party, _, site = peer.partition(SITE_MARK)
-        outward, inward = self._links()
+        outward, inward = self._links(Plane.SERVICE if source in OUTSIDE else Plane.MANAGEMENT)
         if site == self._first:
             outward, inward = inward, outward
         there = self._sites[site]
