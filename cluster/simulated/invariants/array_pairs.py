@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from fusion.spec import Datacenter
 
 
 class OneActiveArrayNode(Invariant):
     """At most one node of an array may answer at a time."""
 
     name = "1 (one active node of an array)"
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return bool(datacenter.array_nodes)
 
     def check(self, scene: Scene, report: Report) -> None:
         for pair in scene.world.storage.pairs.values():
@@ -22,6 +26,9 @@ class ShownWrites(Invariant):
 
     name = "2 (shown writes)"
 
+    def applies(self, datacenter: Datacenter) -> bool:
+        return bool(datacenter.array_nodes)
+
     def check(self, scene: Scene, report: Report) -> None:
         for pair in scene.world.storage.pairs.values():
             for loss in pair.losses:
@@ -32,6 +39,9 @@ class EqualArrayNodes(Invariant):
     """In the end, the standby of an array has the database of the active node."""
 
     name = "2 (equal nodes of an array)"
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return bool(datacenter.array_nodes)
 
     def finish(self, scene: Scene, report: Report) -> None:
         for name, pair in scene.world.storage.pairs.items():

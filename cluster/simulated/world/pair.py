@@ -89,6 +89,11 @@ class SimulatedPair(Generic[R]):
         assert self._last is not None
         return self._last[1]
 
+    @property
+    def failed(self) -> bool:
+        """Whether the last run has ended with a failed write, and left its memory half changed."""
+        return self._last is not None and self._last[1].failed
+
     def is_up(self, name: str) -> bool:
         process = self.processes.get(name)
         return process is not None and process.alive
@@ -168,7 +173,7 @@ class SimulatedPair(Generic[R]):
             if self.dropped > gate.records - gate.shown:
                 loss = LostRecords(process.name, process.clock.now(), gate.shown, found)
                 self.losses.append(loss)
-        if self._last is not None and self._last[1].failed:
+        if self.failed:
             self.dropped += 1  # a transaction that its disk refused
         self.all_dropped += self.dropped
         self._last = process.name, self.gates[process.name]

@@ -142,6 +142,8 @@ class SimulatedWorld:
     @property
     def vrm_facts(self) -> VrmInspection | None:
         """Records of the VRM, to be read; ``None`` before it has opened them."""
+        if self.vrm_pair is not None and self.vrm_pair.failed:
+            return None
         return self.vrm.facts if self.vrm is not None else None
 
     # --- running
