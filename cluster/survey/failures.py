@@ -22,6 +22,7 @@ _MISTAKES = {
     Kind.WRONG_VLAN: "gets a wrong VLAN",
     Kind.BLOCKED_CLIENTS: "refuses its clients",
 }
+_DEATHS = (Kind.HOST_CRASH, Kind.ARRAY_CRASH, Kind.ARRAY_NODE_CRASH, Kind.VRM_CRASH)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +54,7 @@ class Failure:
         """Whether the part stops. Only such failures are combined: hangs and isolation of a host
         have the effect of its death.
         """
-        return self.kind in (Kind.HOST_CRASH, Kind.ARRAY_CRASH, Kind.VRM_CRASH)
+        return self.kind in _DEATHS
 
     def planned(self, at_s: float, lasts_s: float) -> PlannedFault:
         """Return the fault for an experiment in which it lasts ``lasts_s``."""
@@ -99,6 +100,10 @@ def _deaths(datacenter: Datacenter) -> Iterator[Failure]:
     for rack in racks if len(racks) > 1 else ():
         yield Failure(Part("rack", rack), "loses power", Kind.HOST_CRASH, Selector(rack=rack))
     for array in datacenter.arrays:
-        one = Selector(names=(array.name,))
-        yield Failure(Part("array", array.name), "dies", Kind.ARRAY_CRASH, one)
+        for node in array.nodes:
+            one = Selector(names=(node,))
+            yield Failure(Part("array node", node), "dies", Kind.ARRAY_NODE_CRASH, one)
+        if not array.standby:
+            one = Selector(names=(array.name,))
+            yield Failure(Part("array", array.name), "dies", Kind.ARRAY_CRASH, one)
     yield Failure(Part("VRM"), "dies", Kind.VRM_CRASH, Selector(role="vrm"))

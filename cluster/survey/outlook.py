@@ -106,6 +106,12 @@ class Outlook:
             return failure.part.name in {each.datastore for each in self.specs[vm].volumes}
         return placement.get(vm) in self.hosts_of(failure)
 
+    def pairs_stopped(self, failures: Collection[Failure]) -> set[str]:
+        """Return the arrays of which ``failures`` stop both nodes."""
+        dead = {each.part.name for each in failures if each.part.role == "array node"}
+        arrays = self.datacenter.arrays
+        return {array.name for array in arrays if array.standby and dead.issuperset(array.nodes)}
+
     def apart(self, first: Failure, second: Failure, room: Room) -> bool:
         """Return whether failures of hosts have nothing in common: no service needs VMs of both,
         and so many hosts are left that restarts do not meet.
@@ -129,7 +135,9 @@ class Outlook:
         and those whose VMs find no room. ``alone`` find none after one of the failures.
         """
         hit = {vm for vm in room.placement if self.carries(second, vm, room.placement)}
-        broken = self._broken({*down, *hit}) - self._broken(down) - self._broken(hit)
+        stopped = self.pairs_stopped((first, second))
+        both = {vm for vm in room.placement if stopped.intersection(self.specs[vm].arrays)}
+        broken = self._broken({*down, *hit, *both}) - self._broken(down) - self._broken(hit)
         homeless = room.homeless(self.hosts_of(first) | self.hosts_of(second)) - {*alone}
         return len(broken) + 2.0 * len(self._broken(homeless))
 

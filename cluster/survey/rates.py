@@ -68,6 +68,7 @@ DEFAULTS: Mapping[str, Sequence[Rate]] = {
         (Rate(_STORAGE, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),
         (Rate(Kind.ARRAY_CRASH, 0.1, _HALF_AN_HOUR, 5.0, "assumed: available for 99.999 %"),),
         (Rate(Kind.ARRAY_HANG, 0.1, LogNormal(1 * MINUTE_S, 1.0), 5.0, ASSUMED),),
+        (Rate(Kind.ARRAY_NODE_CRASH, 0.1, _HALF_AN_HOUR, 5.0, "assumed: as a whole array"),),
         (Rate(Kind.FULL_DATASTORE, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),
         (Rate(Kind.VRM_CRASH, 2.0, LogNormal(2 * MINUTE_S, 1.0), 5.0, ASSUMED),),
         (Rate(Kind.GUEST_HANG, 0.1, _HALF_AN_HOUR, 3.0, _BIRKE),),
@@ -85,6 +86,7 @@ DEFAULTS: Mapping[str, Sequence[Rate]] = {
 ALIKE: Mapping[str, Sequence[Kind]] = {
     Kind.HOST_CRASH: (Kind.REBOOT,),
     Kind.ARRAY_CRASH: (Kind.ARRAY_HANG,),
+    Kind.ARRAY_NODE_CRASH: (Kind.ARRAY_NODE_HANG, Kind.ARRAY_NODE_LOSS),
     Kind.GUEST_HANG: (Kind.GUEST_CRASH,),
 }
 

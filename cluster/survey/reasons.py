@@ -123,6 +123,10 @@ class Reasons:
             return Reason(Sort.UNREACHABLE, vm, text)
         if vm in result.waits:
             return self._without_host(result, vm)
+        stopped = self._outlook.pairs_stopped(failures).intersection(self._specs[vm].arrays)
+        if stopped:
+            text = f"{vm} waits for array {min(stopped)}, which has lost both nodes"
+            return Reason(Sort.ARRAY, min(stopped), text)
         for failure in failures:
             if (reason := self._hit(failure, vm, host)) is not None:
                 return reason
@@ -132,7 +136,8 @@ class Reasons:
             text = f"{vm} is not restarted elsewhere: high availability is off for {about}"
             return Reason(Sort.HA, about, text)
         for failure in failures:
-            if failure.deadly and not self._outlook.hosts_of(failure):
+            harmless = failure.kind is FaultKind.ARRAY_NODE_CRASH  # the other node goes on
+            if failure.deadly and not harmless and not self._outlook.hosts_of(failure):
                 text = f"{vm} is not restarted without {failure.part}"
                 return Reason(Sort.NO_VRM, failure.part.role, text)
         if recovery is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 import pytest
 import yaml
@@ -72,6 +73,15 @@ def reason(
         {vm: waits for vm in vms if waits},
     )
     return Reasons(datacenter, Outlook(datacenter), PLACEMENT).of(result, service)
+
+
+def test_an_array_that_loses_both_nodes(datacenter: Datacenter) -> None:
+    paired = replace(datacenter, arrays=(replace(datacenter.arrays[0], standby=True),))
+    tried = [str(each) for each in failures_of(paired, ()) if "array" in each.part.role]
+    assert tried == ["array node san-1-a dies", "array node san-1-b dies"]
+    found = reason(paired, "data", "all db", *tried)
+    assert (found.sort, found.about) == (Sort.ARRAY, "san-1")
+    assert found.text == "db waits for array san-1, which has lost both nodes"
 
 
 def test_a_host_without_another_one_for_its_vm(datacenter: Datacenter) -> None:
