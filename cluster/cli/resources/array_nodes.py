@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -13,10 +13,11 @@ from cluster.cli.terminal.client import killed
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find
-from cluster.live.run.saved_datacenter import load_datacenter
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.names import format_names
-from fusion.spec import ArraySpec
+
+if TYPE_CHECKING:
+    from fusion.spec import ArraySpec
 
 #: Most names that a message lists.
 NAMED = 8
@@ -44,6 +45,8 @@ def switch(name: ArrayName = None, datacenter: DatacenterName = None, json: Json
 
 
 def _find(datacenter: str | None, name: str | None) -> tuple[RunState, ArraySpec]:
+    from cluster.live.run.saved_datacenter import load_datacenter  # it imports numpy
+
     run = find(datacenter)
     if not processes.alive(run.launcher):
         raise killed(run)
