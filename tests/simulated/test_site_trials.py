@@ -22,6 +22,7 @@ def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
 
 
 def planned(paris: PairedSite, lyon: PairedSite) -> None:
+    paris.wait(3.0)
     lyon.end(lyon.fail_over())
 
 

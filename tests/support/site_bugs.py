@@ -10,7 +10,7 @@ from unittest.mock import patch
 from cluster.vrm.sites import group_log
 from cluster.vrm.sites.replication import Replication
 from cluster.vrm.sites.starting import OrderedStart
-from cluster.vrm.sites.stopping import GroupStop, is_at_rest
+from cluster.vrm.sites.stopping import GroupStop
 from fusion.policy.sites import SiteRole
 
 
@@ -23,15 +23,14 @@ def returning_sites_do_not_ask() -> Iterator[None]:
 
 @contextmanager
 def last_changes_left_behind() -> Iterator[None]:
-    """Release a group without a copy of its stopped VMs."""
+    """Release a group without a further copy."""
     send = Replication.send
 
-    async def send_while_running(replication: Replication, group: Any) -> None:
-        stopped = all(map(is_at_rest, replication.log.vms(group)))
-        if not (group.seat.role is SiteRole.RELEASING and stopped):
+    async def send_while_serving(replication: Replication, group: Any) -> None:
+        if group.seat.role is SiteRole.SERVING:
             await send(replication, group)
 
-    with patch.object(Replication, "send", send_while_running):
+    with patch.object(Replication, "send", send_while_serving):
         yield
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import copied_vms
 from cluster.vrm.api.inspection import VrmInspection
 from cluster.vrm.inventory.image_orders import WAKE
 from fusion.vm import vm_id
@@ -22,6 +23,7 @@ class ValidImages(Invariant):
     def __init__(self) -> None:
         #: Epoch of each valid image by VM and array, with the orders that had ended before.
         self._valid: dict[tuple[int, str], tuple[int, frozenset[str]]] = {}
+        self._given_up = set[int]()  # VMs that have become copies of those at another site
 
     def check(self, scene: Scene, report: Report) -> None:
         facts = scene.facts
@@ -31,14 +33,18 @@ class ValidImages(Invariant):
             if array.facts is None or scene.world.array_process(name) is None:
                 continue
             valid = array.facts.valid_images()
+            if self._valid:
+                self._given_up |= copied_vms(scene) & {number for number, _ in self._valid}
             for number, at in [key for key in self._valid if key[1] == name]:
                 epoch, ended = self._valid[number, at]
                 if valid.get(number) != epoch:
                     del self._valid[number, at]
                     known, _ = facts.configuration(number)
-                    if known is not None and not _leaving(facts, number) - ended:
+                    kept = known is not None and number not in self._given_up
+                    if kept and not _leaving(facts, number) - ended:
                         text = f"array {name} had a valid memory image of VM {vm_id(number)}, and "
                         report(vm_id(number), name, text=f"{text}nothing has woken that")
+                    self._given_up.discard(number)
             for number, epoch in valid.items():
                 if (number, name) not in self._valid:
                     ended = _leaving(facts, number, ended=True)

@@ -19,7 +19,7 @@ from cluster.vrm.sites.group_log import GroupLog
 from fusion.errors import NotFound
 from fusion.guest.ledger import encoded
 from fusion.policy.sites import SiteRole
-from fusion.spec import ClientSpec, Durability
+from fusion.spec import ClientSpec, Datacenter, Durability
 
 
 class _Answer(NamedTuple):
@@ -48,8 +48,11 @@ class CopiedEntries(Invariant):
         self._checked: dict[tuple[bool, str], float] = {}  # instant of a copy, by site and group
         self._changed = set[str]()
 
+    def applies(self, datacenter: Datacenter) -> bool:
+        return datacenter.second_site is not None
+
     def check(self, scene: Scene, report: Report) -> None:
-        if not (scene.is_first_site and scene.regular and scene.other is not None):
+        if not (scene.regular and scene.other is not None):
             return
         self._read_answers(scene)
         for site in (scene, scene.other):
@@ -67,7 +70,7 @@ class CopiedEntries(Invariant):
                     self._check_copy(scene, site, copy, report)
 
     def finish(self, scene: Scene, report: Report) -> None:
-        if not (scene.is_first_site and scene.settled and scene.other is not None):
+        if not (scene.settled and scene.other is not None):
             return
         self._read_answers(scene)
         for site in (scene, scene.other):

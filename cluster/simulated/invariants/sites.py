@@ -15,6 +15,7 @@ from cluster.vrm.sites.group_log import GroupLog, SiteGroup
 from fusion.policy.site_groups import start_steps
 from fusion.policy.sites import SiteRole
 from fusion.second_site import RecoveryKind
+from fusion.spec import Datacenter
 from fusion.vm import VmState
 
 _WORKING = [VM_STATES[VmState.RUNNING], VM_STATES[VmState.MIGRATING]]
@@ -42,8 +43,11 @@ class OneSiteServes(Invariant):
         self._forced = set[tuple[str, int]]()
         self._excuses: dict[tuple[str, bool], _Excuse] = {}  # by group, and for the first site
 
+    def applies(self, datacenter: Datacenter) -> bool:
+        return datacenter.second_site is not None
+
     def check(self, scene: Scene, report: Report) -> None:
-        if not scene.is_first_site or scene.other is None:
+        if scene.other is None:
             return
         sites = scene, scene.other
         groups = [groups_at(site) for site in sites]
@@ -74,13 +78,13 @@ class OneSiteServes(Invariant):
             ours = groups_at(stops).get(name)
             if ours is None or _instances(stops, ours):
                 continue
-            restarted = stops is site and site.facts is not excuse.facts and not ours.seat.sure
+            restarted = stops is site and site.facts is not excuse.facts
             if (ours.seat.role is not SiteRole.SERVING and _is_idle(stops, ours)) or restarted:
                 del self._excuses[name, site.is_first_site]
 
     def finish(self, scene: Scene, report: Report) -> None:
         """Check that both sites agree on the one that serves, once everything has settled."""
-        if not (scene.is_first_site and scene.settled and scene.other is not None):
+        if not (scene.settled and scene.other is not None):
             return
         theirs = groups_at(scene.other)
         for name, here in groups_at(scene).items():

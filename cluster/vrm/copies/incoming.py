@@ -63,7 +63,7 @@ class IncomingCopies:
         planned = self._plan(request, base)  # an error within a transaction would end the VRM
         kept = [vm is not None for vm, _ in planned]
         with self.core.store.transaction():
-            incoming = pb.StoredCopy(id=request.copy)
+            incoming = pb.StoredCopy(id=request.copy, begun=self.core.store.raise_counter("copy"))
             for wanted, (old, spec) in zip(request.vms, planned, strict=True):
                 vm = old or self._create(spec)
                 self.core.inventory.raise_epoch(vm)
@@ -78,7 +78,10 @@ class IncomingCopies:
             await self.revert(base)
         await self._enlarge(incoming)
         return pb.BeginCopyReply(
-            base=base.id if base.vms else None, changes_only=kept, now_s=self.core.clock.now()
+            base=base.id if base.vms else None,
+            changes_only=kept,
+            now_s=self.core.clock.now(),
+            begun=incoming.begun,
         )
 
     def check(self, request: pb.BeginCopyRequest) -> None:
@@ -109,7 +112,7 @@ class IncomingCopies:
 
     async def write(self, request: pb.WriteCopyRequest) -> None:
         """Write blocks. Raises ``Refused`` if another copy was begun, or without room."""
-        incoming = self._incoming(request.group, request.copy)
+        incoming = self._incoming(request)
         vm = self.core.inventory.vms[incoming.vms[request.vm].vm_number]
         index, volume = vm.spec.indexed_volumes()[request.volume]
         blocks = storage_pb2.WriteRequest(
@@ -152,7 +155,7 @@ class IncomingCopies:
         group, record = request.group, self.log.group(request.group)
         if record.copies and record.copies[-1].id == request.copy:
             return
-        incoming = self._incoming(group, request.copy)
+        incoming = self._incoming(request)
         vms = self.vms_of(incoming)
         snapshots, _ = await self.instants.take(vms, user_of(group))
         copy = pb.StoredCopy(id=request.copy, instant_s=request.instant_s, complete=True)
@@ -204,9 +207,9 @@ class IncomingCopies:
 
     # Steps
 
-    def _incoming(self, group: str, copy: pb.CopyId) -> pb.StoredCopy:
-        record = self.log.group(group)
-        if not record.HasField("incoming") or record.incoming.id != copy:
+    def _incoming(self, request: pb.WriteCopyRequest | pb.CompleteCopyRequest) -> pb.StoredCopy:
+        group, record = request.group, self.log.group(request.group)
+        if (record.incoming.id, record.incoming.begun) != (request.copy, request.begun):
             raise Refused(f"another copy of group {group} was begun, or this one is complete")
         return record.incoming
 

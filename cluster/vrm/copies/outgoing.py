@@ -51,6 +51,7 @@ class _Order:
     turn: int
     whole: set[str] = field(default_factory=set)
     ahead_s: float = 0.0
+    begun: int = 0
 
 
 @dataclass(eq=False)
@@ -106,7 +107,9 @@ class OutgoingCopies:
             raise
         # From now on, the peer may have it.
         there_s = instant_s + order.ahead_s
-        complete = pb.CompleteCopyRequest(group=group, copy=identity, instant_s=there_s)
+        complete = pb.CompleteCopyRequest(
+            group=group, copy=identity, instant_s=there_s, begun=order.begun
+        )
         with interruption:
             await ask(peer, self.core.clock, lambda stub: stub.CompleteCopy, complete)
         copy.complete = True
@@ -133,7 +136,7 @@ class OutgoingCopies:
         reply = await ask(
             order.peer, self.core.clock, lambda stub: stub.BeginCopy, self._begin(order)
         )
-        order.ahead_s = reply.now_s - self.core.clock.now()
+        order.ahead_s, order.begun = reply.now_s - self.core.clock.now(), reply.begun
         base: dict[str, int] = {}
         if reply.HasField("base"):
             copies = self.log.group(order.group).copies
@@ -207,6 +210,7 @@ class OutgoingCopies:
                         vm=place,
                         volume=volume,
                         blocks=blocks,
+                        begun=order.begun,
                     )
                     await ask(peer, self.core.clock, lambda stub: stub.WriteCopy, part)
 

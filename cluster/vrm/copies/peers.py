@@ -14,9 +14,10 @@ from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1.copies_pb2_grpc import GroupCopiesStub
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
-#: Time limit of a request, and pauses before it is repeated.
-LIMIT_S = 60.0
-GAPS_S = (1.0, 2.0, 5.0, 10.0)
+#: Time limits of the attempts at a request, each with the pause after it. The first ones are brief,
+#: so that a lost message does not make a copy late.
+ATTEMPTS_S = ((2.0, 0.1), (4.0, 0.5), (8.0, 2.0), (16.0, 5.0), (60.0, 10.0))
+LAST_S = 120.0
 
 #: Time limit of a request for which an operator waits.
 BRIEF_S = 4.0
@@ -68,12 +69,12 @@ async def ask(
 
     Raises its own error if it refuses, and ``PeerSilent`` after the last attempt.
     """
-    for gap_s in GAPS_S:
+    for limit_s, gap_s in ATTEMPTS_S:
         try:
-            return await ask_once(peer, method, request, LIMIT_S)
+            return await ask_once(peer, method, request, limit_s)
         except PeerSilent:
             await clock.sleep(gap_s)
-    return await ask_once(peer, method, request, LIMIT_S)
+    return await ask_once(peer, method, request, LAST_S)
 
 
 async def ask_once(

@@ -30,6 +30,8 @@ class CopyAges:
 
     async def watch(self, group: SiteGroup) -> None:
         """Report the age of the copies of a group for as long as it exists."""
+        if not group.seat.sure:  # after a restart, the other site may serve it by now
+            await self.core.clock.sleep(2.0 * self.core.interval_s)
         while group in self.log:
             allowed_s = group.settings.interval_s
             if group.seat.role is not SiteRole.SERVING:

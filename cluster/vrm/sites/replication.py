@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.network import Network
@@ -14,7 +15,7 @@ from cluster.vrm.copies.copies import GroupCopies
 from cluster.vrm.copies.peers import Peer, SiteLink
 from cluster.vrm.core import Core
 from cluster.vrm.sites.group_log import GroupLog, SiteGroup, next_change, note_stopped
-from cluster.vrm.sites.partner import Partner
+from cluster.vrm.sites.partner import Partner, SiteSilent
 from cluster.vrm.sites.seats import SeatExchange
 from fusion.errors import FusionError
 from fusion.policy.site_groups import next_copy_s
@@ -22,6 +23,9 @@ from fusion.policy.sites import SiteRole, may_start
 
 #: Heartbeats between a failed copy and the next attempt.
 PAUSE = 2
+
+#: Repetitions of a request without an answer.
+REPETITIONS = 3
 
 #: Silence of the other site after which a copy is given up. It would be old when it arrives.
 GIVE_UP_S = 30.0
@@ -94,15 +98,18 @@ class Replication:
 
     async def describe(self, group: SiteGroup) -> None:
         """Have the other site store how the group is started."""
-        await self.partner.store(
-            pb.StoreGroupRequest(
-                site=self.partner.here,
-                group=group.name,
-                number=group.seat.number,
-                settings=group.settings,
-                copied_bytes=group.copied_bytes,
-            )
+        request = pb.StoreGroupRequest(
+            site=self.partner.here,
+            group=group.name,
+            number=group.seat.number,
+            settings=group.settings,
+            copied_bytes=group.copied_bytes,
         )
+        for _ in range(REPETITIONS):
+            with suppress(SiteSilent):
+                await self.partner.store(request)
+                return
+        await self.partner.store(request)
 
     def peer(self, port_groups: Sequence[pb.PortGroupPair]) -> Peer:
         """Return the other site, for one copy."""

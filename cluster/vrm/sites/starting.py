@@ -6,9 +6,10 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.rpc.v1.recoveries_pb2 import Recovery, RecoveryStep
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_UNSPECIFIED
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.holds import Hold
-from cluster.vrm.inventory.records import Vm
+from cluster.vrm.inventory.records import Desired, Vm
 from cluster.vrm.sites.recovery_log import RecoveryLog
 from cluster.vrm.sites.room import GroupRoom
 from cluster.vrm.tasks.tasks import Task
@@ -26,9 +27,6 @@ PATIENCE_S = 60.0
 
 #: Looks at the VMs of a step in each heartbeat interval.
 LOOKS = 4
-
-#: States in which VMs stay if an operator has requested them.
-_PUT_ASIDE = VmState.STOPPED, VmState.PAUSED, VmState.HIBERNATED
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +68,9 @@ class OrderedStart:
         if not recovery.steps:
             self._plan(order, bound_before_s)
         await self.group_start.starter.resync.wait()
+        for vm in order.vms.values():  # a release that was given up may not have stopped it
+            if vm.host is not None and vm.operation is None and vm.desired is Desired.STOPPED:
+                self.core.inventory.set_desired(vm, Desired.RUNNING)
         for step in recovery.steps:
             if step.answered_s < 0 and not await self._carry_out(order, step):
                 return False
@@ -129,8 +130,12 @@ class OrderedStart:
 
     def _left_out(self, task: Task, vm: Vm) -> bool:
         """Return whether an operator has decided that ``vm`` is not to run."""
-        decided = self.core.tasks.superseded(task, vm.id) and vm.operation is None
-        return vm.deleted or (decided and vm.state in _PUT_ASIDE and not vm.failing_over)
+        if vm.failing_over or vm.operation is not None or vm.holds.holder(Hold.PLACE):
+            return False
+        if vm.state is VmState.STOPPED:
+            return vm.deleted or self.core.tasks.superseded(task, vm.id)
+        paused = vm.state is VmState.PAUSED and vm.held == HOLD_CAUSE_UNSPECIFIED
+        return vm.deleted or paused or vm.state is VmState.HIBERNATED
 
     def _progress(self, order: StartOrder, step: RecoveryStep, waiting: int) -> None:
         steps = order.recovery.steps
