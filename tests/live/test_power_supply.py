@@ -185,3 +185,39 @@ def test_over_the_wire_an_order_goes_on_when_its_caller_gives_up(
 
     assert asyncio.run(play()) == 1
     assert len(workshop.started) == 1
+
+
+def test_hosts_that_lost_their_power_unasked_are_restored(
+    supply: PowerSupply, workshop: Workshop
+) -> None:
+    async def play() -> list[str]:
+        await supply.on("a")
+        await supply.on("b")
+        for process in workshop.started:
+            process.died()
+        await supply.off("b")
+        for chassis in CHASSIS:
+            await supply.restore(chassis)
+        return supply.without_power
+
+    assert asyncio.run(play()) == ["b"]
+    assert workshop.started[-1].hosts == ((host("a"), 2),)
+
+
+def test_a_later_supply_adopts_processes_and_ends_those_that_were_to_end(
+    workshop: Workshop,
+) -> None:
+    store = sqlite3.connect(":memory:")
+
+    async def play() -> tuple[int, list[str], list[str]]:
+        first, later = supply_with(workshop, store), supply_with(workshop, store)
+        await first.on("a")
+        await first.on("b")
+        Incarnations(store).end("b")  # the first one died while it switched b off
+        died, _ = [await later.adopt(*pair) for pair in zip(CHASSIS, workshop.started, strict=True)]
+        found = await later.on("a"), later.without_power
+        died()
+        return *found, later.without_power
+
+    assert asyncio.run(play()) == (1, ["b"], ["a", "b"])
+    assert [process.killed for process in workshop.started] == [False, True]

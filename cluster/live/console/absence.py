@@ -14,6 +14,11 @@ def reason_of_absence(run: RunState) -> str:
         return f"{run.datacenter} has no console yet; try again when it is up"
     if token.exists(Path(run.folder)):
         return f"the console does not answer; see {run.folder}/logs/console.log"
+    if run.supervisor:
+        return (
+            f"the console of {run.datacenter} is on the machine from which it was launched, and on "
+            "that of Ray's head"
+        )
     return (
         f"{run.datacenter} has no console, since an older version of fusion launched it; end it "
         "with 'fusion down' and launch it again"

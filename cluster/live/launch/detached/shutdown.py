@@ -14,6 +14,7 @@ import os
 import re
 import sys
 from contextlib import suppress
+from pathlib import Path
 
 import structlog
 
@@ -21,6 +22,7 @@ from cluster.live.launch import ray_address
 from cluster.live.launch.detached.plan import RELAY, SUPERVISOR
 from cluster.live.launch.ray_connection import LiveActor, RayConnection
 from cluster.live.launch.steps import leave
+from cluster.live.run.process_table import listed
 from cluster.live.run.processes import RayShutdown
 from fusion.errors import FusionError, InvalidInput, NothingRuns, Refused
 
@@ -83,6 +85,8 @@ def main() -> int:
 
 
 async def _shut_down(where: ray_address.RayAddress, name: str | None, wanted: str | None) -> str:
+    if not any(Path(each.command.partition(" ")[0]).name == "raylet" for each in listed()):
+        raise Refused("no node of Ray runs on this machine")  # Ray would try for a minute
     ray = RayConnection()
     await ray.join(where, "fusion-down")
     try:
