@@ -119,19 +119,20 @@ class StorageArray:
 
         store = self._open_store(failed)
         try:
-            if self._pairing is not None:
+            if self._pairing is not None and isinstance(store, LoggedArrayStore):
+                self._pairing.follow(store)
+                store.begin_run()
                 await self._pairing.may_begin()
             await self._serve(store, crash, serving)
         finally:
             store.close()
+            if crash.done() and not crash.cancelled():
+                crash.exception()  # a write before the array served has raised it itself
 
     def _open_store(self, failed: Callable[[BaseException], None]) -> ArrayStore:
         if self._pairing is None:
             return ArrayStore.open(self._stores, self._spec.name, failed)
-        store = LoggedArrayStore.open(self._stores, self._spec.name, failed, NAME)
-        self._pairing.follow(store)
-        store.begin_run()
-        return store
+        return LoggedArrayStore.open(self._stores, self._spec.name, failed, NAME)
 
     def _open_vrm_generation(self, store: ArrayStore) -> VrmGeneration:
         if isinstance(store, LoggedArrayStore):

@@ -169,6 +169,18 @@ def test_a_full_disk_of_one_node_stops_no_vm(node: str, goes_on: str) -> None:
         assert there.finish() == []
 
 
+def test_a_node_that_is_alone_goes_on_when_its_disk_has_room_again() -> None:
+    with paired() as there:
+        strike(there, FaultKind.ARRAY_NODE_CRASH, B, lasts_s=60.0)
+        there.wait(3.0)
+        pair_of(there).processes[A].stores.set_full(True)
+        there.wait(10.0)
+        assert active(there) is None
+        pair_of(there).processes[A].stores.set_full(False)
+        there.until(lambda: active(there) == A and there.all_run(), "the array")
+        assert there.finish() == []
+
+
 def test_an_array_that_is_lost_while_alone_waits_for_its_disk() -> None:
     with paired() as there:
         strike(there, FaultKind.ARRAY_NODE_CRASH, B, lasts_s=6.0)

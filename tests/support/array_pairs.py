@@ -20,8 +20,9 @@ ARRAY_NODE_FAULTS = {
     FaultKind.ARRAY_NODE_LOSS: Recurrence(after=Exponential(70.0), lasts=LogNormal(3.0, 1.0)),
 }
 
-#: Mean time between two planned switchovers.
-SWITCHOVER_S = 40.0
+#: Further disturbances, and the mean time between two of them.
+DISTURBANCES = ("switchover", "crash of the witness", "full disk")
+DISTURBANCE_S = 15.0
 
 
 def with_standby_arrays(datacenter: Datacenter, *names: str) -> Datacenter:
@@ -46,18 +47,26 @@ def small_paired() -> Datacenter:
     return with_standby_arrays(replace(plain, clients=clients))
 
 
-async def switch_arrays(world: SimulatedWorld, seed: int, until_s: float) -> None:
-    """Ask random nodes of arrays to release their role, at random instants before ``until_s``."""
-    draw = seeds.generator(seed, "switchovers of arrays")
+async def disturb_arrays(world: SimulatedWorld, seed: int, until_s: float) -> None:
+    """Cause what files have no faults for, at random instants before ``until_s``."""
+    clock, draw = world.clock, seeds.generator(seed, "disturbances of arrays")
     while True:
-        await world.clock.sleep(float(draw.exponential(SWITCHOVER_S)))
-        if world.clock.now() >= until_s:
+        pause_s = float(draw.exponential(DISTURBANCE_S))
+        lasts_s = min(float(draw.lognormal(1.0, 1.0)), until_s - clock.now() - pause_s)
+        if lasts_s <= 0:
             return
-        name = str(draw.choice(world.datacenter.array_nodes))
+        await clock.sleep(pause_s)
+        name, kind = str(draw.choice(world.datacenter.array_nodes)), draw.choice(DISTURBANCES)
         pair = world.storage.pair_of(name)
-        if (
-            pair.is_up(name)
-            and not pair.processes[name].party.frozen
-            and pair.nodes[name].release()
-        ):
-            world.trace.note(world.clock.now(), f"{name} releases its role")
+        if not pair.is_up(name) or pair.processes[name].party.frozen:
+            continue
+        world.trace.note(clock.now(), f"{kind} of {name}")
+        if kind == "switchover":
+            pair.nodes[name].release()
+        elif kind == "crash of the witness":
+            async with world.arbiter_down():
+                await clock.sleep(lasts_s)
+        else:
+            pair.processes[name].stores.set_full(True)
+            await clock.sleep(lasts_s)
+            pair.processes[name].stores.set_full(False)

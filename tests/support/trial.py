@@ -43,7 +43,7 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
-from tests.support.array_pairs import ARRAY_NODE_FAULTS, switch_arrays
+from tests.support.array_pairs import ARRAY_NODE_FAULTS, disturb_arrays
 from tests.support.come_to_rest import come_to_rest
 from tests.support.examples import long
 from tests.support.vrm_pair_faults import NODE_FAULTS, disturb, small_parts
@@ -322,7 +322,7 @@ def run_trial(
         if datacenter.standby_vrm:
             trouble.append(world.spawn(disturb(world, seed, busy_until_s)))
         if datacenter.array_nodes:
-            trouble.append(world.spawn(switch_arrays(world, seed, busy_until_s)))
+            trouble.append(world.spawn(disturb_arrays(world, seed, busy_until_s)))
 
         def over() -> bool:
             ended = all(each.done() for each in trouble) and (marksman is None or marksman.idle)
