@@ -55,7 +55,7 @@ def test_operators_wait_for_a_lease_and_clients_do_not_wait(seed: int) -> None:
         there.wait(chance.uniform(0.0, FAILOVER_S))
         pair, lost_s = there.world.vrm_pair, there.world.loop.now_s
         assert pair is not None and pair.active is not None
-        pair.lose(pair.active.process.name)
+        pair.lose(pair.active.name)
 
         lease_s = PairTimes.of(there.world.datacenter).lease_s
         gap_s = longest_gap_s(there, FAILOVER_S, changes=bool(seed % 2))

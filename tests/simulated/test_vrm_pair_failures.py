@@ -22,7 +22,8 @@ def test_the_standby_takes_over_from_a_node_whose_disk_is_full() -> None:
         assert it.order()
         it.set_full(FIRST, True)
         assert not it.order()
-        assert longest_gap_s(it.there, 40.0, changes=True) <= LEASE_S + SLACK_S
+        assert longest_gap_s(it.there, LEASE_S + 2.0, changes=True) <= LEASE_S + SLACK_S
+        it.wait(4 * LEASE_S)
         state = it.state()
         assert (state.active, state.standby) == (SECOND, None)
         assert it.pair.nodes[FIRST].describe().disk_error
@@ -34,7 +35,8 @@ def test_the_standby_takes_over_from_a_node_whose_disk_is_full() -> None:
 def test_a_standby_whose_disk_is_full_is_given_up_and_joins_again() -> None:
     with pair_site() as it:
         it.set_full(SECOND, True)
-        assert longest_gap_s(it.there, 40.0, changes=True) <= LEASE_S / 2 + SLACK_S
+        assert longest_gap_s(it.there, LEASE_S, changes=True) <= LEASE_S / 2 + SLACK_S
+        it.wait(4 * LEASE_S)
         assert it.role(FIRST) is PairRole.ALONE
         assert it.events()[-1] == "vrm.alone"
         assert it.pair.nodes[SECOND].describe().disk_error
