@@ -178,8 +178,13 @@ async def _first_site(datacenter: str | None, group: str) -> GroupAt:
     places = await _places(datacenter, group)
     first = _site(places, first=True)
     name = places[0].site.other
-    if first is None and not (places[0].serves and places[0].site.answers):
+    if first is None and not places[0].site.answers:
         raise Unreachable(f"{name}, the first site of group {group}, does not answer")
+    if first is None and not places[0].serves:
+        raise Refused(
+            f"{name} has lost group {group}; 'fusion site fail-over {group} --force' starts its "
+            "last copy"
+        )
     if first is not None and not (_lacks_copy(first) and first.site.answers):
         return first
     output.note(f"{name} has no copy of {group}; waiting for one")

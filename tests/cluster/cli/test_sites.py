@@ -164,6 +164,14 @@ def test_refusals_change_nothing(fusion: Fusion, sites, *, paris, lyon, command,
     assert not any(site.requests for site in sites.values())
 
 
+def test_a_group_that_its_site_has_lost_is_pointed_out(fusion: Fusion, sites):
+    sites["lyon"].has(*FOLLOWS)
+    for command in (["status"], ["fail-back", "shop"]):
+        said = fusion("site", *command)
+        assert "'fusion site fail-over shop --force'" in " ".join(said.err.split())
+    assert not sites["paris"].requests
+
+
 def test_a_forced_fail_back_keeps_the_only_changes_that_are_left(fusion: Fusion, sites):
     arrange(sites, OVERTAKEN, None)
     assert fusion("site", "fail-back", "shop", "--force").code == 0
