@@ -1,8 +1,8 @@
-# A shop in Paris, whose VMs are copied to Lyon: no more than a minute of its orders can be lost.
+# For two sites: a shop is copied to a second one, so that at most a minute of it can be lost.
 #
 #   fusion chaos run a-site-dies
-#   fusion sim two-sites --for 10m --seeds 1..100 --faults random --orders 10s
-datacenter: paris
+#   fusion sim two-sites --for 15m --seeds 1..20 --faults random --orders 10s
+datacenter: two-sites
 seed: 1
 
 hosts:
@@ -24,6 +24,6 @@ vms:
 clients:
   - {vms: ["db-{:02d}", "web-{:02d}"], every: 1s}
 
-second_site: {name: lyon, delay: 5ms, bandwidth: 1Gbit/s}
+second_site: {name: second, delay: 5ms, bandwidth: 1Gbit/s}
 site_groups:
   - {name: shop, vms: "db-*, web-*", every: 1m, order: [db-*, web-*]}

@@ -37,13 +37,13 @@ def resumes_too_early() -> AbstractContextManager[None]:
 
     def make(true: Any) -> Any:
         async def take_pieces(taker: Any, copy: Any, snapshot: int) -> Any:
-            taker._go_on(copy)
+            taker.go_on(copy)
             await taker._context.clock.sleep(0.1)
             return await true(taker, copy, snapshot)
 
         return take_pieces
 
-    return replaced(SnapshotTaker, "_take_pieces", make)
+    return replaced(SnapshotTaker, "take_pieces", make)
 
 
 def stores_overwritten_pages() -> AbstractContextManager[None]:

@@ -8,7 +8,10 @@ import pytest
 
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
+from cluster.simulated.chaos import FaultRunner
 from fusion.faults.kinds import FaultKind
+from fusion.faults.parameters import LinkImpairment
+from fusion.faults.schedule import Fault
 from fusion.spec import GIB
 from tests.support.paired_sites import EVERY_S, GROUP, SHOP, PairedSite, paired_sites, small_shop
 from tests.support.site import SUCCEEDED
@@ -144,6 +147,16 @@ def test_copies_begin_early_enough_or_there_is_an_alarm(bandwidth: str, late: bo
         assert (max(ages_s) > EVERY_S) == late
         for site in (paris, lyon):
             assert any(event.kind == LATE for event in site.events()) == late
+
+
+@pytest.mark.long
+def test_guests_pause_longer_if_there_would_be_no_copy_otherwise() -> None:
+    with paired_sites() as (paris, lyon):
+        slow = LinkImpairment(latency_s=0.1)
+        fault = Fault(FaultKind.SLOW_LINK, paris.world.loop.now_s, 40.0, ("san-1",), slow)
+        FaultRunner(paris.world, ()).add(fault)
+        paris.wait(40.0)
+        assert lyon.group().age_s < EVERY_S
 
 
 @pytest.mark.long

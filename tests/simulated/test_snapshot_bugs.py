@@ -24,7 +24,7 @@ def untried() -> AbstractContextManager[None]:
     async def try_arrays(*_: object) -> str:
         return ""
 
-    return replaced(SnapshotTaker, "_try_arrays", lambda true: try_arrays)
+    return replaced(SnapshotTaker, "try_arrays", lambda true: try_arrays)
 
 
 def overlooks_missing_pieces() -> AbstractContextManager[None]:
@@ -35,7 +35,7 @@ def overlooks_missing_pieces() -> AbstractContextManager[None]:
 
         return take_pieces
 
-    return replaced(SnapshotTaker, "_take_pieces", make)
+    return replaced(SnapshotTaker, "take_pieces", make)
 
 
 def take_without_an_array(there: Site) -> None:

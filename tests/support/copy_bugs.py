@@ -21,10 +21,10 @@ def each_vm_at_its_own_instant() -> Iterator[None]:
     hold = HoldingHosts.hold
 
     async def hold_one_by_one(
-        hosts: HoldingHosts, name: str, guests: Sequence[tuple[Host, VmSnapshot]]
+        hosts: HoldingHosts, name: str, guests: Sequence[tuple[Host, VmSnapshot]], pause_s: float
     ) -> None:
         for place, guest in enumerate(guests):
-            await hold(hosts, f"{name}-{place}", [guest])
+            await hold(hosts, f"{name}-{place}", [guest], pause_s)
             await hosts.release(f"{name}-{place}", [guest])
 
     release = HoldingHosts.release

@@ -31,6 +31,8 @@ SHOP = {"db", "web-1", "web-2"}
 
 _VM = {"vcpus": 1, "mhz": 2000, "memory": "2GiB", "shutdown": "1s"}
 _SMALL = {
+    "datacenter": "paris",
+    "second_site": {"name": "lyon"},
     "hosts": [{"name": "cna-{}", "count": 2, "cores": 8, "mhz": 2400, "memory": "32GiB"}],
     "storage": {"lease": "6s", "renewal": "2s"},
     "vms": [

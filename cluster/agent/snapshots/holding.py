@@ -11,7 +11,7 @@ from functools import partial
 import structlog
 
 from cluster.agent.migration.context import MigrationContext
-from cluster.agent.snapshots.taking import PAUSE_S, TOO_LONG, SnapshotOrder, SnapshotTaker
+from cluster.agent.snapshots.taking import PAUSE_S, SnapshotOrder, SnapshotTaker, too_long
 from cluster.agent.vms.vm_copy import VmCopy
 from fusion.errors import FusionError
 
@@ -38,33 +38,34 @@ class GuestHolds:
         self._taker = taker
         self._holds: dict[str, _Hold] = {}
 
-    async def prepare(self, orders: Sequence[SnapshotOrder]) -> str:
+    async def prepare(self, orders: Sequence[SnapshotOrder], pause_s: float) -> str:
         """Let guests write what they have in memory only, so that little is left for the pause.
 
         Returns why an array would take too long now, if one would.
         """
         copies = [self._taker.copy_of(order) for order in orders]
-        slow = await self._taker.try_arrays(copies)
+        slow = await self._taker.try_arrays(copies, max(pause_s, PAUSE_S))
         if not slow:
             await asyncio.gather(*map(self._taker.flush, copies))
         return slow
 
-    async def hold(self, name: str, orders: Sequence[SnapshotOrder]) -> str:
-        """Pause guests until ``release``, for ``PAUSE_S`` at most, and take their snapshots.
+    async def hold(self, name: str, orders: Sequence[SnapshotOrder], pause_s: float) -> str:
+        """Pause guests until ``release``, for ``pause_s`` at most, and take their snapshots.
 
         Returns why a piece is missing, if one is; the guests then go on at once. Raises
         ``NotFound``, and ``Refused`` if a VM does not run.
         """
         copies = [self._taker.copy_of(order) for order in orders]
+        pause_s = max(pause_s, PAUSE_S)
         hold = self._holds[name] = _Hold()
-        hold.timer = self._context.clock.call_later(PAUSE_S, partial(self.release, name))
-        missing = TOO_LONG
+        hold.timer = self._context.clock.call_later(pause_s, partial(self.release, name))
+        missing = too_long(pause_s)
         try:
             for copy in copies:
                 self._context.copies.pause_for_snapshot(copy)
                 hold.paused.append(copy)
-            async with self._context.clock.timeout(PAUSE_S):
-                taken = await asyncio.gather(*map(self._freeze, copies, orders))
+            async with self._context.clock.timeout(pause_s):
+                taken = await asyncio.gather(*map(partial(self._freeze, pause_s), copies, orders))
             missing = next(filter(None, taken), "")
         except TimeoutError:
             pass
@@ -75,11 +76,11 @@ class GuestHolds:
             self.release(name)
         return missing
 
-    async def _freeze(self, copy: VmCopy, order: SnapshotOrder) -> str:
+    async def _freeze(self, pause_s: float, copy: VmCopy, order: SnapshotOrder) -> str:
         """Have the arrays take their pieces; return why one is missing, if so."""
         await self._context.ledgers.wait_for_writes(copy.host, copy.vm)
         await self._context.ledgers.write_rest(copy.host, copy.vm)
-        return next(iter(await self._taker.take_pieces(copy, order.snapshot)), "")
+        return next(iter(await self._taker.take_pieces(copy, order.snapshot, pause_s)), "")
 
     def release(self, name: str) -> bool:
         """Let guests go on; return whether they were paused until now."""

@@ -46,10 +46,11 @@ class HostSnapshotService(snapshots_pb2_grpc.HostSnapshotsServicer):
             self._check_on(guest)
         orders = [_order(guest) for guest in request.guests]
         if request.prepare:
-            return pb.HoldGuestsReply(missing=await self._holds.prepare(orders))
+            return pb.HoldGuestsReply(missing=await self._holds.prepare(orders, request.pause_s))
 
         async def work() -> pb.HoldGuestsReply:
-            return pb.HoldGuestsReply(missing=await self._holds.hold(request.hold, orders))
+            missing = await self._holds.hold(request.hold, orders, request.pause_s)
+            return pb.HoldGuestsReply(missing=missing)
 
         first = request.guests[0]
         key = CommandKey(first.host, first.incarnation, f"hold-{request.hold}")

@@ -24,7 +24,6 @@ log = structlog.get_logger()
 
 #: Longest pause of a guest.
 PAUSE_S = 0.15
-TOO_LONG = f"its arrays took longer than {1000 * PAUSE_S:g} ms"
 #: Time limit of a call that tries an array before the pause; it may have to connect first.
 TRIAL_S = 0.5
 
@@ -34,6 +33,11 @@ FLUSH_S = 1.0
 #: Time between two checks for its end, and the number of entries that are left for the pause.
 FLUSH_CHECK_S = 0.01
 FEW = 8
+
+
+def too_long(pause_s: float = PAUSE_S) -> str:
+    """Return the reason for a snapshot that did not fit into a pause."""
+    return f"its arrays took longer than {1000 * pause_s:g} ms"
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +100,7 @@ class SnapshotTaker:
                     memory = self._take_memory(copy, order)
                 missing = await self.take_pieces(copy, order.snapshot)
         except TimeoutError:
-            missing.append(TOO_LONG)
+            missing.append(too_long())
         finally:
             self.go_on(copy)
         lasting_s = clock.now() - paused_s
@@ -104,7 +108,7 @@ class SnapshotTaker:
         counters.pauses += 1
         counters.pause_s += lasting_s
         if lasting_s > PAUSE_S:  # also if this process was suspended
-            missing.append(TOO_LONG)
+            missing.append(too_long())
         if missing:
             return missing[0]
         log.info("snapshot taken", vm=str(copy), host=host, paused_s=lasting_s)
@@ -122,7 +126,7 @@ class SnapshotTaker:
             raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {epoch}")
         return copy
 
-    async def try_arrays(self, copies: Sequence[VmCopy]) -> str:
+    async def try_arrays(self, copies: Sequence[VmCopy], pause_s: float = PAUSE_S) -> str:
         """Return why the arrays would take too long now, if so: then no guest need pause."""
         clock = self._context.clock
         vm_of = {array: copy.vm for copy in copies for array in copy.until_s}
@@ -130,10 +134,10 @@ class SnapshotTaker:
         for array, vm in vm_of.items():
             request = images_pb2.ListSnapshotsRequest(vm_number=vm)
             try:
-                await self._arrays[array].ListSnapshots(request, timeout=TRIAL_S)
+                await self._arrays[array].ListSnapshots(request, timeout=max(TRIAL_S, pause_s))
             except grpc.aio.AioRpcError:
                 return f"array {array} does not answer"
-        return TOO_LONG if clock.now() - began_s > PAUSE_S * len(vm_of) else ""
+        return too_long(pause_s) if clock.now() - began_s > pause_s * len(vm_of) else ""
 
     async def flush(self, copy: VmCopy) -> None:
         """Let the guest write what it has in memory only, so that little is left for the pause."""
@@ -152,21 +156,28 @@ class SnapshotTaker:
             images=self._images,
         )
 
-    async def take_pieces(self, copy: VmCopy, snapshot: int) -> list[str]:
+    async def take_pieces(self, copy: VmCopy, snapshot: int, pause_s: float = PAUSE_S) -> list[str]:
         """Have all arrays take their pieces at once; return why some did not."""
         async with asyncio.TaskGroup() as calls:
-            tasks = [calls.create_task(self._piece(copy, snapshot, name)) for name in copy.until_s]
+            tasks = [
+                calls.create_task(self._piece(copy, snapshot, name, pause_s))
+                for name in copy.until_s
+            ]
         return [reason for task in tasks if (reason := task.result())]
 
-    async def _piece(self, copy: VmCopy, snapshot: int, array: str) -> str:
+    async def _piece(self, copy: VmCopy, snapshot: int, array: str, pause_s: float) -> str:
         request = images_pb2.TakeSnapshotRequest(
             vm_number=copy.vm, epoch=copy.epoch, snapshot=snapshot
         )
         try:
-            await self._arrays[array].TakeSnapshot(request, timeout=PAUSE_S)
+            await self._arrays[array].TakeSnapshot(request, timeout=pause_s)
         except grpc.aio.AioRpcError as failure:
             late = failure.code() in TOO_LATE
-            return TOO_LONG if late else f"array {array} did not take it ({failure.details()})"
+            return (
+                too_long(pause_s)
+                if late
+                else f"array {array} did not take it ({failure.details()})"
+            )
         return ""
 
     def go_on(self, copy: VmCopy) -> None:

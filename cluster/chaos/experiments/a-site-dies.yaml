@@ -1,5 +1,5 @@
-# Paris loses its power, and an operator has Lyon take the shop over from its last copy. When Paris
-# is back, it starts nothing of the shop, until the operator discards what only it has and fails back.
+# A site loses its power, and an operator has the second one take the shop over from its last copy.
+# The first one returns and starts nothing of the shop, until the operator fails back.
 experiment: a-site-dies
 question: How much is lost when a whole site dies, and how soon does the other one serve?
 scenario: two-sites
@@ -7,7 +7,7 @@ settle: 20s
 duration: 220s
 
 faults:
-  - {name: paris-lost, kind: site_loss, at: 20s, lasts: 70s, targets: paris}
+  - {name: site-lost, kind: site_loss, at: 20s, lasts: 70s, targets: two-sites}
 
 orders:
   - {at: 30s, fail_over: shop}

@@ -23,6 +23,10 @@ PREPARE, HOLD = 5.0, 1.0
 _Stub = snapshots_pb2_grpc.HostSnapshotsStub
 
 
+class TooSlow(Refused):
+    """Hosts or arrays needed more time than guests were to pause."""
+
+
 class HoldingHosts:
     """Hosts that pause guests together. Each request is sent once.
 
@@ -36,26 +40,30 @@ class HoldingHosts:
         self._process_of = process_of
         self._interval_s = interval_s
 
-    async def hold(self, name: str, guests: Sequence[tuple[Host, VmSnapshot]]) -> None:
-        """Pause guests and take their snapshots; they stay paused until ``release``.
+    async def hold(
+        self, name: str, guests: Sequence[tuple[Host, VmSnapshot]], pause_s: float
+    ) -> None:
+        """Pause guests and take their snapshots; they go on at ``release``, or after ``pause_s``.
 
         Before that, they write what they have in memory only.
         """
         requests = self._requests(name, guests)
         for prepare, limit in ((True, PREPARE), (False, HOLD)):
             for request in requests.values():
-                request.prepare = prepare
-            replies = await self._ask(requests, lambda stub: stub.HoldGuests, limit)
+                request.prepare, request.pause_s = prepare, pause_s
+            replies = await self._ask(
+                requests, lambda stub: stub.HoldGuests, limit + pause_s / self._interval_s
+            )
             missing = next((reply.missing for reply in replies if reply.missing), "")
             if missing:
-                raise Refused(missing)
+                raise TooSlow(missing)
 
     async def release(self, name: str, guests: Sequence[tuple[Host, VmSnapshot]]) -> None:
         """Let guests go on. Raises ``Refused`` unless all of them were paused until now."""
         requests = {host: pb.ReleaseGuestsRequest(hold=name) for host in self._requests("", guests)}
         replies = await self._ask(requests, lambda stub: stub.ReleaseGuests, HOLD)
         if not all(reply.held for reply in replies):
-            raise Refused("the hosts took too long to pause all VMs at once")
+            raise TooSlow("the hosts took too long to pause all VMs at once")
 
     def _requests(
         self, name: str, guests: Sequence[tuple[Host, VmSnapshot]]

@@ -11,7 +11,7 @@ from dataclasses import KW_ONLY, dataclass
 from cluster.interruption import Interruption
 from cluster.rpc.v1 import registry_pb2
 from cluster.vrm.agents.array_client import ArrayClient, ArrayUnavailable
-from cluster.vrm.copies.hosts import HoldingHosts
+from cluster.vrm.copies.hosts import HoldingHosts, TooSlow
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Host, Vm
 from cluster.vrm.snapshots.clients import SnapshotArrays
@@ -23,6 +23,13 @@ from cluster.vrm.snapshots.taking import GAPS_S
 from cluster.vrm.vms.migration_check import check_not_migrating
 from fusion.errors import FusionError, Refused
 from fusion.vm import VmState
+
+#: Longest pause of guests at the first attempt, and at any.
+FIRST_PAUSE_S, LONGEST_PAUSE_S = 0.15, 2.0
+
+
+class NoInstant(Refused):
+    """There was no instant at which all VMs could be paused."""
 
 
 @dataclass(eq=False)
@@ -42,18 +49,24 @@ class JointSnapshots:
     ) -> tuple[list[VmSnapshot], float]:
         """Return a snapshot of each VM with a reference by ``user``, and their instant.
 
-        VMs that cannot be paused now are waited for. Raises ``Refused`` after several attempts.
+        VMs that cannot be paused now are waited for. Raises ``NoInstant`` after several attempts.
         An ``interruption`` ends the wait, but no attempt: that would leave guests paused.
         """
-        for gap_s in GAPS_S:
+        pause_s, gaps_s = FIRST_PAUSE_S, list(GAPS_S)
+        while True:
             try:
-                return await self._attempt(vms, user)
-            except (Refused, ArrayUnavailable):
-                with interruption or nullcontext():
-                    await self.core.clock.sleep(gap_s)
-        return await self._attempt(vms, user)
+                return await self._attempt(vms, user, pause_s)
+            except (Refused, ArrayUnavailable) as failure:
+                if not gaps_s:
+                    raise NoInstant(str(failure)) from None
+                if isinstance(failure, TooSlow):  # a late copy is worse than a longer pause
+                    pause_s = min(3.0 * pause_s, LONGEST_PAUSE_S)
+            with interruption or nullcontext():
+                await self.core.clock.sleep(gaps_s.pop(0))
 
-    async def _attempt(self, vms: Sequence[Vm], user: ImageUser) -> tuple[list[VmSnapshot], float]:
+    async def _attempt(
+        self, vms: Sequence[Vm], user: ImageUser, pause_s: float
+    ) -> tuple[list[VmSnapshot], float]:
         hosts = [self._source(vm) for vm in vms]
         with self.core.store.transaction():
             snapshots = [self.log.add(vm, f"for {user}", hidden=True) for vm in vms]
@@ -63,7 +76,7 @@ class JointSnapshots:
             with ExitStack() as busy:
                 for vm in vms:
                     busy.enter_context(self.orders.hidden(vm))
-                instant_s = await self._freeze(snapshots, hosts)
+                instant_s = await self._freeze(snapshots, hosts, pause_s)
         except FusionError:
             with self.core.store.transaction():
                 for snapshot in snapshots:
@@ -93,7 +106,9 @@ class JointSnapshots:
             check_at_rest(vm, "copies are made of running, paused, hibernated and stopped VMs")
         return None
 
-    async def _freeze(self, snapshots: Sequence[VmSnapshot], hosts: Sequence[Host | None]) -> float:
+    async def _freeze(
+        self, snapshots: Sequence[VmSnapshot], hosts: Sequence[Host | None], pause_s: float
+    ) -> float:
         """Have all volumes frozen as they are at one instant; return that.
 
         VMs at rest are barred from starting before, and frozen after it: a start in between ends
@@ -106,7 +121,7 @@ class JointSnapshots:
         instant_s = self.core.clock.now()
         if running:
             name = str(running[0][1].number)
-            await self.hosts.hold(name, running)
+            await self.hosts.hold(name, running, pause_s)
             instant_s = self.core.clock.now()
             await self.hosts.release(name, running)
         await self.freeze_resting(resting)

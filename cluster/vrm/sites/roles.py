@@ -6,10 +6,12 @@ They follow from the stored seat alone, so that a restart of the VRM continues t
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.vrm.availability.resync import HostResync
 from cluster.vrm.copies.copies import GroupCopies
+from cluster.vrm.copies.instants import NoInstant
 from cluster.vrm.core import Core
 from cluster.vrm.sites.copy_ages import CopyAges
 from cluster.vrm.sites.group_log import GroupLog, SiteGroup, next_change
@@ -101,7 +103,9 @@ class SiteRoles:
         vms = self.log.vms(group)
         if self.copies.is_served(group.name):
             if all(vm.works or is_at_rest(vm) for vm in vms) and any(vm.works for vm in vms):
-                await self.replication.send(group)  # so that little is left once they have stopped
+                # This leaves little for later, and finds any problem while the VMs still run.
+                with suppress(NoInstant):  # stopped VMs need no pause
+                    await self.replication.send(group)
             await self.stopping.shut_down(vms, holds)
             if holds():
                 await self.replication.send(group)
