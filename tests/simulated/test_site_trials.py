@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 
@@ -19,6 +20,16 @@ def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
     trial = run_site_trial(seed)
     assert trial.found == ""
     assert trial.recoveries.total() > 1
+
+
+@pytest.mark.long
+def test_a_run_may_end_at_any_instant_of_a_copy() -> None:
+    with paired_sites() as (paris, _lyon):
+        paris.wait(paris.group().next_s - 0.003)
+        for _ in range(60):
+            paris.wait(0.001)
+            paris._watch.finish(-math.inf)
+        assert paris.group().age_s < 0.1
 
 
 def planned(paris: PairedSite, lyon: PairedSite) -> None:

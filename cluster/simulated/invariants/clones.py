@@ -9,6 +9,7 @@ import numpy as np
 
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import changing_snapshots
 from cluster.storage.inspection import ArrayInspection, LinkedVolume
 from cluster.vrm.api.inspection import VrmInspection
 from fusion.arrays import Bools, places
@@ -98,10 +99,10 @@ class Clones(Invariant):
                 if attachment.vm_number and attachment.vm_number not in numbers:
                     vm = vm_id(attachment.vm_number)
                     report(vm, text=f"array {name} has a volume of VM {vm}, which does not exist")
-        referred = set()
+        referred, changing = set(), changing_snapshots(scene)
         for snapshot in facts.snapshots.all():
             users = facts.snapshots.references.users(snapshot.number)
-            if snapshot.hidden and not users:
+            if snapshot.hidden and not users and snapshot.number not in changing:
                 report(snapshot.vm.id, text=f"{snapshot.title} is hidden, and nothing needs it")
             referred |= {
                 (int(user.name), snapshot.vm.number, snapshot.number)

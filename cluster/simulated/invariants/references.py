@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import changing_snapshots
 
 
 class References(Invariant):
@@ -28,6 +29,7 @@ class References(Invariant):
                 elif user.name in ended:
                     text = f"{user} has ended, and still refers to {known[number].title}"
                     report(str(user), text=text)
-        for snapshot in known.values():
+        changing = changing_snapshots(scene)
+        for snapshot in [each for each in known.values() if each.number not in changing]:
             if snapshot.hidden and not log.references.users(snapshot.number):
                 report(snapshot.vm.id, text=f"{snapshot.title} is hidden, and nothing refers to it")

@@ -10,6 +10,7 @@ from cluster.simulated.invariants.scene import Scene
 from cluster.vrm.copies.copies import GroupCopies
 from cluster.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.vrm.sites.recovery_log import RecoveryLog
+from cluster.vrm.snapshots.snapshot_log import SnapshotState
 from fusion.second_site import RecoveryKind
 
 
@@ -42,6 +43,23 @@ def copied_vms(site: Scene) -> set[int]:
     records = [record for record in map(log.group, log) if not record.served]
     copies = [copy for record in records for copy in (*record.copies, record.incoming)]
     return {vm.vm_number for copy in copies for vm in copy.vms}
+
+
+def changing_snapshots(site: Scene) -> set[int]:
+    """Return the snapshots that the present copy takes or deletes: copies never come to rest.
+
+    That is at most one of each VM in a group, so that any which are left over are still found.
+    """
+    if site.facts is None:
+        return set()
+    log = site.facts.part(GroupLog)
+    members = copied_vms(site) | {vm.number for group in log for vm in log.vms(group)}
+    of_vm = {
+        each.vm.number: each.number
+        for each in site.facts.snapshots.all()
+        if each.hidden and each.state is not SnapshotState.READY and each.vm.number in members
+    }
+    return set(of_vm.values())
 
 
 def periods_at_risk(site: Scene, vm: str) -> list[Period]:

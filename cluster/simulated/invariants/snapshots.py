@@ -6,6 +6,7 @@ import hashlib
 from typing import TypeAlias
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import changing_snapshots
 from cluster.storage.inspection import ArrayInspection
 from cluster.vrm.inventory.records import Vm
 from cluster.vrm.snapshots.snapshot_log import SnapshotState, VmSnapshot
@@ -53,10 +54,11 @@ class Snapshots(Invariant):
         if scene.facts is None:
             return
         known = {each.number: each for each in scene.facts.snapshots.all()}
+        changing = changing_snapshots(scene)
         for snapshot in known.values():
             if snapshot.state is SnapshotState.READY:
                 self._compare(scene, snapshot, report)
-            else:
+            elif snapshot.number not in changing:
                 report(snapshot.vm.id, text=f"{snapshot.title} is still {snapshot.state}")
         for vm in scene.facts.vms():
             for array in vm.spec.arrays:
