@@ -87,6 +87,10 @@ class Sites:
         silent = {n: e for n, e in zip(names, found, strict=True) if isinstance(e, FusionError)}
         if not answers:
             raise silent[names[0]]
+        # A VRM counts the other one as silent only after some heartbeats.
+        living = {site.site for site in answers}
+        for site in answers:
+            site.answers &= bool(site.address) or site.other in living
         return Sites(answers, silent)
 
     @property
