@@ -125,6 +125,8 @@ class OrderOfStarts(Invariant):
                 task.entity for task in scene.facts.tasks() if task.started_s >= recovery.served_s
             }  # by operators, or after failures
             vms = [vm for vm in log.vms(group) if vm.id not in ordered and not vm.failing_over]
+            # A site that takes its own VMs back leaves those resting that an operator had put so.
+            vms = [vm for vm in vms if vm.state not in (VmState.PAUSED, VmState.HIBERNATED)]
             names = [vm.name for vm in vms if vm.name not in group.settings.stopped]
             boots, missing = _instances(scene, group, starting), list[str]()
             for step in start_steps(names, group.settings.order):

@@ -252,6 +252,7 @@ class RecoveryTests:
         group_start.keep(task, [vm for vm in vms if vm.host is not None])
 
         async def remove() -> None:
+            await self.core.clock.sleep(self.core.interval_s)  # for hosts to report their VMs
             await group_start.settle(vms)
             await self._remove(task, recovery, f"{RESTARTED}; repeat the request")
 
