@@ -142,8 +142,9 @@ def _reader_of(kind: Any) -> _Reader:
         return _read_plan
     if kind is SecondSite:  # it has a datacenter, whose reader is being made
         return _read_second_site
-    if dataclasses.is_dataclass(kind):
-        return _reader_of_record(kind)
+    if isinstance(kind, type) and dataclasses.is_dataclass(kind):
+        record: Any = kind
+        return _reader_of_record(record)
     if get_origin(kind) is tuple:
         return _reader_of_tuple(get_args(kind))
     if get_origin(kind) is frozenset:

@@ -112,7 +112,7 @@ def _one(
     )
     struck = parties.all_of(ends)
     target = struck[int(rng.integers(len(struck)))]
-    others = (PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM)
+    others: tuple[PartyRole, ...] = (PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM)
     if target in parties.all_of((PartyRole.VRM_NODE,)):
         others = (PartyRole.VRM_NODE, PartyRole.ARBITER)
     peers = [name for name in parties.all_of(others) if name != target]
