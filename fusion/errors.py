@@ -21,5 +21,9 @@ class DatastoreFull(FusionError):
     """The datastore has no room for a write; nothing was written."""
 
 
+class ReservationConflict(FusionError):
+    """The reservation of a shared volume excludes this VM; nothing was changed."""
+
+
 class NothingRuns(FusionError):
     """There is no running datacenter, or none of that name."""

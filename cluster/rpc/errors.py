@@ -6,7 +6,14 @@ from typing import Any, TypeVar
 
 import grpc
 
-from fusion.errors import DatastoreFull, FusionError, InvalidInput, NotFound, Refused
+from fusion.errors import (
+    DatastoreFull,
+    FusionError,
+    InvalidInput,
+    NotFound,
+    Refused,
+    ReservationConflict,
+)
 
 #: Statuses that clients turn back into the same errors.
 _STATUS: tuple[tuple[type[FusionError], grpc.StatusCode], ...] = (
@@ -35,6 +42,8 @@ def status_of(error: FusionError) -> grpc.StatusCode:
     """Return the gRPC status code for ``error``."""
     if isinstance(error, DatastoreFull):
         return grpc.StatusCode.RESOURCE_EXHAUSTED
+    if isinstance(error, ReservationConflict):
+        return grpc.StatusCode.PERMISSION_DENIED
     return next(
         (status for kind, status in _STATUS if isinstance(error, kind)), grpc.StatusCode.ABORTED
     )

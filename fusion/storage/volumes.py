@@ -84,7 +84,8 @@ class Volume:
 class Volumes:
     """Volumes of an array, by VM and index, and its datastores.
 
-    ``moved`` has those that were attached or detached since their creation, by identity.
+    ``moved`` has those that were attached or detached since their creation, by identity. A shared
+    volume has no owner; ``shares`` has it by the index that it has in each of its VMs.
     """
 
     def __init__(self, array: str, datastores: Iterable[DatastoreSpec]) -> None:
@@ -93,6 +94,7 @@ class Volumes:
         self._datastore = {datastore.name: datastore for datastore in self.datastores}
         self._of_vm: dict[int, dict[int, Volume]] = {}
         self.moved: dict[VolumeId, Volume] = {}
+        self.shares: dict[int, dict[int, Volume]] = {}
 
     def __contains__(self, vm_number: int) -> bool:
         return vm_number in self._of_vm
@@ -102,7 +104,8 @@ class Volumes:
         return iter(self._of_vm)
 
     def get(self, vm_number: int, index: int) -> Volume | None:
-        return self._of_vm.get(vm_number, {}).get(index)
+        own = self._of_vm.get(vm_number, {}).get(index)
+        return own or self.shares.get(vm_number, {}).get(index)
 
     def datastore(self, name: str) -> Datastore:
         """Return a datastore. Raises ``InvalidInput``."""
@@ -145,6 +148,8 @@ class Volumes:
         try:
             return self._of_vm[vm_number][index]
         except KeyError:
+            if shared := self.get(vm_number, index):
+                return shared
             absent = f"array {self._array} has no volume {index} of VM {vm_id(vm_number)}"
             raise NotFound(absent) from None
 

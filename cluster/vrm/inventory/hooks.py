@@ -36,7 +36,7 @@ def _no(*_: object) -> bool:
     return False
 
 
-async def _refuse_none(operations: Sequence[VmOperation]) -> dict[int, str]:
+async def _refuse_none(_: Sequence[object]) -> dict[int, str]:
     return {}
 
 
@@ -98,6 +98,11 @@ class Hooks:
     needs_preparation: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Prepares VMs; returns by number the reasons for which some cannot start.
     prepare: Question[[Sequence[VmOperation]], Awaitable[dict[int, str]]] = field(
+        default_factory=lambda: Question(_refuse_none)
+    )
+    #: Gives the new VMs of a group their shared volumes, before they start; returns by number the
+    #: reasons for which some cannot start. It is asked again after a restart of the VRM.
+    equip: Question[[Sequence[Vm]], Awaitable[dict[int, str]]] = field(
         default_factory=lambda: Question(_refuse_none)
     )
     #: Whether a VM is a linked clone.

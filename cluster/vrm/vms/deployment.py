@@ -99,6 +99,7 @@ class GroupDeployment:
         self.launching.update(dict.fromkeys(launching))
         try:
             refused = await self.volumes.create(vms)
+            refused |= await self.core.hooks.equip([vm for vm in vms if vm.number not in refused])
             await self._group_start.settle(vms)
         finally:
             for vm in launching:
