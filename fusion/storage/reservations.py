@@ -1,0 +1,146 @@
+"""Persistent reservations of a shared volume, after those of SCSI."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+from typing import NamedTuple
+
+from fusion.errors import InvalidInput, ReservationConflict
+from fusion.vm import vm_id
+
+MAX_KEY = (1 << 63) - 1
+
+
+class ReservationType(StrEnum):
+    """Type of a reservation: its holders write, and with an exclusive one only they read."""
+
+    WRITE_EXCLUSIVE = "write-exclusive"
+    EXCLUSIVE = "exclusive"
+    WRITE_EXCLUSIVE_REGISTERED = "write-exclusive-registered"
+    EXCLUSIVE_REGISTERED = "exclusive-registered"
+
+    @property
+    def for_registered(self) -> bool:
+        """Return whether all registered VMs are holders."""
+        return self in (self.WRITE_EXCLUSIVE_REGISTERED, self.EXCLUSIVE_REGISTERED)
+
+    @property
+    def excludes_reads(self) -> bool:
+        return self in (self.EXCLUSIVE, self.EXCLUSIVE_REGISTERED)
+
+
+class Action(StrEnum):
+    """Kind of a reservation command."""
+
+    REGISTER = "register"
+    UNREGISTER = "unregister"
+    RESERVE = "reserve"
+    RELEASE = "release"
+    PREEMPT = "preempt"
+    CLEAR = "clear"
+
+
+class ReservationCommand(NamedTuple):
+    """Command of a guest; ``key`` is the one that it registers, or preempts."""
+
+    action: Action
+    key: int = 0
+    type: ReservationType | None = None
+
+    def check(self) -> None:
+        """Raise ``InvalidInput`` if the command lacks what its action needs."""
+        if self.action in (Action.REGISTER, Action.PREEMPT) and not 0 < self.key <= MAX_KEY:
+            raise InvalidInput("key: give a number from 1 to 2^63 - 1")
+        if self.action is Action.RESERVE and self.type is None:
+            raise InvalidInput(f"type: give one of {', '.join(ReservationType)}")
+
+
+@dataclass(frozen=True, slots=True)
+class Reservation:
+    """Keys of the registered VMs, by their numbers, and the reservation if it has a ``type``.
+
+    ``holder`` is 0 unless one VM alone holds it. One that is not registered has lost the volume
+    while others had it.
+    """
+
+    keys: Mapping[int, int] = field(default_factory=dict)
+    type: ReservationType | None = None
+    holder: int = 0
+    holder_key: int = 0
+
+    def holds(self, vm: int) -> bool:
+        if self.type is None or vm not in self.keys:
+            return False
+        return self.type.for_registered or vm == self.holder
+
+    def may_write(self, vm: int) -> bool:
+        return self.type is None or self.holds(vm)
+
+    def may_read(self, vm: int) -> bool:
+        return self.type is None or not self.type.excludes_reads or self.holds(vm)
+
+    def depends_on(self, vm: int) -> bool:
+        """Return whether ``vm`` is the last holder."""
+        return self.holds(vm) and (vm == self.holder or len(self.keys) == 1)
+
+    def conflict(self, vm: int, verb: str) -> ReservationConflict:
+        """Return the error for a VM that the reservation does not allow to do ``verb``."""
+        holders = f"VM {vm_id(self.holder)} has" if self.holder else "the registered VMs have"
+        return ReservationConflict(
+            f"VM {vm_id(vm)} cannot {verb}, because {holders} a reservation of type {self.type}"
+        )
+
+    def after(self, vm: int, command: ReservationCommand) -> Reservation:
+        """Return the state after a command of ``vm``.
+
+        Raises ``InvalidInput`` and ``ReservationConflict``.
+        """
+        command.check()
+        action, key, wanted = command
+        if action is Action.REGISTER:
+            holder_key = key if vm == self.holder else self.holder_key
+            return replace(self, keys={**self.keys, vm: key}, holder_key=holder_key)
+        if action is Action.UNREGISTER:
+            rest = self.without(vm)
+            return Reservation(rest.keys) if self.depends_on(vm) else rest
+        if vm not in self.keys:
+            raise ReservationConflict(f"VM {vm_id(vm)} cannot {action}, since it is not registered")
+        if action is Action.RESERVE:
+            return self._reserved(vm, wanted)
+        if action is Action.PREEMPT:
+            return self._preempted(vm, key, wanted)
+        if action is Action.RELEASE:
+            return Reservation(self.keys) if self.holds(vm) else self
+        return Reservation()
+
+    def without(self, vm: int) -> Reservation:
+        """Return the state without the registration of ``vm``.
+
+        The reservation stays: in a gap, a late write of another VM would replace newer data.
+        """
+        return replace(self, keys={each: key for each, key in self.keys.items() if each != vm})
+
+    def _reserved(self, vm: int, wanted: ReservationType | None) -> Reservation:
+        if self.type is None or (self.holder and self.holder not in self.keys):
+            return self._held_by(vm, wanted)
+        if self.holds(vm) and wanted is self.type:
+            return self
+        raise self.conflict(vm, f"reserve {wanted}")
+
+    def _preempted(self, vm: int, key: int, wanted: ReservationType | None) -> Reservation:
+        keys = {each: its for each, its in self.keys.items() if each == vm or its != key}
+        rest = replace(self, keys=keys)
+        if key == self.holder_key:  # also its own: so a holder changes the type without a gap
+            return rest._held_by(vm, wanted or self.type)
+        if len(keys) == len(self.keys):
+            raise ReservationConflict(
+                f"VM {vm_id(vm)} cannot preempt, since no other VM has the key {key:#x}"
+            )
+        return rest
+
+    def _held_by(self, vm: int, wanted: ReservationType | None) -> Reservation:
+        if wanted is None or wanted.for_registered:
+            return Reservation(self.keys, wanted)
+        return Reservation(self.keys, wanted, vm, self.keys[vm])
