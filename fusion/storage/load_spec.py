@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 #: Size of one operation in a sequential transfer. Clouds account for them in the same way.
 TRANSFER_BYTES = 256 << 10
@@ -49,16 +49,34 @@ class DiskLoad:
 
 @dataclass(frozen=True, slots=True)
 class VolumeQos:
-    """Limits of a volume, infinite if there are none, and its weight where an array is full."""
+    """Limits of a volume, infinite if there are none, and its weight where an array is full.
+
+    The totals are of reads and writes together.
+    """
 
     read_iops: float = math.inf
     write_iops: float = math.inf
     read_bytes_s: float = math.inf
     write_bytes_s: float = math.inf
     weight: float = 1.0
+    total_iops: float = math.inf
+    total_bytes_s: float = math.inf
+
+    def less(self, writes_s: float, bytes_s: float) -> VolumeQos:
+        """Return the limits that other writes leave."""
+        return replace(
+            self,
+            write_iops=max(self.write_iops - writes_s, 0.0),
+            write_bytes_s=max(self.write_bytes_s - bytes_s, 0.0),
+            total_iops=max(self.total_iops - writes_s, 0.0),
+            total_bytes_s=max(self.total_bytes_s - bytes_s, 0.0),
+        )
 
 
 NO_QOS = VolumeQos()
+
+#: Fields of ``VolumeQos`` that are limits.
+LIMITS = ("read_iops", "write_iops", "total_iops", "read_bytes_s", "write_bytes_s", "total_bytes_s")
 
 
 def most_operations_s(rate: DiskRate, qos: VolumeQos) -> float:
@@ -72,6 +90,8 @@ def most_operations_s(rate: DiskRate, qos: VolumeQos) -> float:
         _share(qos.write_iops, rate.iops * writes),
         _share(qos.read_bytes_s, rate.bytes_s * reads),
         _share(qos.write_bytes_s, rate.bytes_s * writes),
+        _share(qos.total_iops, rate.iops),
+        _share(qos.total_bytes_s, rate.bytes_s),
     )
     return rate.operations_s * share
 

@@ -25,4 +25,6 @@ def qos(entry: shape.Qos) -> VolumeQos:
         read_bytes_s=entry.read_rate or math.inf,
         write_bytes_s=entry.write_rate or math.inf,
         weight=entry.weight,
+        total_iops=entry.total_iops or math.inf,
+        total_bytes_s=entry.total_rate or math.inf,
     )

@@ -31,8 +31,10 @@ class DiskLoad(Entry):
 class Qos(Entry):
     read_iops: _IopsLimit | None = None
     write_iops: _IopsLimit | None = None
+    total_iops: _IopsLimit | None = None
     read_rate: _RateLimit | None = None
     write_rate: _RateLimit | None = None
+    total_rate: _RateLimit | None = None
     weight: Annotated[Number, Limits(0.01, 100)] = VolumeQos().weight
 
 
