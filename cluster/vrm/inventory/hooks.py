@@ -15,6 +15,7 @@ from cluster.rpc.v1 import network_pb2
 from cluster.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.vrm.tasks.tasks import Task
 from fusion.arrays import Bools
+from fusion.errors import FusionError
 from fusion.networks.switching.ports import Port
 
 
@@ -37,6 +38,10 @@ def _no(*_: object) -> bool:
 
 
 async def _refuse_none(_: Sequence[object]) -> dict[int, str]:
+    return {}
+
+
+async def _lack_none(vms: Sequence[Vm]) -> Mapping[int, FusionError]:
     return {}
 
 
@@ -66,6 +71,10 @@ class Hooks:
     copy_arrived: Event[[str]] = field(default_factory=Event)
     #: An array has no volumes of deleted VMs any more; within a transaction.
     volumes_gone: Event[[Sequence[int]]] = field(default_factory=Event)
+    #: A VM was given to a host, or is on none now.
+    vm_placed: Event[[Vm]] = field(default_factory=Event)
+    #: A host has reported the digest of the volumes of its VMs.
+    volumes_reported: Event[[Host, int]] = field(default_factory=Event)
     #: A VM was taken from a lost host; within the transaction.
     vm_taken: Event[[Vm]] = field(default_factory=Event)
     #: A host turns out to have a hibernated VM.
@@ -104,6 +113,11 @@ class Hooks:
     #: reasons for which some cannot start. It is asked again after a restart of the VRM.
     equip: Question[[Sequence[Vm]], Awaitable[dict[int, str]]] = field(
         default_factory=lambda: Question(_refuse_none)
+    )
+    #: Takes room for the swap files of VMs that are on a host, or about to be; returns by number
+    #: the errors of those that have none of their size.
+    take_swap_files: Question[[Sequence[Vm]], Awaitable[Mapping[int, FusionError]]] = field(
+        default_factory=lambda: Question(_lack_none)
     )
     #: Whether a VM is a linked clone.
     is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))

@@ -435,6 +435,7 @@ class Inventory:
         self.vm_figures.host_row[vm.number] = host.row
         self.host_figures.commit(host.row, vm.spec)
         self._changed(host)
+        self.hooks.vm_placed(vm)
 
     def set_desired(self, vm: Vm, desired: Desired) -> None:
         if vm.desired is not desired:
@@ -465,6 +466,7 @@ class Inventory:
             self._changed(vm.host)
         if state not in ON_HOST:
             self.release(vm)
+            self.hooks.vm_placed(vm)
         if state not in ON_HOST or state is VmState.UNKNOWN:
             self.usage.idle_vm(vm.number)
         if vm.at_restart is not None and state in RESTARTS:
