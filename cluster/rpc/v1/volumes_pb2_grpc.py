@@ -809,6 +809,11 @@ class VolumesStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.LimitVolumeOrder.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
                 _registered_method=True)
+        self.LoadVolume = channel.unary_unary(
+                '/fusion.v1.Volumes/LoadVolume',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.LoadVolumeOrder.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+                _registered_method=True)
         self.CopyVolume = channel.unary_unary(
                 '/fusion.v1.Volumes/CopyVolume',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.CopyVolumeOrder.SerializeToString,
@@ -882,7 +887,14 @@ class VolumesServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def LimitVolume(self, request, context):
-        """Changes the load limits of a volume. Those of the first volume of a VM apply to the load of its guest.
+        """Replaces the load limits of a volume. On a shared volume, each VM has the whole limits.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def LoadVolume(self, request, context):
+        """Replaces the disk load that guests put on a volume.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -966,6 +978,11 @@ def add_VolumesServicer_to_server(servicer, server):
             'LimitVolume': grpc.unary_unary_rpc_method_handler(
                     servicer.LimitVolume,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.LimitVolumeOrder.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
+            ),
+            'LoadVolume': grpc.unary_unary_rpc_method_handler(
+                    servicer.LoadVolume,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.LoadVolumeOrder.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
             ),
             'CopyVolume': grpc.unary_unary_rpc_method_handler(
@@ -1167,6 +1184,33 @@ class Volumes(object):
             target,
             '/fusion.v1.Volumes/LimitVolume',
             cluster_dot_rpc_dot_v1_dot_volumes__pb2.LimitVolumeOrder.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def LoadVolume(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Volumes/LoadVolume',
+            cluster_dot_rpc_dot_v1_dot_volumes__pb2.LoadVolumeOrder.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
             options,
             channel_credentials,
