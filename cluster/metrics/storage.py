@@ -14,6 +14,7 @@ from prometheus_client.core import (
 )
 from prometheus_client.registry import Collector
 
+from cluster.metrics.shared_volumes import SharedView
 from fusion.storage.datastores import DatastoreUse
 from fusion.storage.image_use import DatastoreImages
 from fusion.storage.load_datastores import DatastoreLoad
@@ -36,6 +37,7 @@ class Operation(StrEnum):
     SNAPSHOT = "snapshot"  # taken, deleted or restored
     CLONE = "clone"
     ATTACH = "attach"  # a volume to a VM, or detach it
+    RESERVE = "reserve"  # any reservation command
 
 
 class OperationCounts:
@@ -72,6 +74,7 @@ class ArrayView:
     busy: int  # channels in use at this instant
     images: tuple[DatastoreImages, ...] = ()
     guests: GuestView = GuestView()
+    shared: SharedView = SharedView()
 
 
 class ArrayMetrics(Collector):
@@ -91,6 +94,7 @@ class ArrayMetrics(Collector):
         yield from self._datastores(view.datastores)
         yield from self._images(view.images)
         yield from self._guests(view.guests)
+        yield from view.shared.metrics(self._labels)
         operations = CounterMetricFamily(
             "fusion_array_operations",
             "Requested operations of the array",

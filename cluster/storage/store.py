@@ -13,6 +13,7 @@ from cluster.storage.memory_image_store import (
     SNAPSHOT_MEMORY_TABLES,
     MemoryImageStore,
 )
+from cluster.storage.shared_store import SHARED_TABLES, SharedStore
 from cluster.storage.write_batch import WriteBatch
 from cluster.stores import Stores, opening
 from fusion.storage.volumes import Disk, Volume
@@ -37,6 +38,7 @@ _STEPS = (
     LAYER_TABLES + SNAPSHOT_MEMORY_TABLES,
     ATTACHMENT_TABLES,
     VOLUME_SNAPSHOT_TABLES,
+    SHARED_TABLES,
 )
 SCHEMA = len(_STEPS)
 
@@ -80,6 +82,7 @@ class ArrayStore:
         self.images = MemoryImageStore(connection, self._transaction)
         self.layers = LayerStore(connection, self._transaction)
         self.attachments = AttachmentStore(connection, self._transaction)
+        self.shared = SharedStore(connection, self._transaction)
 
     def _make_batch(self, failed: Callable[[BaseException], None]) -> WriteBatch:
         return WriteBatch(self._connection, failed)
