@@ -9,8 +9,10 @@ import numpy as np
 import structlog
 
 from cluster.storage.memory_image_controller import MemoryImageController
+from cluster.storage.shared_controller import SharedController
 from cluster.storage.snapshot_controller import SnapshotController
 from cluster.storage.store import ArrayStore, StoredBlock, Write
+from cluster.storage.write_order import Sender, WriteOrder
 from fusion.arrays import Ints
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import ArraySpec
@@ -42,6 +44,8 @@ class Controller:
         snapshots = Snapshots(self.volumes)
         self.images = MemoryImageController(self.volumes, snapshots, self.locks, store)
         self.history = SnapshotController(snapshots, self.locks, store, self.images)
+        self.shared = SharedController(self.volumes, self.locks, store, self._count_refusal)
+        self._order = WriteOrder()
 
     def load(self) -> None:
         """Load the content of the store. Raises ``NotFound`` if one of its datastores is gone."""
@@ -54,7 +58,8 @@ class Controller:
             self.volumes.restore(vm_number, disk, blocks.get((vm_number, position)))
         self.volumes.place_all(self._store.attachments.load())
         self.history.load(layers, blocks)
-        self.locks.allow(_column(list(self.volumes)))
+        self._store.shared.load(self.shared.volumes)
+        self.locks.allow(_column(list({**dict.fromkeys(self.volumes), **self.volumes.shares})))
         epochs = self._store.epochs()
         self.locks.recall(
             _column([vm for vm, _ in epochs]), _column([epoch for _, epoch in epochs])
@@ -86,14 +91,20 @@ class Controller:
         return refusals
 
     def delete(self, vm_numbers: Sequence[int]) -> None:
-        """Delete the volumes of VMs; VMs without volumes are no error.
+        """Delete the volumes of VMs; VMs without volumes are no error. Shared ones are detached.
 
         Raises ``Refused`` if linked clones of other VMs read them.
         """
         there = [number for number in dict.fromkeys(vm_numbers) if number in self.volumes]
+        members = [number for number in dict.fromkeys(vm_numbers) if number in self.volumes.shares]
+        if there:
+            self.history.check_unused(there)
+        if members:
+            with self._store.transaction():
+                self.shared.leave_all(members)
+            self.forbid_unless_present(members)
         if not there:
             return
-        self.history.check_unused(there)
         with self._store.transaction():
             if self.volumes.moved:
                 self._store.delete_each([each for vm in there for each in self.volumes.of_vm(vm)])
@@ -104,6 +115,13 @@ class Controller:
         self.locks.forbid(_column(there))
         for number in there:
             self.volumes.delete(number)
+
+    def forbid_unless_present(self, vm_numbers: Sequence[int]) -> None:
+        """Let no host open those of some VMs that have no volume here any more."""
+        volumes = self.volumes
+        gone = [vm for vm in vm_numbers if vm and vm not in volumes and vm not in volumes.shares]
+        if gone:
+            self.locks.forbid(_column(gone))
 
     def fence(self, vm_number: Ints, epoch: Ints, now_s: float) -> list[float]:
         """Bar older epochs; return the longest remaining time of their leases, by VM."""
@@ -135,14 +153,25 @@ class Controller:
         self.refused += not outcome.granted
         return outcome
 
+    def write_in_order(self, write: Write, order: int) -> None:
+        """Do the same as ``write``, unless that would undo a later write."""
+        if self.shared.concerns(write.vm_number, write.volume, write.attachment):
+            self.shared.write(write, order, self.write)
+        else:
+            self._order.apply(write, order, self.write)
+
     def write(self, write: Write) -> None:
         """Write blocks, all or none, within a transaction of the store.
 
         Raises ``NotFound``, ``Refused`` for a barred epoch or an attachment that has ended,
-        ``InvalidInput`` and ``DatastoreFull``.
+        ``ReservationConflict``, ``InvalidInput`` and ``DatastoreFull``.
         """
-        self._allocate(write)
-        self._commit([write])
+        volume = self._allocate(write)
+        if volume.owner:
+            self._commit([write])
+        else:
+            self._store.fill(volume.id, write.blocks)
+            self._report([write])
 
     def write_each(self, writes: Iterable[Write]) -> list[int]:
         """Carry out the valid ones of ``writes``; return the VMs whose writes were refused."""
@@ -159,10 +188,12 @@ class Controller:
             self._commit(admitted)
         return refused
 
-    def _allocate(self, write: Write) -> None:
-        """Check a write and allocate its space, or raise."""
+    def _allocate(self, write: Write) -> Volume:
+        """Check a write and allocate its space, or raise; return its volume."""
         vm_number, index, epoch, blocks, attachment = write
         volume = self._volume(vm_number, index, epoch, attachment)
+        if not volume.owner:
+            self.shared.check_access(volume.id, vm_number, writes=True)
         sizes: dict[int, int] = {}
         for offset, size_bytes, data in blocks:
             if len(data) > size_bytes:
@@ -174,9 +205,13 @@ class Controller:
         unneeded = volume.write(sizes)
         if unneeded:
             self._store.layers.free(unneeded)
+        return volume
 
     def _commit(self, writes: Sequence[Write]) -> None:
         self._store.write(writes)
+        self._report(writes)
+
+    def _report(self, writes: Sequence[Write]) -> None:
         for follower in self.followers:
             follower(writes)
 
@@ -190,8 +225,13 @@ class Controller:
         *,
         attachment: int = 0,
     ) -> list[StoredBlock]:
-        """Return blocks in the order of their offsets. Raises ``NotFound`` and ``Refused``."""
+        """Return blocks in the order of their offsets.
+
+        Raises ``NotFound``, ``Refused`` and ``ReservationConflict``.
+        """
         volume = self._volume(vm_number, index, epoch, attachment)
+        if not volume.owner:
+            self.shared.check_access(volume.id, vm_number, writes=False)
         from_offset = min(from_offset, MAX_SIZE_BYTES)
         if volume.place or volume.parent is not None:
             return self.history.read(volume, from_offset, at_most)
@@ -199,6 +239,9 @@ class Controller:
 
     def _volume(self, vm_number: int, index: int, epoch: int, attachment: int) -> Volume:
         """Return a volume that may be used at ``epoch``, by the attachment of that number."""
+        if self.shared.concerns(vm_number, index, attachment):
+            self.shared.member(Sender(vm_number, index, epoch, attachment))
+            return self.volumes.find(vm_number, index)
         volume = self.volumes.find(vm_number, index)
         try:
             self.locks.check(vm_number, epoch)
@@ -211,6 +254,9 @@ class Controller:
             self.refused += 1
             raise
         return volume
+
+    def _count_refusal(self) -> None:
+        self.refused += 1
 
     def _store_epochs(self, raised: EpochRaise) -> None:
         if not len(raised.vm_number):

@@ -64,7 +64,9 @@ class VolumeController:
         volume = self._volumes.known(volume_id)
         if volume is not None and volume.owner:
             raise Refused(f"volume {volume_id} is attached to VM {vm_id(volume.owner)}")
+        self._controller.shared.check_unshared(volume_id)
         with self._store.transaction():
+            self._controller.shared.forget(volume_id)
             if volume is not None:
                 self._store.delete_each([volume])
                 self.contents.forget(volume)
@@ -80,6 +82,7 @@ class VolumeController:
         vm_number = wanted.vm_number
         if epoch < self._locks.epoch(vm_number):
             self._locks.check(vm_number, epoch)
+        self._controller.shared.check_unshared(wanted.volume)
         volume = self._attachments.attach(wanted)
         if volume is None:
             return
@@ -87,6 +90,15 @@ class VolumeController:
         self._locks.allow(np.array([vm_number], dtype=np.int64))
         with self._store.transaction():
             self._store.attachments.write(volume)
+
+    def join(self, wanted: Attachment, epoch: int, now_s: float) -> None:
+        """Do the same as ``attach`` for a volume that other VMs may have too."""
+        vm_number = wanted.vm_number
+        if epoch < self._locks.epoch(vm_number):
+            self._locks.check(vm_number, epoch)
+        self._controller.shared.join(wanted)
+        self._raise_epoch(vm_number, epoch, now_s)
+        self._locks.allow(np.array([vm_number], dtype=np.int64))
 
     def detach(self, volume_id: VolumeId, number: int) -> None:
         """End an attachment, whether it has begun or not; the volume leaves the VM's snapshots.
@@ -104,14 +116,12 @@ class VolumeController:
         with self._store.transaction():
             self._store.layers.apply(changes)
             self._store.attachments.write(volume, (owner, index))
-        if owner and owner not in self._volumes:
-            self._locks.forbid(np.array([owner], dtype=np.int64))
+        self._controller.forbid_unless_present([owner])
 
     def release(self, volume_id: VolumeId, number: int) -> None:
         """Delete a volume that another array has now. Raises ``Refused`` if it came back since."""
-        owner = self.contents.release(volume_id, number)
-        if owner and owner not in self._volumes:
-            self._locks.forbid(np.array([owner], dtype=np.int64))
+        self._controller.shared.check_unshared(volume_id)
+        self._controller.forbid_unless_present([self.contents.release(volume_id, number)])
 
     def resize(self, volume_id: VolumeId, size_bytes: int) -> None:
         """Enlarge a volume. Raises ``NotFound``, ``Refused`` and ``DatastoreFull``."""
