@@ -13,6 +13,7 @@ from prometheus_client.registry import Collector
 
 from cluster.clock import Clock
 from cluster.logged_stores import LoggedStore
+from cluster.metrics.shared_volumes import SharedView
 from cluster.metrics.storage import ArrayMetrics, ArrayView, OperationCounts
 from cluster.network import Network, Plane
 from cluster.role import Endpoint
@@ -25,6 +26,7 @@ from cluster.storage.inspection import ArrayInspection
 from cluster.storage.logged_store import NAME, LoggedArrayStore
 from cluster.storage.memory_image_service import MemoryImageService
 from cluster.storage.service import StorageService
+from cluster.storage.shared_service import SharedService
 from cluster.storage.snapshot_service import SnapshotService
 from cluster.storage.store import ArrayStore
 from cluster.storage.volume_controller import VolumeController
@@ -169,12 +171,12 @@ class StorageArray:
         images = MemoryImageService(controller.images, channels, self._counts)
         snapshots = SnapshotService(controller.history, channels, self._counts)
         contents = ContentService(controller, channels, self._counts)
-        volumes = VolumeService(
-            VolumeController(controller, store), channels, self._counts, self._clock
-        )
+        by_identity = VolumeController(controller, store)
+        volumes = VolumeService(by_identity, channels, self._counts, self._clock)
+        shared = SharedService(controller, by_identity, channels, self._counts, self._clock)
 
         def register(grpc_server: grpc.aio.Server) -> None:
-            add_services(grpc_server, service, images, snapshots, contents, volumes)
+            add_services(grpc_server, service, images, snapshots, contents, volumes, shared)
 
         vrm = self._open_vrm_generation(store) if self._standby_vrm else None
         server = await self._network.serve(
@@ -193,6 +195,7 @@ class StorageArray:
         if self._controller is None or self._guest_loads is None:
             return None
         now_s = self._clock.now()
+        shared = self._controller.shared
         return ArrayView(
             datastores=self._controller.volumes.use(),
             operations=dict(self._counts.total),
@@ -203,5 +206,6 @@ class StorageArray:
             channels=self._queue.channels,
             busy=self._queue.busy(now_s),
             images=self._controller.kept(),
+            shared=SharedView.of(shared.volumes.by_id.values(), shared.conflicts),
             guests=self._guest_loads.view(self._controller.volumes, now_s),
         )

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from cluster.storage.controller import Controller
 from cluster.storage.store import ArrayStore, Write
+from cluster.storage.write_order import Sender
 from fusion.arrays import Ints
 from fusion.storage.attachments import Attachment
 from fusion.storage.datastores import DatastoreUse
@@ -14,6 +15,8 @@ from fusion.storage.image_use import DatastoreImages
 from fusion.storage.layers import Layer, chain, visible
 from fusion.storage.load_sharing import ArrayLoad, Wanted
 from fusion.storage.memory_images import MemoryImageKey
+from fusion.storage.reservations import ReservationCommand
+from fusion.storage.shared_volumes import SharedVolume
 from fusion.units import MAX_SIZE_BYTES
 from fusion.volume_id import VolumeId
 
@@ -54,6 +57,25 @@ class ArrayInspection:
     def drop_followers(self) -> None:
         """Report no more writes: another node has taken over, so these will be undone."""
         self._controller.followers.clear()
+        self._controller.shared.followers.clear()
+
+    def follow_reservations(
+        self, carried_out: Callable[[Sender, ReservationCommand, SharedVolume], None]
+    ) -> None:
+        """Call ``carried_out`` with all reservation commands as soon as they took effect."""
+        self._controller.shared.followers.append(carried_out)
+
+    def shared(self) -> Mapping[VolumeId, SharedVolume]:
+        """Return attachments and reservations of the volumes that VMs share, or have shared."""
+        return self._controller.shared.volumes.by_id
+
+    def attachment_at(self, vm_number: int, index: int) -> int | None:
+        """Return the number of the attachment by which a VM has a volume."""
+        shared = self._controller.shared.volumes.at(vm_number, index)
+        if shared is not None:
+            return shared.members[vm_number].number
+        volume = self._controller.volumes.get(vm_number, index)
+        return None if volume is None else volume.attachment
 
     def has_volume(self, vm_number: int, index: int) -> bool:
         return self._controller.volumes.get(vm_number, index) is not None
@@ -95,7 +117,7 @@ class ArrayInspection:
         return blocks[0].data if blocks and blocks[0].offset == offset else None
 
     def attachments(self) -> dict[VolumeId, Attachment]:
-        """Return where each volume is attached; to VM 0 if it is free."""
+        """Return where each volume is attached; to VM 0 if it is free or shared."""
         return {
             volume.id: Attachment(volume.id, volume.owner, volume.index, volume.attachment)
             for volume in self._controller.volumes.all()

@@ -20,7 +20,6 @@ from cluster.storage.channels import Channels
 from cluster.storage.controller import Controller
 from cluster.storage.guest_loads import GuestLoads, nearly_full
 from cluster.storage.store import StoredBlock, Write
-from cluster.storage.write_order import WriteOrder
 from fusion.arrays import Ints
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.locks import LockClaim
@@ -77,7 +76,6 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         self._lease_s = lease_s
         self._up_s = up_s
         self._clock = clock
-        self._order = WriteOrder()
         self._renewed: dict[str, _Renewed] = {}  # last renewal, by its first host
 
     # --- requests of the VRM
@@ -250,7 +248,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         write = Write(vm_number, request.index, request.epoch, blocks, request.attachment)
         self._counts.count(Operation.WRITE)
         try:
-            apply = partial(self._order.apply, write, request.order, self._controller.write)
+            apply = partial(self._controller.write_in_order, write, request.order)
             await self._channels.serve((vm_number,), apply)
         except Refused as refusal:
             log.warning("write barred", vm=vm_id(vm_number), reason=str(refusal))
