@@ -1,0 +1,1 @@
+"""Datastores that are created, expanded and deleted while the datacenter runs."""
