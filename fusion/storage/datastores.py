@@ -17,8 +17,8 @@ _NONE_REFUSED = MAX_SIZE_BYTES
 class DatastoreUse:
     """Use of a datastore.
 
-    ``allocated_bytes`` is reserved by thick volumes, written to thin ones, or taken by the ballast
-    of a fault. ``provisioned_bytes`` is the size of all volumes.
+    ``allocated_bytes`` is reserved by thick volumes, written to thin ones, or taken by swap files
+    or the ballast of a fault. ``provisioned_bytes`` is the size of all volumes.
     """
 
     name: str
@@ -26,6 +26,7 @@ class DatastoreUse:
     allocated_bytes: int
     provisioned_bytes: int
     volumes: int
+    swap_bytes: int = 0
 
     @property
     def overcommit(self) -> float:
@@ -72,6 +73,7 @@ class Datastore:
         self.allocated_bytes = 0
         self.provisioned_bytes = 0
         self.volumes = 0
+        self.swap_bytes = 0  # allocated by swap files
         self.ballast_bytes = 0  # allocated by a fault
         self._refused_bytes = _NONE_REFUSED  # size of the smallest refused write
 
@@ -96,11 +98,16 @@ class Datastore:
             raise DatastoreFull(
                 f"datastore {self.name} is full: {format_size(max(0, self.free_bytes))} of "
                 f"{format_size(self.capacity_bytes)} are free and {format_size(size_bytes)} are "
-                "needed; delete VMs that use it"
+                "needed; expand it, or delete VMs that use it"
             )
         self.allocated_bytes += size_bytes
         if self._refused_bytes != _NONE_REFUSED and not self.full:
             self._refused_bytes = _NONE_REFUSED
+
+    def grow(self, capacity_bytes: int) -> None:
+        """Take a new capacity. A write that was refused, and fits now, is forgotten."""
+        self.capacity_bytes = capacity_bytes
+        self.take(0)
 
     def fill(self, share: float) -> None:
         """Allocate a ballast so that ``share`` of the capacity is in use; 0 removes it.
@@ -119,4 +126,5 @@ class Datastore:
             self.allocated_bytes,
             self.provisioned_bytes,
             self.volumes,
+            self.swap_bytes,
         )
