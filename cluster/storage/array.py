@@ -23,6 +23,7 @@ from cluster.storage.content_service import ContentService
 from cluster.storage.controller import Controller
 from cluster.storage.guest_loads import GuestLoads
 from cluster.storage.inspection import ArrayInspection
+from cluster.storage.layout_service import LayoutService
 from cluster.storage.logged_store import NAME, LoggedArrayStore
 from cluster.storage.memory_image_service import MemoryImageService
 from cluster.storage.service import StorageService
@@ -34,6 +35,7 @@ from cluster.storage.volume_service import VolumeService
 from cluster.storage.vrm_generation import VrmGeneration
 from cluster.stores import Stores
 from fusion.spec import ArraySpec
+from fusion.storage.growth import capacity_at, datastore_of
 from fusion.storage.queue import ServiceQueue
 
 log = structlog.get_logger()
@@ -83,6 +85,7 @@ class StorageArray:
         self._counts = OperationCounts()
         self._queue = ServiceQueue(spec.channels, clock.now())
         self._controller: Controller | None = None
+        self._layouts: LayoutService | None = None
         self._guest_loads: GuestLoads | None = None
         #: Content of the array, for checks in the same thread; ``None`` until the array serves.
         self.facts: ArrayInspection | None = None
@@ -91,12 +94,27 @@ class StorageArray:
         """Return the metrics of the array; any thread may use them."""
         return [ArrayMetrics(datacenter, self._spec.name, self._view)]
 
+    @property
+    def layout(self) -> ArraySpec:
+        """Present devices and datastores; those of the file until the array has read its store."""
+        return self._spec if self._layouts is None else self._layouts.layout
+
+    def __contains__(self, datastore: object) -> bool:
+        return any(each.name == datastore for each in self.layout.datastores)
+
+    def former_share(self, datastore: str, at_s: float) -> float:
+        """Return the share of its capacity that a datastore had at ``at_s``; 1 without it."""
+        if datastore not in self:
+            return 1.0
+        found = datastore_of(self.layout, datastore)
+        return capacity_at(found, at_s) / found.capacity_bytes
+
     def fill(self, datastore: str, percent: float) -> None:
         """Fill ``datastore`` with ballast to ``percent`` of its capacity, to test a full datastore.
 
-        0 removes the ballast, and so does a crash. Raises ``NotFound``.
+        0 removes the ballast, and so does a crash. A datastore that was deleted has none.
         """
-        if self._controller is not None:
+        if self._controller is not None and datastore in self:
             self._controller.volumes.fill(datastore, percent / 100.0)
             log.warning("datastore filled", datastore=datastore, percent=percent)
 
@@ -145,8 +163,10 @@ class StorageArray:
         self, store: ArrayStore, crash: asyncio.Future[None], serving: Callable[[], None]
     ) -> None:
         up_s = self._clock.now()
-        controller = Controller(self._spec, self._lease_s, up_s, store)
+        layout = store.layout.present(self._spec)
+        controller = Controller(layout, self._lease_s, up_s, store)
         controller.load()
+        layouts = self._layouts = LayoutService(layout, controller, store)
         channels = Channels(
             queue=self._queue,
             service_s=self._spec.service_s,
@@ -176,6 +196,7 @@ class StorageArray:
         shared = SharedService(controller, by_identity, channels, self._counts, self._clock)
 
         def register(grpc_server: grpc.aio.Server) -> None:
+            add_services(grpc_server, layouts)
             add_services(grpc_server, service, images, snapshots, contents, volumes, shared)
 
         vrm = self._open_vrm_generation(store) if self._standby_vrm else None

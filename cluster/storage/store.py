@@ -8,6 +8,7 @@ from typing import NamedTuple, Self
 
 from cluster.storage.attachment_store import ATTACHMENT_TABLES, AttachmentStore
 from cluster.storage.layer_store import LAYER_TABLES, VOLUME_SNAPSHOT_TABLES, LayerStore
+from cluster.storage.layout_store import LAYOUT_TABLES, LayoutStore
 from cluster.storage.memory_image_store import (
     IMAGE_TABLES,
     SNAPSHOT_MEMORY_TABLES,
@@ -39,6 +40,7 @@ _STEPS = (
     ATTACHMENT_TABLES,
     VOLUME_SNAPSHOT_TABLES,
     SHARED_TABLES,
+    LAYOUT_TABLES,
 )
 SCHEMA = len(_STEPS)
 
@@ -80,6 +82,7 @@ class ArrayStore:
         self._connection.isolation_level = None
         self._transaction = self._make_batch(failed)
         self.images = MemoryImageStore(connection, self._transaction)
+        self.layout = LayoutStore(connection, self._transaction)
         self.layers = LayerStore(connection, self._transaction)
         self.attachments = AttachmentStore(connection, self._transaction)
         self.shared = SharedStore(connection, self._transaction)

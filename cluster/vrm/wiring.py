@@ -33,6 +33,7 @@ from cluster.vrm.balancing import build as balancing
 from cluster.vrm.clones import build as clones
 from cluster.vrm.copies import build as copies
 from cluster.vrm.core import Core
+from cluster.vrm.datastores import build as datastores
 from cluster.vrm.fault_tolerance import build as fault_tolerance
 from cluster.vrm.hibernation import build as hibernation
 from cluster.vrm.hibernation.plans import build as hibernation_plans
@@ -174,6 +175,7 @@ class Wiring:
             vms=self._vms,
             lost=self.liveness.disconnect,
         )
+        datastores.build(core, self._agents, datacenter, network)
         group_copies = copies.build(
             core,
             self._agents,

@@ -90,11 +90,20 @@ class Volumes:
 
     def __init__(self, array: str, datastores: Iterable[DatastoreSpec]) -> None:
         self._array = array
-        self.datastores = tuple(Datastore(spec) for spec in datastores)
-        self._datastore = {datastore.name: datastore for datastore in self.datastores}
+        self.datastores: tuple[Datastore, ...] = ()
+        self._datastore: dict[str, Datastore] = {}
+        self.lay_out(datastores)
         self._of_vm: dict[int, dict[int, Volume]] = {}
         self.moved: dict[VolumeId, Volume] = {}
         self.shares: dict[int, dict[int, Volume]] = {}
+
+    def lay_out(self, datastores: Iterable[DatastoreSpec]) -> None:
+        """Have exactly these datastores; those that go must be empty, and none may shrink."""
+        present = {}
+        for spec in datastores:
+            present[spec.name] = self._datastore.get(spec.name) or Datastore(spec)
+            present[spec.name].grow(spec.capacity_bytes)
+        self._datastore, self.datastores = present, tuple(present.values())
 
     def __contains__(self, vm_number: int) -> bool:
         return vm_number in self._of_vm

@@ -9,6 +9,7 @@ from cluster.network import Network
 from cluster.vrm.agents.array_client import ArrayClient
 from cluster.vrm.agents.array_pairs import ArrayPairWatch
 from cluster.vrm.agents.client import AgentClient
+from cluster.vrm.agents.datastore_log import DatastoreLog
 from cluster.vrm.agents.stale_copies import StaleCopies
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Host
@@ -23,6 +24,7 @@ class Agents:
     client: AgentClient
     arrays: ArrayClient
     copies: StaleCopies
+    datastores: DatastoreLog
     array_pairs: ArrayPairWatch | None = None
 
 
@@ -50,4 +52,5 @@ def build(
         if datacenter.array_nodes
         else None
     )
-    return Agents(client, arrays, StaleCopies(core, agents=client), pairs)
+    datastores = DatastoreLog(core.store, arrays.catalog)
+    return Agents(client, arrays, StaleCopies(core, agents=client), datastores, pairs)

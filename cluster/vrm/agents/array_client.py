@@ -14,6 +14,7 @@ from cluster.rpc.v1 import storage_pb2, storage_pb2_grpc
 from cluster.vrm.inventory.records import Vm
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec
+from fusion.storage.catalog import Catalog
 
 Reply = TypeVar("Reply")
 Stub = TypeVar("Stub")
@@ -52,14 +53,11 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
 
     def __init__(self, specs: Sequence[ArraySpec], network: Network, *, limit_s: float) -> None:
         super().__init__(network, storage_pb2_grpc.StorageArrayStub, limit_s)
-        self.specs = {spec.name: spec for spec in specs}
-        #: Name of the array that has a datastore, and sizes of datastores.
-        self.array_of: dict[str, str] = {}
-        self.capacity_bytes: dict[str, int] = {}
-        for spec in specs:
-            for datastore in spec.datastores:
-                self.array_of[datastore.name] = spec.name
-                self.capacity_bytes[datastore.name] = datastore.capacity_bytes
+        #: Datastores; those of ``Agents.arrays`` follow changes, in place, as do these mappings.
+        self.catalog = Catalog(specs)
+        self.specs = self.catalog.arrays
+        self.array_of = self.catalog.array_of
+        self.capacity_bytes = self.catalog.capacity_bytes
 
     async def create_volumes(self, array: str, vms: Sequence[Vm]) -> dict[int, str]:
         """Create the volumes of ``vms`` on ``array``; return refusals by number of VM."""

@@ -164,6 +164,8 @@ class Clones:
         array = self._array_of(spec, wanted.datastore)
         changes.check(count=wanted.count, memory=memory)
         specs = [*map(changes.apply, specs_of_clones(spec, wanted, array, memory=memory))]
+        for volume in specs[0].volumes:
+            self.arrays.catalog.check_admits(volume.datastore)
         cluster = self.core.inventory.cluster(specs[0].cluster)
         hosts = [host.spec for host in self.core.inventory.hosts_of(cluster.name)]
         complete_spec(specs[0], hosts)

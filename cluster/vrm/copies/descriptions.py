@@ -79,8 +79,9 @@ class Descriptions:
         )
 
     def _volume(self, volume: VolumeSpec) -> VolumeSpec:
-        known = self.volumes.arrays.array_of
-        datastore = volume.datastore if volume.datastore in known else next(iter(known), "")
+        catalog = self.volumes.arrays.catalog
+        admitted = volume.datastore in catalog.admitting()
+        datastore = volume.datastore if admitted else catalog.default()
         return VolumeSpec(datastore, "", volume.size_bytes, volume.thin, volume.qos)
 
     def _cards(

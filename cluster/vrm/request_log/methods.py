@@ -21,6 +21,7 @@ CHANGES = frozenset(
             "Annotations": "SaveAnnotation",
             "Balancing": "ConfigureBalancing RunBalancing ApplyRecommendations",
             "Clones": "CloneVm",
+            "Datastores": "CreateDatastore ExpandDatastore DeleteDatastore ReopenDatastore",
             "Devices": "AttachNic DetachNic AttachGpu DetachGpu",
             "FaultTolerance": "ProtectVm UnprotectVm SwitchVm",
             "Networks": "SetPort PutPortGroup RemovePortGroup PutSecurityGroup RemoveSecurityGroup "
@@ -50,6 +51,7 @@ QUESTIONS = frozenset(
             "Alarms": "ListAlarms WatchAlarms ListThresholds",
             "Annotations": "ListAnnotations WaitForStates",
             "Balancing": "GetBalancing ListRecommendations",
+            "Datastores": "ListLayouts",
             "Devices": "ListGpus",
             "FaultTolerance": "PlanProtection ListPairs",
             "Networks": "GetNetwork ListPorts TracePacket",

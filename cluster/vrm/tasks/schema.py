@@ -245,4 +245,9 @@ CREATE TABLE requests (
 );
 CREATE UNIQUE INDEX request_ids ON requests (request_id) WHERE request_id != '';
 """,
+    # Layouts of arrays that have changed, as messages; datastores that admit no new volumes.
+    """
+CREATE TABLE array_layouts (array TEXT PRIMARY KEY, layout BLOB NOT NULL);
+CREATE TABLE closed_datastores (name TEXT PRIMARY KEY, reason TEXT NOT NULL);
+""",
 )

@@ -61,7 +61,7 @@ class Translation:
     """Replaces the names in exports by those of this datacenter, and reports what is missing."""
 
     inventory: Inventory
-    datastores: Sequence[str]
+    datastores: Collection[str]
     network: Callable[[], NetworkConfig | None]
 
     def spec(self, order: pb.ImportOrder) -> VmSpec:

@@ -47,12 +47,11 @@ class VmVolumes:
         """Return ``spec`` with the array of each volume, and with a default volume if it has none.
 
         Raises ``InvalidInput`` if the datastore of a volume does not exist, or if a volume has no
-        size or is thick and larger than its datastore.
+        size or is thick and larger than its datastore; ``Refused`` if that admits no volumes.
         """
         requested = spec.volumes
         if not requested and self.arrays.array_of:
-            first = next(iter(self.arrays.array_of))
-            requested = (VolumeSpec(first, "", DEFAULT_VOLUME_BYTES),)
+            requested = (VolumeSpec(self.arrays.catalog.default(), "", DEFAULT_VOLUME_BYTES),)
         volumes = tuple(self._with_array(place, volume) for place, volume in enumerate(requested))
         return replace(spec, volumes=volumes)
 
@@ -69,6 +68,7 @@ class VmVolumes:
             raise InvalidInput(
                 f"{where}.datastore: there is no datastore {volume.datastore!r}; there are: {known}"
             )
+        self.arrays.catalog.check_admits(volume.datastore)
         for violation in volume_violations(volume, self.arrays.capacity_bytes[volume.datastore]):
             raise InvalidInput(f"{violation.place(where)}: {violation.sentence}")
         return replace(volume, array=array, index=0, name="", attachment=0, id=None)
