@@ -1,0 +1,1 @@
+"""Black boxes of hosts: their journals and files, and the rows that operators read."""

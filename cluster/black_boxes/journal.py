@@ -1,0 +1,126 @@
+"""Journals of processes, and their division into the black boxes of single hosts."""
+
+from __future__ import annotations
+
+import struct
+import zlib
+from collections.abc import Collection, Sequence
+from enum import StrEnum
+
+from google.protobuf.message import DecodeError
+
+from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy
+from cluster.rpc.v1.black_boxes_pb2 import BlackBoxJournal as Journal
+from fusion.errors import InvalidInput
+
+#: Seconds for which a host ran that its file has, and that each renewal has.
+FILE_S, RENEWAL_S = 60.0, 10.0
+
+#: Incarnations of a host whose boxes are kept, in files and on arrays.
+INCARNATIONS = 3
+
+#: Instant of something that did not happen.
+NEVER = -1.0
+
+#: Size of one figure of the loads.
+FIGURE_BYTES = 4
+
+#: An encoded journal begins with the tag and the value of ``until_s``.
+_BEGINNING = struct.Struct("<Bd")
+_UNTIL_TAG = 9
+
+#: Size up to which older entries are unpacked.
+_MOST_BYTES = 1 << 26
+
+
+class Source(StrEnum):
+    """Place from which a copy was read."""
+
+    HOST = "host"
+    FILE = "file"
+    VRM = "vrm"
+    ARRAY = "array"
+
+
+def end_of(encoded: bytes) -> float:
+    """Return ``until_s`` of a journal without decoding the rest."""
+    if len(encoded) < _BEGINNING.size:
+        return 0.0
+    tag, until_s = _BEGINNING.unpack_from(encoded)
+    return until_s if tag == _UNTIL_TAG else 0.0  # type: ignore[no-any-return]
+
+
+def copies_in(
+    encoded: bytes, hosts: Collection[str] | None, source: Source, origin: str = ""
+) -> list[BlackBoxCopy]:
+    """Return the box of each incarnation of ``hosts`` (``None``: all) that a journal has.
+
+    Raises ``InvalidInput`` if it is damaged.
+    """
+    try:
+        journal = Journal.FromString(encoded)
+        older = zlib.decompressobj().decompress(journal.older_hosts, _MOST_BYTES)
+        entries = [*Journal.FromString(older).hosts, *journal.hosts]
+    except (DecodeError, zlib.error) as error:
+        raise InvalidInput(f"the black box is damaged ({error})") from error
+    by_host: dict[str, list[Journal.Host]] = {}
+    for entry in entries:
+        if hosts is None or entry.name in hosts:
+            by_host.setdefault(entry.name, []).append(entry)
+    events: dict[str, list[Journal.Event]] = {host: [] for host in by_host}
+    for event in journal.events:
+        for host in (event.host,) if event.host else by_host:
+            events.get(host, []).append(event)
+    return [
+        BlackBoxCopy(host=host, incarnation=number, source=source, origin=origin, journal=part)
+        for host, its in by_host.items()
+        for number in dict.fromkeys(entry.incarnation for entry in its)
+        if number and (part := _part(journal, its, events[host], number)) is not None
+    ]
+
+
+def _part(
+    journal: Journal,
+    entries: Sequence[Journal.Host],
+    events: Sequence[Journal.Event],
+    incarnation: int,
+) -> Journal | None:
+    """Return the journal of one incarnation of a host, unless that ended before ``journal``."""
+    places = [place for place, entry in enumerate(entries) if entry.incarnation == incarnation]
+    own, later = [entries[place] for place in places], entries[places[-1] + 1 :]
+    from_s = max(journal.from_s, own[0].since_s)
+    until_s = later[0].at_s if later else journal.until_s
+    if until_s < from_s:
+        return None
+    # Loads from the instant at which it lost its power are not its own.
+    count = sum(at_s < until_s for at_s in journal.load_s) if later else len(journal.load_s)
+    part = Journal(
+        until_s=until_s,
+        from_s=from_s,
+        step_s=journal.step_s,
+        arrays=journal.arrays,
+        load_s=journal.load_s[:count],
+        loads=_loads_of(journal, own[0].row, count),
+        vrm_answer_s=journal.vrm_answer_s,
+        answers=journal.answers,
+        peer_answer_s=journal.peer_answer_s,
+        peer=journal.peer,
+        hosts=own,
+        events=[event for event in events if from_s <= event.at_s <= until_s],
+        pauses=[one for one in journal.pauses if from_s < one.until_s <= until_s],
+    )
+    for entry in part.hosts:
+        entry.row = 0
+    return part
+
+
+def _loads_of(journal: Journal, row: int, count: int) -> bytes:
+    """Return the first ``count`` demands and uses of the host in ``row``."""
+    instants, loads = len(journal.load_s), journal.loads
+    if not instants:
+        return b""
+    hosts, rest = divmod(len(loads), 2 * instants * FIGURE_BYTES)
+    if rest or row >= hosts:
+        raise InvalidInput("the black box is damaged (it lacks loads)")
+    figures = memoryview(loads).cast("I")[row::hosts]
+    return figures[:count].tobytes() + figures[instants : instants + count].tobytes()
