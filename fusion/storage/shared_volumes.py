@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass, field
 
 from fusion.errors import InvalidInput, Refused
@@ -12,7 +13,7 @@ from fusion.units import MAX_SIZE_BYTES
 from fusion.vm import vm_id
 from fusion.volume_id import VolumeId
 
-#: Most VMs that have one volume.
+#: Most VMs that have one volume, and the number of its partitions.
 MAX_MEMBERS = 32
 
 
@@ -28,6 +29,15 @@ class SharedVolume:
     members: dict[int, Attachment] = field(default_factory=dict)
     ended: dict[int, int] = field(default_factory=dict)
     reservation: Reservation = field(default_factory=Reservation)
+
+
+def free_partition(vm_number: int, taken: Collection[int]) -> int:
+    """Return the number of a partition for the ledger of a VM, of fewer than ``MAX_MEMBERS`` taken.
+
+    A VM that comes back gets the one that it had, unless another VM has that.
+    """
+    numbers = ((vm_number + step) % MAX_MEMBERS for step in range(MAX_MEMBERS))
+    return next(number for number in numbers if number not in taken)
 
 
 def check_may_leave(reservation: Reservation, vm_number: int, members: int) -> None:
@@ -70,6 +80,7 @@ class SharedVolumes:
     def join(self, wanted: Attachment) -> SharedVolume | None:
         """Attach a volume to one more VM; return ``None`` if it is attached in this way already.
 
+        A higher number replaces the attachment of a VM, which keeps its registration.
         Raises ``NotFound``, ``InvalidInput`` and ``Refused``.
         """
         volume_id, vm_number, index, number = wanted
@@ -79,13 +90,14 @@ class SharedVolumes:
         if volume.owner:
             raise Refused(f"volume {volume_id} is attached to VM {vm_id(volume.owner)} alone")
         shared = self.of(volume_id)
-        if shared.members.get(vm_number) == wanted:
+        before = shared.members.get(vm_number)
+        if before == wanted:
             return None
         if number <= shared.ended.get(vm_number, 0):
             raise Refused(f"attachment {number} of volume {volume_id} has ended")
-        if vm_number in shared.members:
+        if before is not None and (before.number > number or before.place != index):
             raise Refused(f"VM {vm_id(vm_number)} has volume {volume_id} already")
-        if self._volumes.get(vm_number, index) is not None:
+        if before is None and self._volumes.get(vm_number, index) is not None:
             raise Refused(f"VM {vm_id(vm_number)} has a volume {index} already")
         self.add(wanted)
         # Late writes of a copy into the volume carry a lower number.
