@@ -65,6 +65,8 @@ class Hooks:
     check_deletable: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if a VM must not have a standby on another host.
     check_standby: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if a VM must not get a shared volume.
+    check_member: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if a copy of a group, sent at a number of its site, is not to be received.
     check_copy: Event[[str, int]] = field(default_factory=Event)
     #: A copy of a group has become complete here; within the transaction.

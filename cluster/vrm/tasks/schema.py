@@ -250,4 +250,11 @@ CREATE UNIQUE INDEX request_ids ON requests (request_id) WHERE request_id != '';
 CREATE TABLE array_layouts (array TEXT PRIMARY KEY, layout BLOB NOT NULL);
 CREATE TABLE closed_datastores (name TEXT PRIMARY KEY, reason TEXT NOT NULL);
 """,
+    # Shared volumes that are on their way to a VM, or from it.
+    """
+CREATE TABLE moving_shares (
+    number INTEGER NOT NULL, place INTEGER NOT NULL, volume BLOB NOT NULL, state TEXT NOT NULL,
+    vm_number INTEGER NOT NULL, PRIMARY KEY (number, place, vm_number)
+);
+""",
 )
