@@ -1,0 +1,1 @@
+"""Checks of the ports, files, certificates and accounts of the emulator itself."""

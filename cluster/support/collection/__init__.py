@@ -1,0 +1,1 @@
+"""One folder with all that explains an incident, and without secrets."""
