@@ -10,7 +10,7 @@ _REQUEST = "end-requested"
 
 def request_end(folder: Path) -> None:
     """Have the relay of the run in ``folder`` shut it down; actors of Ray cannot handle signals."""
-    (folder / _REQUEST).touch()
+    (folder / _REQUEST).touch(0o600)
 
 
 def end_is_requested(folder: Path) -> bool:

@@ -13,6 +13,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.permissions import write_private
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_state import RecordedProcess
 from fusion.errors import FusionError
@@ -31,10 +32,10 @@ class ExperimentBook:
     @contextmanager
     def running(self, name: str) -> Iterator[None]:
         """Record that this process runs the experiment ``name`` during the block."""
-        self._folder.mkdir(exist_ok=True)
+        self._folder.mkdir(mode=0o700, exist_ok=True)
         file = self._folder / f"{os.getpid()}.json"
         draft = file.with_suffix(".new")
-        draft.write_text(json.dumps({"name": name, "owner": asdict(myself("fusion chaos"))}))
+        write_private(draft, json.dumps({"name": name, "owner": asdict(myself("fusion chaos"))}))
         draft.replace(file)
         try:
             yield

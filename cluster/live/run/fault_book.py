@@ -14,6 +14,7 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from urllib.parse import quote, unquote
 
+from cluster.live.run.permissions import write_private
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RecordedProcess, RunState
 from fusion.errors import FusionError, InvalidInput, NotFound
@@ -80,7 +81,7 @@ class FaultBook:
         """Record ``fault`` under a new name; it ends after ``lasts_s`` of wall time (0: never)."""
         began = time.time()
         until = began + lasts_s if lasts_s else 0.0
-        self.folder.mkdir(exist_ok=True)
+        self.folder.mkdir(mode=0o700, exist_ok=True)
         number = 1 + self._last()
         while True:
             name = f"{_PREFIX}{number}"
@@ -91,7 +92,7 @@ class FaultBook:
             except FileExistsError:
                 number += 1
             else:
-                (self.folder / _LAST).write_text(str(number), encoding="utf-8")
+                write_private(self.folder / _LAST, str(number))
                 return written
             finally:
                 draft.unlink()
@@ -147,7 +148,7 @@ class FaultBook:
         return self._marked(fault, _UNPOWERED)
 
     def _mark(self, name: str, kind: str, entity: str) -> None:
-        (self.folder / f"{name}.{kind}-{quote(entity, safe='')}").touch()
+        (self.folder / f"{name}.{kind}-{quote(entity, safe='')}").touch(0o600)
 
     def _marked(self, name: str, kind: str) -> frozenset[str]:
         prefix = f"{name}.{kind}-"
@@ -160,7 +161,7 @@ class FaultBook:
 
     def _draft(self, written: WrittenFault) -> Path:
         draft = self.folder / f"draft-{os.getpid()}"
-        draft.write_text(json.dumps(_record(written), indent=2) + "\n", encoding="utf-8")
+        write_private(draft, json.dumps(_record(written), indent=2) + "\n")
         return draft
 
     def _last(self) -> int:

@@ -11,6 +11,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path
 
+from cluster.live.run.permissions import write_private
 from fusion.errors import FusionError, InvalidInput
 from fusion.faults.kinds import FaultSort
 from fusion.faults.records import from_records, to_records
@@ -40,9 +41,9 @@ class HealedFaults:
             return
         lasts_s = max(until_s - fault.at_s, 0.0) if fault.kind.spec.has_duration else 0.0
         text = json.dumps(to_records((replace(fault, lasts_s=lasts_s),)), indent=2) + "\n"
-        self._folder.mkdir(exist_ok=True)
+        self._folder.mkdir(mode=0o700, exist_ok=True)
         draft = self._folder / f"draft-{os.getpid()}"
-        draft.write_text(text, encoding="utf-8")
+        write_private(draft, text)
         draft.replace(self._folder / f"{name}.json")
         self._file(_number(name) - KEPT).unlink(missing_ok=True)
 

@@ -18,6 +18,13 @@ def create_private(file: Path) -> None:
     make_private(file)
 
 
+def write_private(file: Path, text: str) -> None:
+    """Write a file for its owner only; commands have the umask of their user."""
+    descriptor = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
+    with os.fdopen(descriptor, "w", encoding="utf-8") as opened:
+        opened.write(text)
+
+
 def make_private(file: Path) -> None:
     """Withdraw all permissions on a file or folder from others than its owner, if it exists."""
     with suppress(OSError):  # it has another owner, or was removed meanwhile

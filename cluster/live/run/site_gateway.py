@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
+from cluster.live.run.permissions import create_private
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import RecordedProcess, RunState, find, home
@@ -38,7 +39,9 @@ def start_gateway(run: RunState) -> subprocess.Popen[bytes] | None:
     folders = [each for each in runs_of(home() / other) if other_site(each) == run.datacenter]
     if not folders or not (folders[-1] / f"{GATEWAY}.sqlite").exists():
         return None
-    with (Path(run.folder) / "logs" / f"{GATEWAY}-of-{other}.log").open("ab") as errors:
+    log = Path(run.folder) / "logs" / f"{GATEWAY}-of-{other}.log"
+    create_private(log)
+    with log.open("ab") as errors:
         return subprocess.Popen(
             [sys.executable, "-P", "-m", _PROGRAM, str(folders[-1]), run.datacenter],
             stdin=subprocess.DEVNULL,

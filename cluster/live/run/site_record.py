@@ -11,6 +11,8 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from cluster.live.run.permissions import write_private
+
 _FILE = "site.json"
 
 
@@ -45,7 +47,7 @@ def update_site_record(folder: str | Path, **changes: Any) -> None:
     """Change fields of the record atomically."""
     record = replace(site_record(folder), **changes)
     fresh = Path(folder) / f"{_FILE}.{os.getpid()}"
-    fresh.write_text(json.dumps(asdict(record)) + "\n", encoding="utf-8")
+    write_private(fresh, json.dumps(asdict(record)) + "\n")
     fresh.replace(Path(folder) / _FILE)
 
 

@@ -11,7 +11,7 @@ import resource
 import threading
 from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from typing import Any, TypeVar
 
 import structlog
@@ -101,6 +101,7 @@ class RelayActor(WatchedActor):
             folder=str(self._folder),
             launcher=self.describe_start().process,
             launched_by=plan.state.launcher.pid if plan.place.was_launched_here else 0,
+            tls=asdict(plan.tls) if plan.tls else {},
         )
         return start_role(self._name, lambda: Relay(plan, state, with_supervisor))
 
