@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 from cluster.agent.host.host_group import HostGroup
 from cluster.agent.host.notices import NoticeQueue
 from cluster.clock import Clock
+from cluster.hooks import Event
 from fusion.errors import FusionError
 
 T = TypeVar("T")
@@ -35,6 +36,10 @@ class Background:
         self._clock = clock
         self._interval_s = interval_s
         self._tasks: asyncio.TaskGroup | None = None
+        #: Called with the description of each unexpected error, the error, and its host or "".
+        self.on_error = Event[[str, BaseException, str]]()
+        #: Called with an error that ends the process after all.
+        self.on_fatal_error = Event[[BaseException]]()
 
     def run_in(self, tasks: asyncio.TaskGroup) -> None:
         """Let ``tasks`` own all work that starts from now on."""
@@ -63,6 +68,7 @@ class Background:
         """
         cause = _first_cause(error)
         reason = f"{what} failed unexpectedly: {type(cause).__name__}: {cause}"
+        self.on_error(reason, error, host)
         # This also fails a simulated run, so that no unexpected error goes unnoticed there.
         handle = asyncio.get_running_loop().call_exception_handler
         handle({"message": reason, "exception": error})

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from cluster.agent.host.schedule import Signal
+from cluster.hooks import Event
 
 _NEVER = (0, -math.inf)
 
@@ -38,6 +39,9 @@ class Connectivity:
         self.vrm_silence_possible = Signal()
         #: Hosts that reach neither VRM, nor peers, nor arbiter, by incarnation; their own decision.
         self.isolated: dict[str, int] = {}
+        #: Called with the instant of each answer of the VRM, and with each peer that answers.
+        self.on_vrm_answer = Event[[float]]()
+        self.on_peer_answer = Event[[str]]()
 
     @property
     def vrm_silent_from_s(self) -> float:
@@ -48,6 +52,10 @@ class Connectivity:
         """Note a call to the VRM; the next one is not before ``again_s``."""
         if self.vrm_answered_s + self._silence_s <= again_s:
             self.vrm_silence_possible.set()
+
+    def note_vrm_answer(self, now_s: float) -> None:
+        self.vrm_answered_s = now_s
+        self.on_vrm_answer(now_s)
 
     def note_answer(self, array: str, host: str, incarnation: int, sent_s: float) -> None:
         """Note that ``array`` answered a message that ``host`` sent at ``sent_s``, in any order."""

@@ -9,6 +9,7 @@ from typing import Protocol
 import structlog
 
 from cluster.agent.host.host_clocks import HostClocks
+from cluster.hooks import Event
 from cluster.rpc.v1 import registry_pb2
 
 log = structlog.get_logger()
@@ -28,6 +29,8 @@ class NoticeQueue:
         self._counts = counts
         self._notices: deque[tuple[int, registry_pb2.Notice]] = deque(maxlen=kept)
         self._last = 0
+        #: Called with each new notice.
+        self.on_notice = Event[[registry_pb2.Notice]]()
 
     def add(
         self,
@@ -51,6 +54,7 @@ class NoticeQueue:
             host_time_s=host_time_s,
         )
         self._notices.append((self._last, notice))
+        self.on_notice(notice)
 
     def pending(self, hosts: Collection[str]) -> tuple[int, list[registry_pb2.Notice]]:
         """Return the notices about ``hosts``, and the number to pass to ``acknowledge``."""

@@ -105,6 +105,7 @@ class IsolationMonitor:
             await stub.Ping(arbiter_pb2.PingRequest(), timeout=self._interval_s)
         except (grpc.aio.AioRpcError, NotFound):
             return False
+        self._connectivity.on_peer_answer(peer)
         return True
 
     def _decide(self, *, peers: Mapping[str, bool], arbiter: bool) -> None:

@@ -12,6 +12,7 @@ from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import RunFailed, VirtualLoop
 from cluster.simulated.time.party import PARTY, Party
+from cluster.simulated.world.box_files import SimulatedBoxFiles
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.errors import FusionError
 
@@ -25,6 +26,7 @@ class SimulatedProcess:
         self.clock = SimulatedClock(fabric.loop)
         self.network = SimulatedNetwork(fabric, name)
         self.stores = SimulatedStores(disk)
+        self.box_files = SimulatedBoxFiles(name, disk, self.clock)
         #: Further networks, which end with the process.
         self.networks: list[SimulatedNetwork] = []
         self._fabric = fabric
@@ -67,12 +69,14 @@ class SimulatedProcess:
 
     def hang(self) -> None:
         """Act as SIGSTOP: the process lives, its connections stand, and none of its code runs."""
+        self.box_files.hang()
         self._loop.freeze(self.party)
         self._fabric.population += 1
         self._fabric.watch_silence()
 
     def wake(self) -> None:
         """Act as SIGCONT: the process continues with everything that it had queued."""
+        self.box_files.wake()
         self._loop.thaw(self.party)
         self._fabric.population += 1
 
@@ -86,6 +90,7 @@ class SimulatedProcess:
             network.cut()
         self.clock.cut()
         self.stores.cut()
+        self.box_files.cut()
         self._fabric.end_party(self.party, self.name)
         self._loop.end_party(self.party)
         self._set_serving(False)

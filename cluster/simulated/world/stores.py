@@ -14,6 +14,7 @@ class MemoryDisk:
 
     def __init__(self) -> None:
         self.images: dict[str, bytes] = {}
+        self.black_boxes: dict[str, list[bytes]] = {}  # journals by process or host, oldest first
         self.full = False
         self.boots = 0  # restarts of its machine
 
@@ -97,6 +98,7 @@ class SimulatedStores:
     def wipe(self) -> None:
         """Remove all data from the disk, as the loss of its machine does."""
         self._disk.images.clear()
+        self._disk.black_boxes.clear()
         self._disk.full = False
 
     def cut(self) -> None:

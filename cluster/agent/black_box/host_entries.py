@@ -1,0 +1,101 @@
+"""Entries about hosts and their VMs, which are made only for hosts that have changed."""
+
+from __future__ import annotations
+
+import math
+import zlib
+from collections import deque
+from collections.abc import Iterable, Sequence
+
+import numpy as np
+
+from cluster.agent.host.view_diff import changed_vms
+from cluster.agent.vms.vm_copies import VmCopies
+from cluster.black_boxes.journal import NEVER, Journal
+from fusion.fleet.view import FleetView
+
+#: Share of the hosts whose entries may be out of a window before all are compressed again.
+_OUTDATED = 0.125
+
+
+def changed_hosts(before: FleetView, after: FleetView) -> Iterable[int]:
+    """Return the rows of hosts in which more than loads may differ."""
+    old, new = before.hosts, after.hosts
+    if len(new.names) == 1:
+        return (0,)
+    changed = (
+        (old.on != new.on)
+        | (old.cpu_capacity_mhz != new.cpu_capacity_mhz)
+        | (old.memory_bytes != new.memory_bytes)
+        | (old.memory_used_bytes != new.memory_used_bytes)
+    )
+    moved = new.first_vm - old.first_vm
+    changed |= moved[1:] != moved[:-1]
+    changed[after.vms.host_row[changed_vms(before, after)]] = True
+    return np.flatnonzero(changed).tolist()  # type: ignore[no-any-return]
+
+
+def describe(
+    entry: Journal.Host, view: FleetView, row: int, copies: VmCopies, arrays: Sequence[str]
+) -> None:
+    """Enter the host in ``row`` of ``view``, and its VMs."""
+    hosts, vms = view.hosts, view.vms
+    name = entry.name = hosts.names[row]
+    entry.row = row
+    entry.cpu_capacity_mhz = hosts.cpu_capacity_mhz.item(row)
+    entry.memory_bytes = max(0, hosts.memory_bytes.item(row))
+    entry.memory_used_bytes = hosts.memory_used_bytes.item(row)
+    own = slice(hosts.first_vm.item(row), hosts.first_vm.item(row + 1))
+    numbers = vms.number[own].tolist()
+    if not numbers:
+        return
+    found = [copies.get(name, number) for number in numbers]
+    entry.vm_number.extend(numbers)
+    entry.vm_name.extend(vms.names[own])
+    entry.vm_state = bytes(vms.state[own].tolist())
+    entry.vm_epoch.extend([copy.epoch if copy else 0 for copy in found])
+    if arrays:
+        entry.lease_until_s.extend(
+            [copy.until_s.get(one, NEVER) if copy else NEVER for copy in found for one in arrays]
+        )
+
+
+class HostEntries:
+    """Encoded entries within a window, after the last earlier one of each host.
+
+    The earlier ones are compressed, since each renewal carries them.
+    """
+
+    def __init__(self, hosts: int) -> None:
+        self._slack = int(_OUTDATED * hosts)
+        self._recent: deque[tuple[float, int, bytes]] = deque()
+        self._older: dict[int, bytes] = {}  # by row
+        self._compressed: bytes | None = None
+        self._encoded = b""
+        self._valid_until_s = -math.inf  # for windows that begin no later
+
+    def add(self, entries: Iterable[tuple[float, int, bytes]], from_s: float) -> None:
+        """Add entries with instant and row; the window begins at ``from_s`` by now."""
+        self._recent.extend(entries)
+        self._move_on(from_s)
+
+    def encoded(self, from_s: float) -> bytes:
+        """Return the part of a journal that begins at ``from_s``."""
+        if from_s > self._valid_until_s:
+            self._move_on(from_s)
+            if self._compressed is None:
+                older = zlib.compress(b"".join(self._older.values()), 1) if self._older else b""
+                self._compressed = Journal(older_hosts=older).SerializeToString()
+            self._encoded = b"".join([self._compressed, *(entry for _, _, entry in self._recent)])
+            self._valid_until_s = self._outdated_s()
+        return self._encoded
+
+    def _move_on(self, from_s: float) -> None:
+        self._valid_until_s = -math.inf
+        if from_s > self._outdated_s():
+            self._compressed = None
+            while self._recent and self._recent[0][0] < from_s:
+                _, row, self._older[row] = self._recent.popleft()
+
+    def _outdated_s(self) -> float:
+        return self._recent[self._slack][0] if len(self._recent) > self._slack else math.inf
