@@ -10,6 +10,7 @@ import grpc
 import structlog
 
 from cluster.agent import vm_network
+from cluster.agent.black_box import build as black_box
 from cluster.agent.fault_tolerance.pairs import AgentPairs
 from cluster.agent.fault_tolerance.stream import follow_over
 from cluster.agent.guest_faults.guest_watch import GuestWatch
@@ -51,6 +52,7 @@ from cluster.agent.vms.starter import DomainStarter
 from cluster.agent.vms.vm_copies import VmCopies
 from cluster.agent.vms.volume_opening import VolumeOpener
 from cluster.agent.vms.volume_plugging import VolumePlugger
+from cluster.box_files import BoxFiles
 from cluster.clock import Clock
 from cluster.metrics.agent import AgentCounters
 from cluster.network import Network, Plane, Stubs
@@ -79,7 +81,7 @@ class Agent:
     ``hosts`` come with their incarnation, 0 where powered off. Hosts keep running without a VRM.
     Regular heartbeats begin ``first_heartbeat_s`` after the first registration. ``view_now`` and
     ``counters`` may be read from any thread: metrics do (``cluster.metrics.hosts``,
-    ``cluster.metrics.agent``).
+    ``cluster.metrics.agent``). Without ``box_files``, the hosts have no black box.
     """
 
     def __init__(
@@ -93,6 +95,7 @@ class Agent:
         network: Network,
         surroundings: Surroundings = NOTHING_AROUND,
         first_heartbeat_s: float = 0.0,
+        box_files: BoxFiles | None = None,
     ) -> None:
         self.counters = AgentCounters()
         names = [spec.name for spec, _ in hosts]
@@ -143,6 +146,20 @@ class Agent:
             background=background,
         )
         self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
+        if box_files is not None:
+            black_box.build(
+                box_files,
+                self._host_group,
+                copies=self.copies,
+                renewals=self._renewals,
+                connectivity=connectivity,
+                notices=notices,
+                background=background,
+                services=self.services,
+                arrays=surroundings.arrays,
+                tick_s=tick_s,
+                clock=clock,
+            )
         reclaim = MemoryReclaim(self._host_group, self.copies, dated)
         GuestWatch(self._host_group, self.copies, dated)
         self._renewals.on_silence.follow(reclaim.note_silence)
@@ -439,6 +456,9 @@ class Agent:
                     self._keep_leases()
                 self._vm_network.keep_running()
                 serving()
+        except Exception as error:
+            self._background.on_fatal_error(error)
+            raise
         finally:
             self._requests.commands.cancel()
             await server.stop()

@@ -18,6 +18,7 @@ from cluster.metrics.storage import ArrayMetrics, ArrayView, OperationCounts
 from cluster.network import Network, Plane
 from cluster.role import Endpoint
 from cluster.rpc.services import add_services
+from cluster.storage.black_boxes import ArrayBlackBoxes
 from cluster.storage.channels import Channels
 from cluster.storage.content_service import ContentService
 from cluster.storage.controller import Controller
@@ -176,11 +177,13 @@ class StorageArray:
         )
         guest_loads = GuestLoads(self._spec, self._lease_s, self._queue)
         controller.epoch_followers.append(guest_loads.load.forget)
+        black_boxes = ArrayBlackBoxes(self._spec.name)
         service = StorageService(
             controller=controller,
             channels=channels,
             queue=self._queue,
             guest_loads=guest_loads,
+            black_boxes=black_boxes,
             counts=self._counts,
             lease_s=self._lease_s,
             up_s=up_s,
@@ -196,6 +199,7 @@ class StorageArray:
         shared = SharedService(controller, by_identity, channels, self._counts, self._clock)
 
         def register(grpc_server: grpc.aio.Server) -> None:
+            add_services(grpc_server, black_boxes)
             add_services(grpc_server, layouts)
             add_services(grpc_server, service, images, snapshots, contents, volumes, shared)
 

@@ -16,6 +16,7 @@ from cluster.rpc.columns import check_lengths
 from cluster.rpc.errors import streaming, unary
 from cluster.rpc.v1 import storage_pb2 as pb
 from cluster.rpc.v1 import storage_pb2_grpc
+from cluster.storage.black_boxes import ArrayBlackBoxes
 from cluster.storage.channels import Channels
 from cluster.storage.controller import Controller
 from cluster.storage.guest_loads import GuestLoads, nearly_full
@@ -63,6 +64,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         channels: Channels,
         queue: ServiceQueue,
         guest_loads: GuestLoads,
+        black_boxes: ArrayBlackBoxes,
         counts: OperationCounts,
         lease_s: float,
         up_s: float,
@@ -72,6 +74,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         self._channels = channels
         self._queue = queue
         self._guest_loads = guest_loads
+        self._black_boxes = black_boxes
         self._counts = counts
         self._lease_s = lease_s
         self._up_s = up_s
@@ -197,6 +200,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
     async def Renew(self, request: pb.RenewRequest) -> pb.RenewReply:
         now_s, hosts = self._clock.now(), request.host[:]
         loads = self._guest_loads.take_from(request)
+        black_box = self._black_boxes.take_from(request)
         full = [each.name for each in self._controller.volumes.datastores if each.full]
         reply = self._grant_same(request, hosts, full, now_s)
         if reply is None:
@@ -204,6 +208,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         reply.disk_level = self._guest_loads.replace(loads, reply.barred, now_s)
         reply.overloaded = self._guest_loads.overloaded
         reply.nearly_full[:] = nearly_full(self._controller.volumes)
+        self._black_boxes.keep(black_box, request, reply)
         touch = self._controller.heartbeats.touch
         for host, incarnation, isolated in zip(
             hosts, request.incarnation, request.isolated, strict=True

@@ -30,10 +30,13 @@ class VmCopies:
         self._newest: dict[int, VmCopy] = {}
         self._frozen: list[VmCopy] = []
         self._undecided: dict[VmCopy, asyncio.Event] = {}  # copies during a hand-over
+        #: Hosts whose copies got other epochs or arrays, with the instant; the black box clears it.
+        self.revised: dict[str, float] = {}
 
     def add(self, copy: VmCopy) -> None:
         """Add the copy of a VM that a host received, within the change that makes its domain."""
         self._table.add(copy)
+        self.revised[copy.host] = self._clock.now()
 
     def get(self, host: str, vm: int) -> VmCopy | None:
         """Return the copy of VM number ``vm`` on ``host``, which may have stopped."""
@@ -168,6 +171,7 @@ class VmCopies:
     ) -> None:
         """Give a copy these volumes; ``until_s`` has the leases on arrays that it did not use."""
         copy.set_volumes(volumes, until_s)
+        self.revised[copy.host] = self._clock.now()
         self._states = None  # so that renewals name its arrays
 
     def set_gate(self, copy: VmCopy, gate: OutputGate | None) -> None:
@@ -185,6 +189,7 @@ class VmCopies:
         """
         copy.epoch = epoch
         copy.extend_lease(array, until_s)
+        self.revised[copy.host] = self._clock.now()
         self._states = None  # compute the newest epochs again
         if copy.leased(self._clock.now()):
             self.unfreeze([copy], FreezeCause.LEASE, "its lease was renewed")

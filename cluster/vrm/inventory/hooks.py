@@ -55,6 +55,8 @@ class Hooks:
     serving: Event[[]] = field(default_factory=Event)
     #: A host is ready for VMs, and to be sent what it has missed.
     host_ready: Event[[Host]] = field(default_factory=Event)
+    #: A host was found dead; within the transaction, before its VMs are taken.
+    host_dead: Event[[Host]] = field(default_factory=Event)
     #: VMs were added, or their specifications changed.
     vms_specified: Event[[Sequence[Vm]]] = field(default_factory=Event)
     #: Conditions that no event ends are to be looked at, for alarms.

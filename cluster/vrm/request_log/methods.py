@@ -51,6 +51,7 @@ QUESTIONS = frozenset(
             "Alarms": "ListAlarms WatchAlarms ListThresholds",
             "Annotations": "ListAnnotations WaitForStates",
             "Balancing": "GetBalancing ListRecommendations",
+            "BlackBoxes": "ReadBlackBoxes",
             "Datastores": "ListLayouts",
             "Devices": "ListGpus",
             "FaultTolerance": "PlanProtection ListPairs",

@@ -257,4 +257,8 @@ CREATE TABLE moving_shares (
     vm_number INTEGER NOT NULL, PRIMARY KEY (number, place, vm_number)
 );
 """,
+    # Losses of hosts with their black boxes, as messages.
+    """
+CREATE TABLE black_boxes (number INTEGER PRIMARY KEY, host TEXT NOT NULL, copy BLOB NOT NULL);
+""",
 )
