@@ -6,18 +6,24 @@ from collections import Counter
 from collections.abc import Sequence
 
 from cluster.datacenter_file.expansion.plan import HostPlan, Mistakes, VmPlan
-from cluster.datacenter_file.expansion.storage_expansion import lease_and_renewal_s, named, volumes
+from cluster.datacenter_file.expansion.storage_expansion import (
+    datastores,
+    lease_and_renewal_s,
+    named,
+    volumes,
+)
 from cluster.datacenter_file.schema import storage_schema as shape
 from cluster.datacenter_file.schema.mistakes import did_you_mean
 from cluster.datacenter_file.schema.schema import DatacenterFile, Heartbeat
-from fusion import spec
+from fusion import plausible, spec
+from fusion.errors import InvalidInput
 from fusion.policy.availability.failover_times import (
     LEAST_RENEWALS,
     timeout_s,
     tolerates_late_heartbeat,
     tolerates_lost_renewal,
 )
-from fusion.units import format_duration, format_size
+from fusion.units import MAX_SIZE_BYTES, format_duration, format_size
 from fusion.vm_rules import volume_violations
 
 
@@ -64,7 +70,7 @@ def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
 
 def _check_arrays(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
     taken = {name: plan.place for plan in hosts for name in plan.names}
-    datastores: dict[str, str] = {}
+    places: dict[str, str] = {}  # of datastores
     for index, entry in enumerate(file.storage.arrays):
         place = f"storage.arrays[{index}]"
         if entry.name in taken:
@@ -73,14 +79,43 @@ def _check_arrays(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
                 f"{entry.name!r} is also the name of {taken[entry.name]}; choose another name",
             )
         taken.setdefault(entry.name, place)
+        _check_devices(entry, place, mistakes)
         for row, datastore in enumerate(entry.datastores):
             spot = f"{place}.datastores[{row}]"
-            first = datastores.setdefault(datastore.name, spot)
+            first = places.setdefault(datastore.name, spot)
             if first != spot:
                 mistakes.add(
                     f"{spot}.name",
                     f"{datastore.name!r} is also the name of {first}; choose another name",
                 )
+
+
+def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
+    """Check that each device of a datastore is on its array, and has no other datastore."""
+    rows: dict[str, int] = {}
+    for row, device in enumerate(entry.devices):
+        if rows.setdefault(device.name, row) != row:
+            mistakes.add(
+                f"{place}.devices[{row}].name",
+                f"{device.name!r} is also the name of {place}.devices[{rows[device.name]}]; "
+                "choose another name",
+            )
+    users: dict[str, str] = {}
+    for row, datastore in enumerate(datastores(entry)):
+        spot = f"{place}.datastores[{row}].devices"
+        for index, name in enumerate(datastore.devices):
+            if name not in rows:
+                hint = did_you_mean(name, list(rows), "there is") if rows else "list its devices"
+                sentence = f"{name!r} is not a device of array {entry.name}; {hint}"
+                mistakes.add(f"{spot}[{index}]", sentence)
+            elif name in users:
+                sentence = f"{name} belongs to datastore {users[name]} already; choose a free one"
+                mistakes.add(f"{spot}[{index}]", sentence)
+            users.setdefault(name, datastore.name)
+        try:
+            plausible.DATASTORE.check(datastore.capacity_bytes)
+        except InvalidInput as problem:
+            mistakes.add(spot, str(problem))
 
 
 def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> None:
@@ -183,7 +218,7 @@ def _check_spare_hosts(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes
 
 def _capacities(storage: shape.Storage) -> dict[str, int]:
     return {
-        datastore.name: datastore.capacity
+        datastore.name: datastore.capacity_bytes or MAX_SIZE_BYTES  # unknown devices
         for entry in storage.arrays
-        for datastore in entry.datastores
+        for datastore in datastores(entry)
     }

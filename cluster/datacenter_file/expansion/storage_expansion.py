@@ -38,12 +38,24 @@ def lease_and_renewal_s(file: schema.DatacenterFile) -> tuple[float, float]:
 def array(entry: shape.Array, storage: shape.Storage) -> spec.ArraySpec:
     return spec.ArraySpec(
         name=entry.name,
-        datastores=tuple(
-            spec.DatastoreSpec(datastore.name, datastore.capacity) for datastore in entry.datastores
-        ),
+        datastores=datastores(entry),
         iops=entry.iops,
         service_s=entry.service_time,
         standby=storage.standby if entry.standby is None else entry.standby,
+        devices=tuple(spec.DeviceSpec(device.name, device.size) for device in entry.devices),
+    )
+
+
+def datastores(entry: shape.Array) -> tuple[spec.DatastoreSpec, ...]:
+    """Return the datastores of an array. Unknown devices, which a check reports, have no size."""
+    sizes = {device.name: device.size for device in entry.devices}
+    return tuple(
+        spec.DatastoreSpec(
+            each.name,
+            each.capacity or sum(sizes.get(device, 0) for device in each.devices),
+            tuple(each.devices),
+        )
+        for each in entry.datastores
     )
 
 

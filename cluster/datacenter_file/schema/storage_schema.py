@@ -27,9 +27,23 @@ from fusion.spec import GIB
 DEFAULT_VOLUME_BYTES = spec.DEFAULT_VOLUME_BYTES
 
 
+class Device(Entry):
+    name: Name
+    size: Capacity
+
+
 class Datastore(Entry):
     name: Name
-    capacity: Capacity
+    capacity: Capacity | None = None
+    devices: Annotated[list[Name], Before(listed), Limits(1)] = []
+
+    def check(self) -> None:
+        if self.capacity is None and not self.devices:
+            raise InvalidInput(
+                "capacity is missing; write for example capacity: 10TiB, or devices: [lun-1]"
+            )
+        if self.capacity is not None and self.devices:
+            raise InvalidInput("a datastore on devices has their size; leave out capacity")
 
 
 class Array(Entry):
@@ -37,6 +51,7 @@ class Array(Entry):
     iops: Annotated[Number, Limits(above=0)] = spec.ArraySpec("", ()).iops
     service_time: Duration = spec.ArraySpec("", ()).service_s
     standby: bool | None = None
+    devices: Annotated[list[Device], Limits(0, 4_096)] = []
     datastores: Annotated[list[Datastore], Limits(1)]
 
 

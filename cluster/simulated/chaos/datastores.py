@@ -2,55 +2,59 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import Context
 
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.storage.array import StorageArray
 from fusion.faults.parameters import DatastoreFill
 from fusion.faults.schedule import Fault
 
 
 class SimulatedDatastoreFaults:
-    """Ballast in datastores. Of several faults of one datastore the largest counts."""
+    """Ballast in datastores. Of several faults of one datastore the largest counts.
+
+    Percentages are of the capacity at the beginning of a fault, so that later growth stays free.
+    """
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
-        self._array_of = {
-            datastore.name: array.name
-            for array in world.datacenter.arrays
-            for datastore in array.datastores
-        }
-        self._percents: dict[str, list[float]] = {}
+        self._fills: dict[str, list[tuple[float, float]]] = {}  # percent and beginning
 
     @contextmanager
     def under(self, fault: Fault) -> Iterator[None]:
         """Fill the datastores within the block, and remove the ballast afterwards."""
         assert isinstance(fault.parameters, DatastoreFill)
-        percent = fault.parameters.percent
+        fill = fault.parameters.percent, self._world.loop.time()
         for name in fault.targets:
-            self._percents.setdefault(name, []).append(percent)
-            self._fill(name)
+            self._fills.setdefault(name, []).append(fill)
+            self._fill(name, self._world.arrays)
         yield
         for name in fault.targets:
-            self._percents[name].remove(percent)
-            self._fill(name)
+            self._fills[name].remove(fill)
+            self._fill(name, self._world.arrays)
 
     def refill(self, arrays: Sequence[str]) -> None:
         """Fill the datastores of ``arrays`` again: a restart has removed the ballast."""
-        for name, percents in self._percents.items():
-            if percents and self._array_of[name] in arrays:
-                self._fill(name)
+        for name, fills in self._fills.items():
+            if fills:
+                self._fill(name, arrays)
 
-    def _fill(self, name: str) -> None:
-        """Set the ballast within the process of the array; if it hangs, after it continues."""
-        array = self._array_of[name]
-        process = self._world.array_process(array)
-        if process is None:
-            return
-        context = Context()
-        context.run(PARTY.set, process.party)
-        percent = max(self._percents[name], default=0.0)
-        role = self._world.arrays[array]
-        self._world.loop.call_soon(role.fill, name, percent, context=context)
+    def _fill(self, name: str, arrays: Iterable[str]) -> None:
+        """Set the ballast within the process of the array; if it hangs, after it continues.
+
+        Only an array that runs has its present datastores, so each one looks for it.
+        """
+        for array in arrays:
+            if (process := self._world.array_process(array)) is not None:
+                context = Context()
+                context.run(PARTY.set, process.party)
+                role, fills = self._world.arrays[array], tuple(self._fills[name])
+                self._world.loop.call_soon(_fill, role, name, fills, context=context)
+
+
+def _fill(array: StorageArray, name: str, fills: Sequence[tuple[float, float]]) -> None:
+    percents = (percent * array.former_share(name, since_s) for percent, since_s in fills)
+    array.fill(name, max(percents, default=0.0))
