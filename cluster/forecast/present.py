@@ -13,12 +13,13 @@ from cluster.forecast.reading import Reading
 from cluster.forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.rpc import convert
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
+from cluster.rpc.layouts import with_layout
 from cluster.rpc.v1 import network_pb2, registry_pb2, vrm_pb2
 from fusion.faults.kinds import FaultKind, PartyRole
 from fusion.faults.schedule import Fault
 from fusion.host import HostState
 from fusion.names import format_names
-from fusion.spec import Datacenter, HostSpec, PlannedVm
+from fusion.spec import ArraySpec, Datacenter, HostSpec, PlannedVm
 from fusion.vm import VmState
 
 #: States of hosts that do not report. They may have died just now.
@@ -103,6 +104,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
         return replace(
             launched,
             clusters=clusters,
+            arrays=tuple(_array(array, reading) for array in launched.arrays),
             hosts=tuple(_hosts(launched.hosts, status.hosts, off)),
             vms=(*placed, *coming),
             faults=None,
@@ -119,6 +121,13 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
         faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
         left_out=(*map(_presumed, deaths), *_left_out(reading, faults)),
     )
+
+
+def _array(launched: ArraySpec, reading: Reading) -> ArraySpec:
+    """Return an array as if it had been launched with its present devices and datastores."""
+    layouts = (with_layout(launched, e) for e in reading.layouts if e.array == launched.name)
+    array = next(layouts, launched)
+    return replace(array, datastores=tuple(replace(e, expansions=()) for e in array.datastores))
 
 
 def _still_acting(active: ActiveFault, dying: AbstractSet[str]) -> ActiveFault | None:

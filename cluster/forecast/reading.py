@@ -13,6 +13,8 @@ from cluster.parties import VRM
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
+from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from fusion.errors import FusionError
 
@@ -32,6 +34,7 @@ class Reading:
     failovers: Sequence[pb.Failover]  # under way
     network: network_pb2.GetNetworkResponse | None = None
     ports: Sequence[network_pb2.PortStatus] = ()
+    layouts: Sequence[ArrayLayout] = ()
 
 
 async def read(network: Network, *, switched: bool) -> Reading:
@@ -41,19 +44,20 @@ async def read(network: Network, *, switched: bool) -> Reading:
     rules = balancing_pb2_grpc.PlacementRulesStub(channel)
     switch = network_pb2_grpc.NetworksStub(channel)
     try:
-        status, ruled, lost = await asyncio.gather(
+        status, ruled, lost, layouts = await asyncio.gather(
             vrm.GetStatus(pb.GetStatusRequest(), timeout=ANSWER_S),
             rules.ListRules(balancing_pb2.ListRulesRequest(), timeout=ANSWER_S),
             vrm.ListFailovers(pb.ListFailoversQuery(), timeout=ANSWER_S),
+            _layouts(channel),
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
         if not switched:
-            return Reading(status, ruled.rules, failovers)
+            return Reading(status, ruled.rules, failovers, layouts=layouts)
         config, ports = await asyncio.gather(
             switch.GetNetwork(network_pb2.GetNetworkRequest(), timeout=ANSWER_S),
             switch.ListPorts(network_pb2.ListPortsRequest(), timeout=ANSWER_S),
         )
-        return Reading(status, ruled.rules, failovers, config, ports.ports)
+        return Reading(status, ruled.rules, failovers, config, ports.ports, layouts)
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(
@@ -61,3 +65,14 @@ async def read(network: Network, *, switched: bool) -> Reading:
                 "'fusion status' shows it"
             ) from failure
         raise error_of(failure) from failure
+
+
+async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:
+    """Return the layouts of the arrays; none from an older VRM, where they never change."""
+    try:
+        answer = await DatastoresStub(channel).ListLayouts(ListLayoutsQuery(), timeout=ANSWER_S)
+    except grpc.aio.AioRpcError as failure:
+        if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
+            return ()
+        raise
+    return list(answer.arrays)

@@ -117,6 +117,7 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
                     allocated_bytes=use.allocated_bytes,
                     provisioned_bytes=use.provisioned_bytes,
                     volumes=use.volumes,
+                    swap_bytes=use.swap_bytes,
                 )
                 for use in self._controller.volumes.use()
             ],

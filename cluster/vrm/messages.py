@@ -260,32 +260,28 @@ def migration_answer(migration: Migration) -> vrm_pb2.MigrationRecord:
 
 
 def datastore_answers(
-    array: ArraySpec, reply: storage_pb2.ListDatastoresReply | None
+    array: ArraySpec, reply: storage_pb2.ListDatastoresReply | None, closed: Mapping[str, str]
 ) -> list[vrm_pb2.Datastore]:
-    """Return the datastores of ``array``; without a reply, only their capacities."""
-    if reply is None:
-        return [
-            vrm_pb2.Datastore(
-                name=each.name,
-                array=array.name,
-                capacity_bytes=each.capacity_bytes,
-                nearly_full=NEARLY_FULL,
-            )
-            for each in array.datastores
-        ]
-    return [
-        vrm_pb2.Datastore(
+    """Return the datastores of ``array``; without a reply, nothing about their use."""
+    uses = {} if reply is None else {each.name: each for each in reply.datastores}
+    answers = []
+    for each in array.datastores:
+        answer = vrm_pb2.Datastore(
             name=each.name,
             array=array.name,
-            reachable=True,
+            reachable=reply is not None,
             capacity_bytes=each.capacity_bytes,
-            allocated_bytes=each.allocated_bytes,
-            provisioned_bytes=each.provisioned_bytes,
-            volumes=each.volumes,
             nearly_full=NEARLY_FULL,
+            devices=each.devices,
+            expansions=len(each.expansions),
+            closed=closed.get(each.name, ""),
         )
-        for each in reply.datastores
-    ]
+        if (use := uses.get(each.name)) is not None:
+            answer.capacity_bytes, answer.volumes = use.capacity_bytes, use.volumes
+            answer.allocated_bytes, answer.swap_bytes = use.allocated_bytes, use.swap_bytes
+            answer.provisioned_bytes = use.provisioned_bytes
+        answers.append(answer)
+    return answers
 
 
 def event_answer(event: Event) -> vrm_pb2.Event:

@@ -22,6 +22,8 @@ from cluster.parties import VRM
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.datastores_pb2 import ListLayoutsQuery
+from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.experiment.selection import Parties
@@ -54,6 +56,7 @@ class FaultService:
     def __init__(self, run: RunState, network: Network) -> None:
         self._run = run
         self._vrm = VrmStub(network.channel(VRM))
+        self._datastores = DatastoresStub(network.channel(VRM))
         self._owned = LiveInjector(run, network)
         self._lasting = LiveInjector(run, network, ownerless=True)
         self._vms: list[RunningVm] | None = None
@@ -90,7 +93,18 @@ class FaultService:
         if PartyRole.VM in kind.spec.targets:
             names = {**parties.names, PartyRole.VM: await self._names_of_vms()}
             parties = replace(parties, names=names)
+        if PartyRole.DATASTORE in kind.spec.targets:
+            names = {**parties.names, PartyRole.DATASTORE: await self._names_of_datastores()}
+            parties = replace(parties, names=names)
         return chosen_fault(kind, targets, lasts_s, parameters, parties)
+
+    async def _names_of_datastores(self) -> tuple[str, ...]:
+        """Return the names of all datastores; without the VRM, those of the launch."""
+        try:
+            answer = await self._datastores.ListLayouts(ListLayoutsQuery(), timeout=ANSWER_S)
+        except grpc.aio.AioRpcError:
+            return self.parties.names[PartyRole.DATASTORE]
+        return tuple(each.name for array in answer.arrays for each in array.datastores)
 
     async def _names_of_vms(self) -> tuple[str, ...]:
         """Return the names of all VMs; without the VRM, those of the launch."""

@@ -14,6 +14,8 @@ from cluster.simulated.network.serving import Handlers
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.storage.inspection import ArrayInspection
 from cluster.vrm import messages
+from cluster.vrm.agents.datastore_log import DatastoreLog
+from fusion.storage.catalog import Catalog
 
 Request = TypeVar("Request")
 Reply = TypeVar("Reply")
@@ -47,7 +49,10 @@ class ArrayAnswers:
 
     def _list_datastores(self, _: vrm_pb2.ListDatastoresQuery) -> vrm_pb2.ListDatastoresAnswer:
         answer, there = vrm_pb2.ListDatastoresAnswer(), dict(self._answering())
-        for spec in self._world.datacenter.arrays:
+        vrm = self._world.vrm_facts
+        launched = self._world.datacenter.arrays
+        catalog = Catalog(launched) if vrm is None else vrm.part(DatastoreLog).catalog
+        for spec in catalog.arrays.values():
             facts, reply = there.get(spec.name), None
             if facts is not None:
                 reply = storage_pb2.ListDatastoresReply()
@@ -58,8 +63,9 @@ class ArrayAnswers:
                         allocated_bytes=use.allocated_bytes,
                         provisioned_bytes=use.provisioned_bytes,
                         volumes=use.volumes,
+                        swap_bytes=use.swap_bytes,
                     )
-            answer.datastores.extend(messages.datastore_answers(spec, reply))
+            answer.datastores.extend(messages.datastore_answers(spec, reply, catalog.closed))
         return answer
 
     def _list_volumes(self, request: volumes_pb2.ListVolumesQuery) -> volumes_pb2.ListVolumesAnswer:

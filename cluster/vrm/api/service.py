@@ -394,11 +394,12 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         )
 
     async def _datastores(self, array: str) -> list[vrm_pb2.Datastore]:
-        spec = self._arrays.specs[array]
         try:
-            return messages.datastore_answers(spec, await self._arrays.datastores(array))
+            reply = await self._arrays.datastores(array)
         except FusionError:
-            return messages.datastore_answers(spec, None)
+            reply = None
+        catalog = self._arrays.catalog
+        return messages.datastore_answers(catalog.arrays[array], reply, catalog.closed)
 
     @unary
     async def ListTasks(self, request: vrm_pb2.ListTasksQuery) -> vrm_pb2.ListTasksAnswer:
