@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 
 from cluster.live.network.fault_totals import FaultTotals
 from cluster.live.run.fault_book import WrittenFault
@@ -14,10 +14,21 @@ Fill = Callable[[str, float], None]
 
 
 class DatastoreFaults:
-    """Applies recorded faults to ``datastores`` through ``fill``; without faults it gets 0."""
+    """Applies recorded faults to ``datastores`` through ``fill``; without faults it gets 0.
 
-    def __init__(self, datastores: Sequence[str], fill: Fill, marks: StruckTargets) -> None:
-        self._datastores = tuple(datastores)
+    Percentages are of the capacity at the beginning of a fault, so that later growth stays free:
+    ``former_share`` returns the share of its capacity that a datastore had at a time.
+    """
+
+    def __init__(
+        self,
+        datastores: Container[str],
+        fill: Fill,
+        marks: StruckTargets,
+        former_share: Callable[[str, float], float] = lambda _, __: 1.0,
+    ) -> None:
+        self._datastores = datastores
+        self._former_share = former_share
         self._marks = marks
         self._percents = FaultTotals(fill)
 
@@ -31,11 +42,12 @@ class DatastoreFaults:
                 continue
             for name in each.fault.targets:
                 if name in self._datastores:
-                    wanted[name] = max(wanted.get(name, 0.0), filled.percent)
+                    percent = filled.percent * self._former_share(name, each.fault.at_s)
+                    wanted[name] = max(wanted.get(name, 0.0), percent)
                     ours[each.name] = each
         self._percents.update(wanted)
         for each in ours.values():
-            for name in sorted({*each.fault.targets} & {*self._datastores}):
-                if name not in self._marks.struck(each.name):
+            for name in sorted({*each.fault.targets}):
+                if name in self._datastores and name not in self._marks.struck(each.name):
                     self._marks.strike(each.name, name)
         return list(ours.values())

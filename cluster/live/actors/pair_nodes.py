@@ -169,9 +169,9 @@ class ArrayNodeActor(_NodeActor):
                 generator=seeds.generator(0, "array", spec.name),
                 standby_vrm=datacenter.standby_vrm,
             )
-            names = [datastore.name for datastore in spec.datastores]
+            fills = DatastoreFaults(array, array.fill, watch.book, array.former_share)
             self._role.collectors = array.collectors(setting.datacenter)
-            self._role.faults = DatastoreFaults(names, array.fill, watch.book).apply
+            self._role.faults = fills.apply
             return array
 
         names = array_node_names(spec)[setting.name]
