@@ -175,7 +175,7 @@ class OrderOutcome(StrEnum):
 class OperatorRequest:
     """A request of an operator during the run.
 
-    It names a VM, a host or a group, or nothing if none was found. ``refused`` is the reason of a
+    It names its target, or nothing if none was found. ``refused`` is the reason of a
     refusal or failure, or empty. One that is under way may ``wait`` for something. The verdict
     ignores the outcome of one that ``may_fail``.
     """
@@ -189,9 +189,11 @@ class OperatorRequest:
     waits: str = ""
     may_fail: bool = False
     group: str = ""  # of VMs that are copied to another site
+    datastore: str = ""
 
     def __str__(self) -> str:
-        return f"{self.action.replace('_', ' ')} {self.vm or self.host or self.group}".rstrip()
+        target = self.vm or self.host or self.group or self.datastore
+        return f"{self.action.replace('_', ' ')} {target}".rstrip()
 
     @property
     def problem(self) -> str:

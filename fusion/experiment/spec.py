@@ -112,6 +112,8 @@ HOST_ACTIONS = ("power_on", "power_off", "enter_maintenance", "exit_maintenance"
 FAIL_OVER = "fail_over"
 FAIL_BACK = "fail_back"
 GROUP_ACTIONS = (FAIL_OVER, FAIL_BACK)
+EXPAND = "expand"
+DATASTORE_ACTIONS = (EXPAND, "evacuate")
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,14 +130,19 @@ class ExperimentStep:
     hosts: Selector | None = None
     may_fail: bool = False
     groups: Selector | None = None
+    datastores: Selector | None = None  # with one of ``DATASTORE_ACTIONS``
+    devices: tuple[str, ...] = ()  # by which they expand
+    size_bytes: int = 0  # to which they expand
 
     @property
     def targets(self) -> Selector:
-        return self.vms or self.hosts or self.groups or Selector()
+        return self.vms or self.hosts or self.groups or self.datastores or Selector()
 
     @property
     def role(self) -> PartyRole:
         """Kind of its targets."""
+        if self.datastores:
+            return PartyRole.DATASTORE
         if self.groups:
             return PartyRole.SITE_GROUP
         return PartyRole.HOST if self.hosts else PartyRole.VM

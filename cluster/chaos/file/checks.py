@@ -14,6 +14,7 @@ from fusion.experiment.figures import FIGURES, FigureKind, FigureScope
 from fusion.experiment.links import check_links
 from fusion.experiment.selection import NO_SWITCH, Parties, candidates, size_of
 from fusion.experiment.spec import (
+    DATASTORE_ACTIONS,
     GROUP_ACTIONS,
     HIBERNATE,
     START,
@@ -62,6 +63,10 @@ def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) ->
     for index, order in enumerate(experiment.orders):
         place = f"orders[{index}].{order.action}"
         _check_selector(order.targets, (order.role,), place, parties, mistakes)
+        known = {device.name for array in datacenter.arrays for device in array.devices}
+        for name in (name for name in order.devices if name not in known):
+            sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
+            mistakes.add(f"orders[{index}].device", sentence)
         if order.at_s >= experiment.duration_s:
             mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
     check_contradictions(experiment.faults, parties, mistakes)
@@ -181,7 +186,7 @@ class _Conditions:
         self._arrays = bool(datacenter.arrays)
         self._planned = any(cluster.planned for cluster in datacenter.clusters)
         self._migrates = self._planned or any(
-            order.action not in (START, HIBERNATE, WAKE, *GROUP_ACTIONS)
+            order.action not in (START, HIBERNATE, WAKE, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
             for order in experiment.orders
         )
         self._copied = bool(datacenter.site_groups)

@@ -11,6 +11,8 @@ from cluster.datacenter_file.schema.mistakes import did_you_mean, shown
 from fusion.errors import InvalidInput
 from fusion.experiment.formatting import format_condition
 from fusion.experiment.spec import (
+    DATASTORE_ACTIONS,
+    EXPAND,
     GROUP_ACTIONS,
     HOST_ACTIONS,
     VM_ACTIONS,
@@ -85,7 +87,7 @@ def selector(entry: SelectorEntry) -> Selector:
 
 
 def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep | None:
-    known = (*VM_ACTIONS, *HOST_ACTIONS, *GROUP_ACTIONS)
+    known = (*VM_ACTIONS, *HOST_ACTIONS, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
     wanted = {
         action: selector(selected)
         for action in known
@@ -99,6 +101,21 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
         mistakes.add(f"orders[{index}]", f"{found}; write one of {actions}")
         return None
     ((action, selected_parties),) = wanted.items()
+    if bool(entry.device) + bool(entry.size) != (action == EXPAND):
+        sentence = "write either device or size, for example device: lun-2 or size: 3TiB"
+        mistakes.add(
+            f"orders[{index}]", sentence if action == EXPAND else "only expand has a device or size"
+        )
+        return None
+    if action in DATASTORE_ACTIONS:
+        return ExperimentStep(
+            entry.at,
+            action,
+            datastores=selected_parties,
+            devices=tuple(entry.device or ()),
+            size_bytes=entry.size or 0,
+            may_fail=entry.may_fail,
+        )
     if action in VM_ACTIONS:
         return ExperimentStep(entry.at, action, vms=selected_parties, may_fail=entry.may_fail)
     if action in GROUP_ACTIONS:

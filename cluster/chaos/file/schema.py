@@ -9,6 +9,7 @@ from cluster.datacenter_file.schema.entry import Entry
 from cluster.datacenter_file.schema.mistakes import did_you_mean, shown
 from cluster.datacenter_file.schema.readers import After, Before, Limits, Parsed
 from cluster.datacenter_file.schema.values import (
+    Capacity,
     Count,
     Duration,
     DurationOrZero,
@@ -83,6 +84,11 @@ class OrderEntry(Entry):
     exit_maintenance: Selected | None = None
     fail_over: Selected | None = None
     fail_back: Selected | None = None
+    evacuate: Selected | None = None
+    expand: Selected | None = None
+    # For ``expand``, one of:
+    device: Annotated[list[Name], Before(listed), Limits(1)] | None = None
+    size: Capacity | None = None
 
 
 def _hypothesis(value: object) -> object:
