@@ -52,6 +52,7 @@ from cluster.agent.vms.starter import DomainStarter
 from cluster.agent.vms.vm_copies import VmCopies
 from cluster.agent.vms.volume_opening import VolumeOpener
 from cluster.agent.vms.volume_plugging import VolumePlugger
+from cluster.agent.volumes.service import HostMoves
 from cluster.box_files import BoxFiles
 from cluster.clock import Clock
 from cluster.metrics.agent import AgentCounters
@@ -269,6 +270,9 @@ class Agent:
         #: Orders to hibernate VMs of these hosts, or to wake them here; read-only.
         images = Stubs(network, images_pb2_grpc.ImagesStub, Plane.STORAGE)
         self.image_orders = ImageOrders(self.migrations.context, images)
+        self.services.serve(
+            HostMoves(self.migrations.context, self.image_orders, self._requests, network)
+        )
         self._snapshots = SnapshotTaker(
             self.migrations.context,
             Stubs(network, images_pb2_grpc.SnapshotsStub, Plane.STORAGE),

@@ -27,6 +27,7 @@ from cluster.storage.inspection import ArrayInspection
 from cluster.storage.layout_service import LayoutService
 from cluster.storage.logged_store import NAME, LoggedArrayStore
 from cluster.storage.memory_image_service import MemoryImageService
+from cluster.storage.move_service import MoveService
 from cluster.storage.service import StorageService
 from cluster.storage.shared_service import SharedService
 from cluster.storage.snapshot_service import SnapshotService
@@ -197,8 +198,10 @@ class StorageArray:
         by_identity = VolumeController(controller, store)
         volumes = VolumeService(by_identity, channels, self._counts, self._clock)
         shared = SharedService(controller, by_identity, channels, self._counts, self._clock)
+        moves = MoveService(controller, channels, self._counts, self._clock, lease_s=self._lease_s)
 
         def register(grpc_server: grpc.aio.Server) -> None:
+            add_services(grpc_server, moves)
             add_services(grpc_server, black_boxes)
             add_services(grpc_server, layouts)
             add_services(grpc_server, service, images, snapshots, contents, volumes, shared)

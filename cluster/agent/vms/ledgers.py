@@ -480,7 +480,8 @@ class Ledgers:
             if FreezeCause.HAND_OVER in memory.copy.causes:
                 await self._copies.wait_until_decided(memory.copy)
             elif FreezeCause.SPACE in memory.copy.causes:
-                if await memory.changed.wait_until(self._clock, now_s + self._time_limit_s):
+                woken = await memory.changed.wait_until(self._clock, now_s + self._time_limit_s)
+                if woken and FreezeCause.HAND_OVER not in memory.copy.causes:  # its volume may move
                     await self._write(memory)
             elif state not in EXECUTING or not memory.copy.leased(now_s):
                 await memory.changed.wait_until(self._clock, now_s + self._time_limit_s)

@@ -135,6 +135,14 @@ class VmCopies:
             self._frozen.append(copy)
             copy.causes |= FreezeCause.HAND_OVER
 
+    def pause_for_move(self, copy: VmCopy) -> None:
+        """Pause a VM as for a snapshot; one that is frozen already stays so until ``unfreeze``."""
+        if not copy.causes:
+            self.pause_for_snapshot(copy)
+            return
+        self._undecided[copy] = asyncio.Event()
+        copy.causes |= FreezeCause.HAND_OVER
+
     def unfreeze(self, copies: Iterable[VmCopy], cause: FreezeCause, why: str) -> None:
         """Remove ``cause``; copies that have no other cause resume."""
         held = self._active_among(one for one in copies if cause in one.causes)

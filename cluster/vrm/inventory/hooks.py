@@ -45,6 +45,10 @@ async def _lack_none(vms: Sequence[Vm]) -> Mapping[int, FusionError]:
     return {}
 
 
+async def _settled(vm: Vm) -> None:
+    pass
+
+
 @dataclass(frozen=True, slots=True)
 class Hooks:
     """All events and questions of one run of the VRM."""
@@ -122,6 +126,10 @@ class Hooks:
     #: the errors of those that have none of their size.
     take_swap_files: Question[[Sequence[Vm]], Awaitable[Mapping[int, FusionError]]] = field(
         default_factory=lambda: Question(_lack_none)
+    )
+    #: Returns once no volume of a VM that is to be fenced can change its array any more.
+    settle_volumes: Question[[Vm], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
     )
     #: Whether a VM is a linked clone.
     is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
