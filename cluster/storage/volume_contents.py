@@ -7,8 +7,9 @@ from typing import NamedTuple
 
 from cluster.storage.controller import Controller
 from cluster.storage.store import ArrayStore, StoredBlock
-from fusion.errors import NotFound, Refused
+from fusion.errors import FusionError, NotFound, Refused
 from fusion.storage.layers import visible
+from fusion.storage.memory_images import MemoryImage
 from fusion.storage.volume_snapshots import VolumeSnapshots, clear, fill
 from fusion.storage.volumes import Disk, Volume
 from fusion.units import MAX_SIZE_BYTES
@@ -31,6 +32,7 @@ class VolumeContents:
     def __init__(self, controller: Controller, store: ArrayStore) -> None:
         self._volumes = controller.volumes
         self._history = controller.history
+        self._memories = controller.images.memories
         self._snapshots = VolumeSnapshots(self._history.snapshots)
         self._snapshots.load(store.layers.last())
         self._store = store
@@ -135,22 +137,44 @@ class VolumeContents:
     # --- places
 
     def moved_bytes(self, volume_id: VolumeId, datastore: str) -> int:
-        """Return the size of what has to be moved to a datastore."""
+        """Return the size of what has to be moved to a datastore; unwritten space takes no time."""
         volume = self._find(volume_id)
-        there = volume.disk.datastore == datastore
-        return 0 if there else self._history.snapshots.allocated_bytes(volume)
+        if volume.disk.datastore == datastore:
+            return 0
+        nodes = (volume, *self._history.snapshots.of_volume(volume_id))
+        image_bytes = sum(image.stored_bytes for image in self._images_with(volume))
+        return sum(node.blocks.total_bytes for node in nodes) + image_bytes
+
+    def _images_with(self, volume: Volume) -> list[MemoryImage]:
+        """Return the memory images that lie beside ``volume``, if it is the first of its VM."""
+        if not volume.owner or self._volumes.of_vm(volume.owner)[0] is not volume:
+            return []
+        images = dict.fromkeys(self._memories.of_vm(volume.owner).values())
+        return [image for image in images if image.datastore is volume.datastore]
 
     def move(self, volume_id: VolumeId, number: int, datastore: str) -> None:
         """Move a volume to another datastore of the array, within a transaction.
 
-        Raises ``Refused`` for an earlier number, ``InvalidInput`` and ``DatastoreFull``.
+        Memory images of its VM go with a first one. Raises ``Refused`` for an earlier number,
+        ``InvalidInput`` and ``DatastoreFull``.
         """
         volume = self._find(volume_id)
         if volume.disk.datastore == datastore:
             return
         if number <= self._snapshots.last(volume_id):
             raise Refused(f"volume {volume_id} was moved again since")
-        self._history.snapshots.move(volume, datastore)
+        images, after = self._images_with(volume), self._volumes.datastore(datastore)
+        image_bytes = sum(image.stored_bytes for image in images)
+        after.take(image_bytes, waits=False)
+        try:
+            self._history.snapshots.move(volume, datastore)
+        except FusionError:
+            after.take(-image_bytes)
+            raise
+        for image in images:
+            image.datastore.take(-image.stored_bytes)
+            image.datastore = after
+            self._store.images.write(image.number, datastore, image.total_parts, ())
         self._snapshots.raise_last(volume_id, number)
         self._store.move_volume(volume_id, datastore)
         self._store.layers.raise_last(volume_id, number)

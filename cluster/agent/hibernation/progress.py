@@ -18,6 +18,7 @@ class OrderProgress:
     outcome: pb.ImageOrderOutcome.ValueType = pb.IMAGE_ORDER_OUTCOME_UNSPECIFIED
     epoch: int = 0
     reason: str = ""
+    paused_s: float = 0.0
     ended: asyncio.Event = field(default_factory=asyncio.Event)
 
     def succeed(self, epoch: int) -> None:
@@ -39,4 +40,5 @@ class OrderProgress:
             done_bytes=self.done_bytes,
             total_bytes=self.total_bytes,
             deciding=self.deciding,
+            paused_s=self.paused_s,
         )

@@ -42,6 +42,7 @@ class Fencing:
         By then every array of the VM has barred them durably, and all leases that they had at the
         last answer have ended.
         """
+        await self.core.hooks.settle_volumes(vm)
         requests = [self._request(array, vm) for array in vm.writable_arrays]
         remaining_s = [await answer for answer in requests]
         await self.core.clock.sleep(max(remaining_s))

@@ -1,0 +1,1 @@
+"""Moves of volumes to another array while their VM runs."""
