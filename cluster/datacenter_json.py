@@ -23,6 +23,7 @@ from fusion.faults.distributions import Duration
 from fusion.faults.kinds import PLANNED_KINDS
 from fusion.faults.plan import Between, FaultPlan, plan_fields, plan_values, recurrence
 from fusion.gpus.spec import HostGpus
+from fusion.guest_clusters.spec import GuestClusterSpec
 from fusion.networks.switching.config import NetworkConfig
 from fusion.second_site import SecondSite, SiteGroup
 from fusion.spec import ClusterSpec, Datacenter
@@ -312,7 +313,7 @@ _RARE = {
     kind.__name__: kind
     for kind in (
         *(Datacenter, FaultPlan, HostGpus, NetworkConfig, PairSettings, Tariff),
-        *(SecondSite, SiteGroup),
+        *(GuestClusterSpec, SecondSite, SiteGroup),
     )
 }
 
