@@ -86,8 +86,9 @@ def _instants(journal: Journal) -> list[float]:
     ends_s = [*(one.from_s for one in pauses), journal.until_s]
     found = {*starts_s[1:], *ends_s}
     for from_s, until_s in zip(starts_s, ends_s, strict=True):
-        steps = range(math.ceil(from_s / step_s), math.floor(until_s / step_s) + 1)
-        found.update(min(step * step_s, until_s) for step in steps)
+        # A step right before an end would look like a second row of the same instant.
+        steps = range(math.ceil(from_s / step_s), math.ceil(until_s / step_s - 0.05))
+        found.update(step * step_s for step in steps)
     return sorted(found)
 
 

@@ -180,6 +180,7 @@ class SimulatedPowerSupply:
             network=process.network,
             surroundings=self._surroundings,
             first_heartbeat_s=self._delays[process.name].heartbeat_s,
+            box_files=process.box_files,
         )
         return agent
 

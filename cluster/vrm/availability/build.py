@@ -9,6 +9,7 @@ from cluster.network import Network
 from cluster.power import Power
 from cluster.vrm.agents.agents import Agents
 from cluster.vrm.availability.announcements import RestartAnnouncements
+from cluster.vrm.availability.black_boxes import LostBlackBoxes
 from cluster.vrm.availability.failover import HighAvailability
 from cluster.vrm.availability.failure_detection import FailureDetection
 from cluster.vrm.availability.fencing import Fencing
@@ -108,6 +109,7 @@ def build(
     timeout_s = max(RETURN_INTERVALS * core.interval_s, lease_s + 2 * renewal_s)
     resolver = VmStateResolver(core, host_power=host_power, timeout_s=timeout_s)
     room = RestartRoom(core, placer=placer, pending=pending, restarts=restarts)
+    LostBlackBoxes(core, datacenter, network)
     core.published.gauge(
         "fusion_vrm_restarts_waiting",
         "VMs that are fenced and wait for a restart or for capacity",

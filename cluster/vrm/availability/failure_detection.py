@@ -84,6 +84,7 @@ class FailureDetection:
             case HostVerdict.DEAD:
                 self.core.inventory.move_host(host, HostEvent.FAILED)
                 self._report(host, "dead", reading)
+                self.core.hooks.host_dead(host)
                 self.availability.fail_over(host, Cause.DEAD, seen_s)
             case HostVerdict.CUT_OFF if not self._renewed_after_reports(host, reading):
                 pass  # it may have died right after its last renewal
