@@ -10,6 +10,7 @@ from typing import Annotated
 import grpc
 import typer
 
+from cluster.cli.resources.host_black_box import show_black_box
 from cluster.cli.resources.host_gpus import show_gpus
 from cluster.cli.resources.host_memory import show_memory
 from cluster.cli.resources.host_numa import show_numa
@@ -121,6 +122,7 @@ def libvirt_places(run: RunState, host: str) -> LibvirtPlaces:
 hosts.command("memory")(show_memory)
 hosts.command("numa")(show_numa)
 hosts.command("cpu")(show_processors)
+hosts.command("black-box")(show_black_box)
 hosts.command("gpus")(show_gpus)
 
 
