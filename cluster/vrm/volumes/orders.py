@@ -178,10 +178,11 @@ class VolumeOrders:
     def _placed(self, wanted: VolumeSpec) -> VolumeSpec:
         """Return a specification with the array of its datastore, by default of the first one."""
         array_of = self.datastores.array_of
-        datastore = wanted.datastore or next(iter(array_of))
+        datastore = wanted.datastore or self.datastores.catalog.default()
         if datastore not in array_of:
             hint = suggestion(datastore, array_of, f"there are: {', '.join(array_of)}")
             raise InvalidInput(f"datastore: there is no datastore {datastore!r}; {hint}")
+        self.datastores.catalog.check_admits(datastore)
         spec = replace(wanted, datastore=datastore, array=array_of[datastore])
         self._check_size(spec)
         return spec
