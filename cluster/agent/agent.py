@@ -47,6 +47,7 @@ from cluster.agent.vms.disk_loads import DiskLoads
 from cluster.agent.vms.guest_service import GuestService
 from cluster.agent.vms.leases import LeaseRenewals
 from cluster.agent.vms.ledgers import Ledgers
+from cluster.agent.vms.reservations import HostReservations
 from cluster.agent.vms.slow_guests import SlowGuests
 from cluster.agent.vms.starter import DomainStarter
 from cluster.agent.vms.vm_copies import VmCopies
@@ -60,6 +61,7 @@ from cluster.network import Network, Plane, Stubs
 from cluster.role import Endpoint
 from cluster.rpc.services import Services, add_services
 from cluster.rpc.v1 import images_pb2_grpc
+from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
 from fusion.errors import NotFound, Refused
 from fusion.fleet.disks import DiskTotals, DiskUse
 from fusion.fleet.frames import MemoryUse
@@ -147,6 +149,16 @@ class Agent:
             background=background,
         )
         self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
+        self.services.serve(
+            HostReservations(
+                self._requests,
+                host_group=self._host_group,
+                copies=self.copies,
+                arrays=Stubs(network, ArraySharedVolumesStub, Plane.STORAGE),
+                time_limit_s=surroundings.renewal_s,
+                clock=clock,
+            )
+        )
         if box_files is not None:
             black_box.build(
                 box_files,

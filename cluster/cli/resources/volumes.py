@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from cluster.cli.resources.volume_orders import Volume, submit_order
+from cluster.cli.resources.volume_reservations import show_reservation
 from cluster.cli.resources.volume_snapshots import snapshots
 from cluster.cli.terminal import options as parsing
 from cluster.cli.terminal import output, tables
@@ -23,6 +24,7 @@ from fusion.units import format_size
 
 volumes = typer.Typer(help="Volumes, which can move between VMs.", no_args_is_help=True)
 volumes.add_typer(snapshots, name="snapshot")
+volumes.command("reservation")(show_reservation)
 
 
 @volumes.command("list")
@@ -47,7 +49,7 @@ def list_volumes(
         Column("STATE", [row["state"] for row in rows]),
         Column("VM", [_place(row) for row in rows]),
         Column("DATASTORE", [row["datastore"] for row in rows]),
-        Column("KIND", [row["kind"] for row in rows], dispensable=2),
+        Column("KIND", [_kind(row) for row in rows], dispensable=2),
         Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True),
         Column("USED", [_size(row["allocated_bytes"]) for row in rows], right=True),
     ]
@@ -66,6 +68,7 @@ def create_volume(
             "size of the source is the default.",
         ),
     ] = None,
+    *,
     source: Annotated[
         str,
         typer.Option(
@@ -80,11 +83,19 @@ def create_volume(
     thick: Annotated[
         bool, typer.Option("--thick", help="Reserve all space now, not as it is written.")
     ] = False,
+    shared: Annotated[
+        bool, typer.Option("--shared", help="Several VMs can have it at once.")
+    ] = False,
 ) -> None:
     """Create a volume that is attached to no VM, empty or with the content of another one."""
     name, size_bytes = _name_and_size(words or [], sized=not source)
     order = pb.CreateVolumeOrder(
-        name=name, datastore=datastore, size_bytes=size_bytes, thick=thick, source=source
+        name=name,
+        datastore=datastore,
+        size_bytes=size_bytes,
+        thick=thick,
+        source=source,
+        shared=shared,
     )
     submit_order(lambda stub: stub.CreateVolume, name or "new volume", order, "created", options)
 
@@ -111,7 +122,7 @@ def attach_volume(
     vm: Annotated[str, typer.Argument(metavar="VM", help="Name or id.")],
     options: SubmitOptions,
 ) -> None:
-    """Attach a volume to a running or stopped VM."""
+    """Attach a volume to a running or stopped VM; a shared one also to further VMs."""
     order = pb.AttachVolumeOrder(volume=volume, vm=vm)
     submit_order(lambda stub: stub.AttachVolume, volume, order, f"attached to {vm}", options)
 
@@ -121,6 +132,9 @@ def attach_volume(
 def detach_volume(
     volume: Volume,
     options: SubmitOptions,
+    vm: Annotated[
+        str, typer.Argument(metavar="[VM]", help="Needed for a volume that several VMs share.")
+    ] = "",
     drop_snapshots: Annotated[
         bool,
         typer.Option(
@@ -131,7 +145,7 @@ def detach_volume(
     ] = False,
 ) -> None:
     """Detach a volume from its running or stopped VM; it keeps its data."""
-    order = pb.DetachVolumeOrder(volume=volume, drop_snapshots=drop_snapshots)
+    order = pb.DetachVolumeOrder(volume=volume, drop_snapshots=drop_snapshots, vm=vm)
     submit_order(lambda stub: stub.DetachVolume, volume, order, "detached", options)
 
 
@@ -220,6 +234,10 @@ def _row(volume: pb.VolumeEntry) -> Row:
         "vm": volume.vm or None,
         "vm_id": volume.vm_id or None,
         "index": volume.index if volume.vm else None,
+        "shared": volume.shared,
+        "members": [
+            {"vm": each.vm, "vm_id": each.vm_id, "index": each.index} for each in volume.members
+        ],
         "datastore": volume.datastore,
         "array": volume.array,
         "kind": "thick" if volume.thick else "thin",
@@ -229,7 +247,12 @@ def _row(volume: pb.VolumeEntry) -> Row:
 
 
 def _place(row: Row) -> str:
-    return f"{row['vm']} ({row['index']})" if row["vm"] else "-"
+    places = row["members"] or ([row] if row["vm"] else [])
+    return ", ".join(f"{each['vm']} ({each['index']})" for each in places) or "-"
+
+
+def _kind(row: Row) -> str:
+    return f"{row['kind']}, shared" if row["shared"] else row["kind"]
 
 
 def _size(size_bytes: int | None) -> str:

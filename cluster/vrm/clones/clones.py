@@ -22,6 +22,7 @@ from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.vms.configuration import KEPT_HERE
 from cluster.vrm.vms.merged_spec import merged_spec
 from cluster.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.vrm.vms.sharing_check import NotForMembers, check_no_member
 from fusion.attached_volumes import PRESENT
 from fusion.clones import CloneSettings, clone_names, some_of, spec_to_clone, specs_of_clones
 from fusion.errors import InvalidInput, Refused
@@ -123,6 +124,7 @@ class Clones:
             )
         if not vm.spec.volumes:
             raise Refused(f"VM {vm.title} has no volume, so there is nothing to clone")
+        check_no_member(vm, NotForMembers.CLONE)
         vm.holds.check(vm.title, Hold.CHANGE)
         if snapshot:
             return self.log.ready(vm, snapshot)

@@ -18,6 +18,7 @@ from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Vm
 from cluster.vrm.networks.build import Networks
 from cluster.vrm.transfers.clients import TransferArrays
+from cluster.vrm.vms.sharing_check import NotForMembers, check_no_member
 from fusion.attached_volumes import copied_volumes, volumes_in
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.networks.card_numbers import by_number
@@ -242,6 +243,7 @@ def check_copyable(group: str, vms: Sequence[Vm]) -> None:
                 f"VM {vm.title} has a standby on another host, which would not pause with it for "
                 f"a copy; run 'fusion vm unprotect {vm.name}' first"
             )
+        check_no_member(vm, NotForMembers.SITE)
         if vm.deleted:
             raise Refused(f"VM {vm.title} was deleted")
         if vm.state is VmState.CREATING:

@@ -28,6 +28,7 @@ CHANGES = frozenset(
             "PutSubnet RemoveSubnet PutSwitch RemoveSwitch AddMirror RemoveMirror AddFirewallRule "
             "RemoveFirewallRule",
             "PlacementRules": "AddRule RemoveRule EnableRule",
+            "Reservations": "ChangeReservation",
             "Sites": "PairSite UnpairSite ProtectGroup UnprotectGroup FailOverGroup DiscardGroup "
             "TestGroup",
             "Templates": "CreateTemplate UpdateTemplate DeployTemplate DeleteTemplate",
@@ -59,6 +60,7 @@ QUESTIONS = frozenset(
             "PlacementRules": "ListRules",
             "PortTraffic": "ReadPortUse CapturePort",
             "Recoveries": "ListRecoveries",
+            "Reservations": "GetReservation",
             "Services": "ListServices",
             "Sites": "GetSites",
             "Templates": "ListTemplates",

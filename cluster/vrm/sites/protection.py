@@ -51,6 +51,7 @@ class GroupProtection:
         hooks.copy_arrived.follow(self._note_copy)
         hooks.check_deletable.follow(self._check_deletable)
         hooks.check_standby.follow(self._check_standby)
+        hooks.check_member.follow(self._check_member)
 
     # The other site
 
@@ -219,6 +220,14 @@ class GroupProtection:
             raise Refused(
                 f"VM {vm.title} is in group {group.name}, and a standby would not pause with it "
                 "for copies to the other site; run 'fusion site protect' without it first"
+            )
+
+    def _check_member(self, vm: Vm) -> None:
+        group = self.log.group_of(vm)
+        if group is not None:
+            raise Refused(
+                f"VM {vm.title} is in group {group.name}, and other VMs would write to a shared "
+                "volume during copies to the other site; run 'fusion site protect' without it first"
             )
 
     def _check_copy(self, name: str, number: int) -> None:

@@ -20,6 +20,7 @@ from cluster.vrm.snapshots.orders import SnapshotOrders
 from cluster.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
 from cluster.vrm.tasks.tasks import Task, TaskStatus
 from cluster.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.vrm.vms.sharing_check import NotForMembers, check_no_member
 from fusion.errors import FusionError, Refused
 from fusion.policy.memory_snapshots import changed_hardware
 from fusion.vm import VmState
@@ -59,6 +60,7 @@ class SnapshotRestores:
     def check(self, snapshot: VmSnapshot, *, memory: bool) -> None:
         """Raise ``Refused`` if the VM cannot return to ``snapshot`` now."""
         vm = snapshot.vm
+        check_no_member(vm, NotForMembers.SNAPSHOT)
         check_not_migrating(vm, self.core.migrations)
         vm.holds.check(vm.title, Hold.CHANGE)
         if not memory:

@@ -21,6 +21,7 @@ from cluster.vrm.tasks.events import Severity
 from cluster.vrm.tasks.kinds import RESTARTED
 from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.vrm.vms.sharing_check import NotForMembers, check_no_member
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.memory_snapshots import check_size, should_be_idle
 from fusion.vm import VmState
@@ -177,6 +178,7 @@ class VmSnapshots:
 
     def _check_source(self, vm: Vm, *, memory: bool) -> Host | None:
         """Return the host of a VM of which a snapshot can be taken, ``None`` if it is stopped."""
+        check_no_member(vm, NotForMembers.SNAPSHOT)
         self.orders.check_free(vm)
         check_not_migrating(vm, self.core.migrations)
         check_unprotected(vm)

@@ -28,6 +28,7 @@ from cluster.vrm.transfers.clients import TransferArrays
 from cluster.vrm.transfers.content import VmContent
 from cluster.vrm.transfers.ends import EXPORT, LEFT, TransferTasks
 from cluster.vrm.vms.migration_check import check_not_migrating
+from cluster.vrm.vms.sharing_check import NotForMembers, check_no_member
 from fusion.attached_volumes import PRESENT, copied_volumes
 from fusion.errors import FusionError, Refused
 from fusion.spec import indexed
@@ -60,6 +61,7 @@ class VmExports(TransferTasks):
         """Open the task of an export; ``run`` has to follow at once. Raises ``Refused``."""
         if self.core.tasks.of_request(request_id) is not None:
             raise Refused("this export was requested before; use a new request_id for each")
+        check_no_member(vm, NotForMembers.EXPORT)
         check_not_migrating(vm, self.core.migrations)
         if vm.state is VmState.CREATING:
             raise Refused(f"VM {vm.title} is being created; wait")

@@ -62,6 +62,8 @@ class VmVolumes:
 
     def _with_array(self, place: int, volume: VolumeSpec) -> VolumeSpec:
         where = f"vm.volumes[{place}]"
+        if volume.shared:
+            raise InvalidInput(f"{where}.shared: create a shared volume alone, and then attach it")
         array = self.arrays.array_of.get(volume.datastore)
         if array is None:
             known = ", ".join(self.arrays.array_of) or "none"

@@ -23,7 +23,12 @@ from cluster.vrm.volumes.parts import VolumeParts
 from cluster.vrm.volumes.plugging import VolumePlugging
 from cluster.vrm.volumes.procedure import VolumeProcedure
 from cluster.vrm.volumes.repetition import Repetition
+from cluster.vrm.volumes.reservations import ReservationHosts, ReservationService
 from cluster.vrm.volumes.service import VolumesService
+from cluster.vrm.volumes.shared_arrays import SharedArrays
+from cluster.vrm.volumes.shared_detachment import SharedDetachment
+from cluster.vrm.volumes.sharing import SharedVolumes
+from cluster.vrm.volumes.sharing_checks import SharingChecks
 from cluster.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.vrm.volumes.snapshots import VolumeSnapshots
 from cluster.vrm.volumes.sources import CopySources
@@ -58,6 +63,7 @@ def build(
     core.hooks.check_deletable.follow(checks.check_vm_deletable)
     core.hooks.has_volume_snapshots.answer_with(checks.has_snapshots)
     plugging = VolumePlugging(core, hosts)
+    shared_arrays = SharedArrays(network, limit_s=datacenter.renewal_s)
     procedure = VolumeProcedure(
         core,
         log=log,
@@ -65,6 +71,10 @@ def build(
         arrays=arrays,
         repetition=repetition,
         unlinking=Unlinking(core, images=clones.images, arrays=arrays, repetition=repetition),
+        shared_arrays=shared_arrays,
+        shared_detachment=SharedDetachment(
+            core, log=log, plugging=plugging, arrays=shared_arrays, repetition=repetition
+        ),
     )
     snapshots = VolumeSnapshots(
         core,
@@ -100,6 +110,7 @@ def build(
         core,
         log=log,
         checks=checks,
+        sharing=SharingChecks(core, log=log, checks=checks),
         procedure=procedure,
         sources=CopySources(
             core, volumes=log, snapshots=snapshot_log, templates=clones.template_log, checks=checks
@@ -126,4 +137,8 @@ def build(
     published.gauge("fusion_vrm_volumes", text, log.totals, "state")
     text = "Snapshots of single volumes by state"
     published.gauge("fusion_vrm_volume_snapshots", text, snapshot_log.totals, "state")
-    published.show(log, snapshot_log, copies)
+    published.gauge("fusion_vrm_shared_volumes", "Volumes for several VMs", log.count_shared)
+    shared = SharedVolumes(core, log=log, orders=orders, arrays=shared_arrays)
+    guests = ReservationHosts(core, network=network, seed=datacenter.seed, lost=lost)
+    published.serve(ReservationService(core, volumes=shared, hosts=guests))
+    published.show(shared, log, snapshot_log, copies)

@@ -31,10 +31,9 @@ class VolumeChecks:
 
     def check_free(self, volume: FoundVolume) -> None:
         """Check that no VM has ``volume``, and that no order about it is under way."""
-        if volume.state is VolumeState.ATTACHED and volume.vm is not None:
-            raise Refused(
-                f"volume {volume.title} is attached to VM {volume.vm.title}; detach it first"
-            )
+        if volume.state is VolumeState.ATTACHED and volume.vms:
+            vms = some_of([vm.title for vm in volume.vms])
+            raise Refused(f"volume {volume.title} is attached to VM {vms}; detach it first")
         if volume.state is not VolumeState.FREE:
             raise Refused(f"volume {volume.title} is {volume.state}; wait for the end of that")
         self._check_idle(str(volume.id), f"volume {volume.title}")
@@ -43,6 +42,10 @@ class VolumeChecks:
         """Check that ``volume`` is free, or that the volumes of its VM can change now."""
         if volume.state is VolumeState.ATTACHED and volume.vm is not None:
             self.check_vm(volume.vm)
+        elif volume.members:
+            self.check_settled(volume)
+            for vm in volume.members:
+                self.check_vm(vm)
         else:
             self.check_free(volume)
 
@@ -67,11 +70,18 @@ class VolumeChecks:
     def has_snapshots(self, vm: Vm) -> bool:
         """Return whether a volume of ``vm`` has snapshots of its own."""
         there = {snapshot.volume for snapshot in self.volume_snapshots.all()}
-        return bool(there) and any(volume.id in there for volume in self.volumes.of_vm(vm))
+        own = (volume for volume in self.volumes.of_vm(vm) if not volume.spec.shared)
+        return bool(there) and any(volume.id in there for volume in own)
 
     def check_movable(self, volume: FoundVolume) -> None:
         """Check that ``volume`` can move to another array: its VM rests, and has no snapshots."""
         self.check_settled(volume)
+        if volume.members:
+            vms = some_of([vm.title for vm in volume.members])
+            raise Refused(
+                f"volume {volume.title} is shared, and moves to another array only without VMs, "
+                f"whose writes no single host could pause; detach it from {vms} first"
+            )
         self.check_without_snapshots(volume)
         vm = volume.vm
         if vm is None:
@@ -109,7 +119,7 @@ class VolumeChecks:
 
     def check_vm_deletable(self, vm: Vm) -> None:
         """Check that no copy reads a volume of ``vm``."""
-        volumes = {volume.id: volume for volume in self.volumes.of_vm(vm)}
+        volumes = {volume.id: volume for volume in self.volumes.of_vm(vm) if not volume.spec.shared}
         for snapshot in self.volume_snapshots.all():
             if snapshot.copies and snapshot.volume in volumes:
                 tasks = some_of([task.id for task in snapshot.copies])

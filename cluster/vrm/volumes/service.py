@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Protocol, TypeVar
 
@@ -49,7 +49,8 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
 
     @unary
     async def CreateVolume(self, request: pb.CreateVolumeOrder) -> vrm_pb2.Task:
-        wanted = VolumeSpec(request.datastore, "", _size(request.size_bytes), not request.thick)
+        size_bytes, thin = _size(request.size_bytes), not request.thick
+        wanted = VolumeSpec(request.datastore, "", size_bytes, thin, shared=request.shared)
         parts = self.volumes
 
         def create(request_id: str) -> Task:
@@ -75,8 +76,12 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
 
     @unary
     async def DetachVolume(self, request: pb.DetachVolumeOrder) -> vrm_pb2.Task:
-        dropping = request.drop_snapshots
-        detach = partial(self.volumes.orders.detach, request.volume, drop_snapshots=dropping)
+        def detach(request_id: str) -> Task:
+            vm = self.core.inventory.vm(request.vm) if request.vm else None
+            return self.volumes.orders.detach(
+                request.volume, request_id, drop_snapshots=request.drop_snapshots, vm=vm
+            )
+
         return self._once(DETACH, request, detach)
 
     @unary
@@ -146,7 +151,11 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
         if request.volumes:
             found = [self.volumes.log.find(name) for name in request.volumes]
         elif request.vm:
-            found = list(self.volumes.log.of_vm(self.core.inventory.vm(request.vm)))
+            log = self.volumes.log
+            found = [
+                replace(each, members=log.find(str(each.id)).members) if each.spec.shared else each
+                for each in log.of_vm(self.core.inventory.vm(request.vm))
+            ]
         else:
             found = list(self.volumes.log.all())
         arrays = () if request.without_use else (volume.spec.array for volume in found)
@@ -206,5 +215,12 @@ def _entry(
         index=volume.index,
         allocated_bytes=uses.get(volume.id),
         labels=labels,
+        shared=volume.spec.shared,
+        members=[
+            pb.VolumeMember(vm=vm.name, vm_id=vm.id, index=index)
+            for vm in volume.members
+            for index, its in vm.spec.indexed_volumes()
+            if its.id == volume.id
+        ],
         qos=qos_to_message(volume.spec.qos),
     )

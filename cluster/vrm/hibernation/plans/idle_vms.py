@@ -10,6 +10,7 @@ import numpy as np
 from cluster.rpc.enumerations import VM_STATES
 from cluster.vrm.inventory.inventory import Inventory
 from cluster.vrm.inventory.records import Vm
+from cluster.vrm.vms.sharing_check import is_member
 from fusion.arrays import Floats, Ints, grown
 from fusion.policy.hibernation_plan import HibernationPlan
 from fusion.vm import VmState
@@ -63,7 +64,8 @@ class IdleVms:
         found = number[now_s - self._since_s[number] >= self._idle_s]
         self._since_s[found] = now_s
         vms = [self._inventory.vms[each] for each in found.tolist()]
-        return [vm for vm in vms if vm.spec.hibernation.idle_s]  # its plan may have changed
+        # Plans may have changed. A VM with a shared volume may be a standby, which looks idle.
+        return [vm for vm in vms if vm.spec.hibernation.idle_s and not is_member(vm)]
 
     def note_use(self, vm: Vm, used_s: float) -> None:
         """Note that clients used ``vm`` until ``used_s``, though its load does not show it."""

@@ -17,6 +17,7 @@ from cluster.vrm.inventory.holds import Hold
 from cluster.vrm.inventory.image_orders import OrderCause
 from cluster.vrm.inventory.records import name_of
 from cluster.vrm.tasks.tasks import Task, TaskStatus
+from cluster.vrm.vms.sharing_check import is_member
 from fusion.errors import FusionError
 from fusion.spec import ArraySpec
 from fusion.vm import VmState
@@ -149,7 +150,9 @@ class DueOrders:
 
 
 def _is_called_off(due: DueVm) -> bool:
-    """Return whether the VM has lost the times of its plan since."""
+    """Return whether the VM has lost the times of its plan since, or must not rest when idle."""
+    if due.cause is OrderCause.IDLE:
+        return is_member(due.vm)
     plan = due.vm.spec.hibernation
     times = plan.wake_at if due.turn.wakes else plan.at
     return due.cause is OrderCause.SCHEDULE and not times
