@@ -116,7 +116,8 @@ def _volume(written: object) -> str:
 
 class Client(Entry):
     name: Name = "client"
-    vms: Annotated[list[str], Before(listed), Limits(1)]
+    vms: Annotated[list[str], Before(listed), Limits(1)] = []
+    guest_cluster: Name | None = None
     every: Duration = spec.ClientSpec("", "").every_s
     time_limit: Duration = spec.ClientSpec("", "").time_limit_s
     size: Size = spec.ClientSpec("", "").size_bytes
@@ -124,3 +125,8 @@ class Client(Entry):
     port: Annotated[Whole, Limits(1, 65535)] = spec.SERVICE_PORT
     volume: Annotated[str, Before(_volume)] = ""  # index or name; empty: the first
     overwrites: bool = False
+
+    def check(self) -> None:
+        if bool(self.vms) == (self.guest_cluster is not None):
+            found = "vms and guest_cluster exclude each other" if self.vms else "vms is missing"
+            raise InvalidInput(f"{found}; write for example vms: [web-01], or guest_cluster: db")
