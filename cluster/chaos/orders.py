@@ -10,6 +10,7 @@ from functools import partial
 
 import grpc
 
+from cluster.chaos.datastore_orders import order_datastore
 from cluster.chaos.retries import retry_until_answered
 from cluster.clock import Clock
 from cluster.network import Network
@@ -83,6 +84,7 @@ class Orders:
         self._sent += await asyncio.gather(
             *(
                 self._send(
+                    order,
                     _about(request, order.role, target),
                     f"chaos-{began_s}-{number}-{target}",
                     until_s,
@@ -109,12 +111,21 @@ class Orders:
         stub = vrm_pb2_grpc.VrmStub(self._network.channel(vrm))
         return (await stub.ListTasks(vrm_pb2.ListTasksQuery(), timeout=CALL_S)).tasks
 
-    async def _send(self, request: OperatorRequest, request_id: str, until_s: float) -> _Sent:
+    async def _send(
+        self, order: ExperimentStep, request: OperatorRequest, request_id: str, until_s: float
+    ) -> _Sent:
         """Send ``request`` until the VRM answers, at the latest until ``until_s``."""
         target = request.vm or request.host or request.group
+
+        async def call(limit_s: float) -> vrm_pb2.Task | None:
+            if request.datastore:
+                vrm = self._network.channel(VRM)
+                return await order_datastore(vrm, order, request.datastore, request_id, limit_s)
+            return await self._call(request.action, target, request_id, limit_s)
+
         try:
             task = await call_until_answered(
-                lambda limit_s: self._call(request.action, target, request_id, limit_s),
+                call,
                 self._clock,
                 until_s=until_s,
                 heartbeat_s=self._heartbeat_s,
@@ -155,6 +166,8 @@ class Orders:
 def _about(request: OperatorRequest, role: PartyRole, target: str) -> OperatorRequest:
     """Return ``request`` with its target."""
     match role:
+        case PartyRole.DATASTORE:
+            return replace(request, datastore=target)
         case PartyRole.HOST:
             return replace(request, host=target)
         case PartyRole.SITE_GROUP:
