@@ -1,0 +1,1 @@
+"""Guest clusters: VMs that serve clients from one shared volume."""
