@@ -286,6 +286,21 @@ ALARMS.register(
     cleared_by=("service.degraded",),
 )
 
+# Guest clusters
+ALARMS.register(
+    "guest-cluster.no-active",
+    ERROR,
+    "a guest cluster has no active member, for longer than a takeover takes",
+    level=Level.CRITICAL,
+    cleared_by=("guest-cluster.no-active",),
+)
+ALARMS.register(
+    "guest-cluster.no-standby",
+    WARNING,
+    "a guest cluster has no member that could take over",
+    cleared_by=("guest-cluster.no-standby",),
+)
+
 # Requests that failed: a later one that succeeds clears the alarm.
 for _kind, _meaning, _cleared_by in (
     ("host.power-on", "a request to switch a host on failed", ("host.registered",)),

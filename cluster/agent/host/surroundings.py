@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from fusion.chassis import chassis_of
+from fusion.guest_clusters.spec import GuestClusterSpec
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.traffic.specification import NO_TRAFFIC, Traffic, TrafficIndex
 from fusion.spec import Datacenter, IsolationResponse
@@ -31,6 +32,7 @@ class Surroundings:
     traffic: Traffic = field(default_factory=Traffic)  # between all VMs
     traffic_index: TrafficIndex = NO_TRAFFIC
     process_of: Mapping[str, str] = field(default_factory=dict)  # by host
+    guest_clusters: tuple[GuestClusterSpec, ...] = ()
 
     @staticmethod
     def of(datacenter: Datacenter) -> Surroundings:
@@ -55,6 +57,7 @@ class Surroundings:
             traffic=datacenter.traffic,
             traffic_index=TrafficIndex.of(datacenter.traffic),
             process_of=_processes(datacenter),
+            guest_clusters=datacenter.guest_clusters,
         )
 
 

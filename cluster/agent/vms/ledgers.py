@@ -18,6 +18,7 @@ from cluster.agent.vms.ledger_memory import GuestSilent, LedgerMemory, volume_na
 from cluster.agent.vms.vm_copies import VmCopies
 from cluster.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
 from cluster.clock import Clock
+from cluster.hooks import Event, Question
 from cluster.rpc.errors import TOO_LATE
 from cluster.rpc.v1 import storage_pb2
 from fusion.errors import FusionError, NotFound, Refused
@@ -45,6 +46,8 @@ WRITE_CHECK_S = 0.01
 #: doubles while answers are late.
 RETRY_GAP = 0.125
 DOUBLINGS = 3
+#: Separates the memory of a member from packed ledgers, which are text.
+_MEMBER = b"\0member\0"
 
 
 def order_at(now_s: float) -> int:
@@ -86,6 +89,9 @@ class Ledgers:
         self._answering: dict[int, LedgerMemory] = {}
         self._copies_version: object = None
         self._refreshed_s = -math.inf
+        #: Memory of a member of a guest cluster, which goes with the ledgers; empty for others.
+        self.pack_member = Question[[VmCopy], bytes](lambda copy: b"")
+        self.member_arrived = Event[[VmCopy, bytes]]()
 
     async def read(self, vm: int, volume: str = "") -> LedgerMemory:
         """Return the complete ledger of VM number ``vm``, whose guest may answer at this instant.
@@ -316,7 +322,8 @@ class Ledgers:
         copy = self._copies.get(host, vm)
         if copy is None or FreezeCause.HAND_OVER not in copy.causes:
             raise Refused(f"VM {vm_id(vm)} is not handed over; its guest may still write")
-        return self.pack_ledgers(host, vm)
+        ledgers, member = self.pack_ledgers(host, vm), self.pack_member(copy)
+        return ledgers + _MEMBER + member if member else ledgers
 
     def pack_ledgers(self, host: str, vm: int) -> bytes:
         """Return the ledgers of a guest as they are at this instant, for ``import_ledger``."""
@@ -337,6 +344,9 @@ class Ledgers:
         copy = self._copies.get(host, vm)
         if copy is None:
             raise NotFound(f"host {host} has no VM {vm_id(vm)}, whose ledger arrived")
+        data, _, member = data.partition(_MEMBER)
+        if member:
+            self.member_arrived(copy, member)
         volumes = dict(indexed(copy.volumes))
         sizes = {index: volume.size_bytes for index, volume in volumes.items()}
         for index, ledger in unpack(data, sizes).items():

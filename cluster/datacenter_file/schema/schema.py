@@ -51,6 +51,7 @@ if TYPE_CHECKING:  # files load what they have keys for
         fault_schema,
         fault_tolerance_schema,
         gpu_schema,
+        guest_cluster_schema,
         hibernation_schema,
         hot_plug_schema,
         memory_schema,
@@ -333,6 +334,7 @@ class DatacenterFile(Entry):
     memory_profiles: dict[Name, migration_schema.MemoryProfile] = {}
     data_plane: migration_schema.DataPlane = like({})
     storage: storage_schema.Storage = like({})
+    guest_clusters: list[guest_cluster_schema.GuestCluster] = []
     clients: list[storage_schema.Client] = []
     networks: Annotated[network_schema.Networks | None, Before(given)] = None
     security_groups: list[network_schema.SecurityGroup] = []

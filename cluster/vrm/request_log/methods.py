@@ -24,6 +24,7 @@ CHANGES = frozenset(
             "Datastores": "CreateDatastore ExpandDatastore DeleteDatastore ReopenDatastore",
             "Devices": "AttachNic DetachNic AttachGpu DetachGpu",
             "FaultTolerance": "ProtectVm UnprotectVm SwitchVm",
+            "GuestClusters": "SwitchGuestCluster",
             "Networks": "SetPort PutPortGroup RemovePortGroup PutSecurityGroup RemoveSecurityGroup "
             "PutSubnet RemoveSubnet PutSwitch RemoveSwitch AddMirror RemoveMirror AddFirewallRule "
             "RemoveFirewallRule",
@@ -56,6 +57,7 @@ QUESTIONS = frozenset(
             "Datastores": "ListLayouts",
             "Devices": "ListGpus",
             "FaultTolerance": "PlanProtection ListPairs",
+            "GuestClusters": "ListGuestClusters",
             "Networks": "GetNetwork ListPorts TracePacket",
             "PlacementRules": "ListRules",
             "PortTraffic": "ReadPortUse CapturePort",
