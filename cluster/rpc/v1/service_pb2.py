@@ -24,55 +24,55 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/service.proto\x12\tfusion.v1\"\x97\x02\n\x11\x41\x64\x64\x43lientsRequest\x12\x34\n\x07\x63lients\x18\x01 \x03(\x0b\x32#.fusion.v1.AddClientsRequest.Client\x12\x0f\n\x07lasts_s\x18\x02 \x01(\x01\x1a\xba\x01\n\x06\x43lient\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0f\n\x07\x65very_s\x18\x03 \x01(\x01\x12\x14\n\x0ctime_limit_s\x18\x04 \x01(\x01\x12\x12\n\nsize_bytes\x18\x05 \x01(\x04\x12)\n\ndurability\x18\x06 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x07 \x01(\r\x12\x0e\n\x06volume\x18\x08 \x01(\t\x12\x12\n\noverwrites\x18\t \x01(\x08\"!\n\x0f\x41\x64\x64\x43lientsReply\x12\x0e\n\x06\x63lient\x18\x01 \x03(\r\"#\n\x11\x45ndClientsRequest\x12\x0e\n\x06\x63lient\x18\x01 \x03(\r\"\x11\n\x0f\x45ndClientsReply\"A\n\x0f\x41nnounceRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\"\x0f\n\rAnnounceReply\"\xac\x01\n\rAppendRequest\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0e\n\x06\x63lient\x18\x02 \x01(\t\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x12\n\nsize_bytes\x18\x04 \x01(\x04\x12)\n\ndurability\x18\x05 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x06 \x01(\r\x12\x0e\n\x06volume\x18\x07 \x01(\t\x12\x12\n\noverwrites\x18\x08 \x01(\x08\"\x1c\n\x0b\x41ppendReply\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\"\x97\x01\n\x15\x41ppendTogetherRequest\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x0e\n\x06\x63lient\x18\x02 \x03(\t\x12\x0e\n\x06number\x18\x03 \x03(\x04\x12\x12\n\nsize_bytes\x18\x04 \x03(\x04\x12)\n\ndurability\x18\x05 \x03(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x06 \x03(\r\"5\n\x13\x41ppendTogetherReply\x12\r\n\x05\x65poch\x18\x01 \x03(\x04\x12\x0f\n\x07\x64\x65lay_s\x18\x02 \x03(\x01\"M\n\x11ReadLedgerRequest\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0e\n\x06\x63lient\x18\x02 \x01(\t\x12\x0c\n\x04port\x18\x03 \x01(\r\x12\x0e\n\x06volume\x18\x04 \x01(\t\"=\n\x0fReadLedgerReply\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\x12\r\n\x05\x66irst\x18\x02 \x03(\x04\x12\x0c\n\x04last\x18\x03 \x03(\x04\"A\n\x12ReadClientsRequest\x12\r\n\x05names\x18\x01 \x03(\t\x12\x0e\n\x06verify\x18\x02 \x01(\x08\x12\x0c\n\x04gaps\x18\x03 \x01(\x08\"\xeb\x03\n\x10ReadClientsReply\x12\x33\n\x07\x63lients\x18\x01 \x03(\x0b\x32\".fusion.v1.ReadClientsReply.Client\x1a#\n\x03Gap\x12\x0e\n\x06\x66rom_s\x18\x01 \x01(\x01\x12\x0c\n\x04to_s\x18\x02 \x01(\x01\x1a\xfc\x02\n\x06\x43lient\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12)\n\ndurability\x18\x03 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x10\n\x08requests\x18\x04 \x01(\x04\x12\x10\n\x08\x61nswered\x18\x05 \x01(\x04\x12\x0e\n\x06\x66\x61iled\x18\x06 \x01(\x04\x12\x15\n\rlongest_gap_s\x18\x07 \x01(\x01\x12\x15\n\rlatency_p50_s\x18\x08 \x01(\x01\x12\x15\n\rlatency_p95_s\x18\t \x01(\x01\x12\x15\n\rlatency_p99_s\x18\n \x01(\x01\x12\x10\n\x08verified\x18\x0b \x01(\x08\x12\x0c\n\x04lost\x18\x0c \x01(\x04\x12\x14\n\x0clost_durable\x18\r \x01(\x04\x12-\n\x04gaps\x18\x0e \x03(\x0b\x32\x1f.fusion.v1.ReadClientsReply.Gap\x12\x14\n\x0clost_reach_s\x18\x0f \x01(\x01\x12\x13\n\x0brolled_back\x18\x10 \x01(\x04\x12\r\n\x05\x65nded\x18\x11 \x01(\x08\"F\n\x13ReadAttemptsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\x12\x14\n\x07\x63lients\x18\x02 \x01(\rH\x00\x88\x01\x01\x42\n\n\x08_clients\"\xb1\x01\n\x11ReadAttemptsReply\x12\x10\n\x08position\x18\x01 \x01(\x04\x12\r\n\x05now_s\x18\x02 \x01(\x01\x12\x0e\n\x06\x63lient\x18\x03 \x03(\r\x12\x0e\n\x06sent_s\x18\x04 \x03(\x01\x12\x0f\n\x07\x65nded_s\x18\x05 \x03(\x01\x12\x10\n\x08\x61nswered\x18\x06 \x03(\x08\x12\x38\n\x0bnew_clients\x18\x07 \x03(\x0b\x32#.fusion.v1.AddClientsRequest.Client*5\n\nDurability\x12\x12\n\x0e\x44URABILITY_RAM\x10\x00\x12\x13\n\x0f\x44URABILITY_DISK\x10\x01\x32\xdf\x01\n\x05Guest\x12:\n\x06\x41ppend\x12\x18.fusion.v1.AppendRequest\x1a\x16.fusion.v1.AppendReply\x12R\n\x0e\x41ppendTogether\x12 .fusion.v1.AppendTogetherRequest\x1a\x1e.fusion.v1.AppendTogetherReply\x12\x46\n\nReadLedger\x12\x1c.fusion.v1.ReadLedgerRequest\x1a\x1a.fusion.v1.ReadLedgerReply2\xf8\x03\n\x07Gateway\x12:\n\x06\x41ppend\x12\x18.fusion.v1.AppendRequest\x1a\x16.fusion.v1.AppendReply\x12\x46\n\nReadLedger\x12\x1c.fusion.v1.ReadLedgerRequest\x1a\x1a.fusion.v1.ReadLedgerReply\x12I\n\x0bReadClients\x12\x1d.fusion.v1.ReadClientsRequest\x1a\x1b.fusion.v1.ReadClientsReply\x12L\n\x0cReadAttempts\x12\x1e.fusion.v1.ReadAttemptsRequest\x1a\x1c.fusion.v1.ReadAttemptsReply\x12\x46\n\nAddClients\x12\x1c.fusion.v1.AddClientsRequest\x1a\x1a.fusion.v1.AddClientsReply\x12\x46\n\nEndClients\x12\x1c.fusion.v1.EndClientsRequest\x1a\x1a.fusion.v1.EndClientsReply\x12@\n\x08\x41nnounce\x12\x1a.fusion.v1.AnnounceRequest\x1a\x18.fusion.v1.AnnounceReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/service.proto\x12\tfusion.v1\"\xba\x02\n\x11\x41\x64\x64\x43lientsRequest\x12\x34\n\x07\x63lients\x18\x01 \x03(\x0b\x32#.fusion.v1.AddClientsRequest.Client\x12\x0f\n\x07lasts_s\x18\x02 \x01(\x01\x1a\xdd\x01\n\x06\x43lient\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0f\n\x07\x65very_s\x18\x03 \x01(\x01\x12\x14\n\x0ctime_limit_s\x18\x04 \x01(\x01\x12\x12\n\nsize_bytes\x18\x05 \x01(\x04\x12)\n\ndurability\x18\x06 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x07 \x01(\r\x12\x0e\n\x06volume\x18\x08 \x01(\t\x12\x12\n\noverwrites\x18\t \x01(\x08\x12\x0f\n\x07members\x18\n \x03(\t\x12\x10\n\x08together\x18\x0b \x01(\x08\"!\n\x0f\x41\x64\x64\x43lientsReply\x12\x0e\n\x06\x63lient\x18\x01 \x03(\r\"#\n\x11\x45ndClientsRequest\x12\x0e\n\x06\x63lient\x18\x01 \x03(\r\"\x11\n\x0f\x45ndClientsReply\"A\n\x0f\x41nnounceRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\"\x0f\n\rAnnounceReply\"\xac\x01\n\rAppendRequest\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0e\n\x06\x63lient\x18\x02 \x01(\t\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x12\n\nsize_bytes\x18\x04 \x01(\x04\x12)\n\ndurability\x18\x05 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x06 \x01(\r\x12\x0e\n\x06volume\x18\x07 \x01(\t\x12\x12\n\noverwrites\x18\x08 \x01(\x08\"\x1c\n\x0b\x41ppendReply\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\"\x97\x01\n\x15\x41ppendTogetherRequest\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x0e\n\x06\x63lient\x18\x02 \x03(\t\x12\x0e\n\x06number\x18\x03 \x03(\x04\x12\x12\n\nsize_bytes\x18\x04 \x03(\x04\x12)\n\ndurability\x18\x05 \x03(\x0e\x32\x15.fusion.v1.Durability\x12\x0c\n\x04port\x18\x06 \x03(\r\"5\n\x13\x41ppendTogetherReply\x12\r\n\x05\x65poch\x18\x01 \x03(\x04\x12\x0f\n\x07\x64\x65lay_s\x18\x02 \x03(\x01\"M\n\x11ReadLedgerRequest\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0e\n\x06\x63lient\x18\x02 \x01(\t\x12\x0c\n\x04port\x18\x03 \x01(\r\x12\x0e\n\x06volume\x18\x04 \x01(\t\"=\n\x0fReadLedgerReply\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\x12\r\n\x05\x66irst\x18\x02 \x03(\x04\x12\x0c\n\x04last\x18\x03 \x03(\x04\"A\n\x12ReadClientsRequest\x12\r\n\x05names\x18\x01 \x03(\t\x12\x0e\n\x06verify\x18\x02 \x01(\x08\x12\x0c\n\x04gaps\x18\x03 \x01(\x08\"\x82\x04\n\x10ReadClientsReply\x12\x33\n\x07\x63lients\x18\x01 \x03(\x0b\x32\".fusion.v1.ReadClientsReply.Client\x1a#\n\x03Gap\x12\x0e\n\x06\x66rom_s\x18\x01 \x01(\x01\x12\x0c\n\x04to_s\x18\x02 \x01(\x01\x1a\x93\x03\n\x06\x43lient\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12)\n\ndurability\x18\x03 \x01(\x0e\x32\x15.fusion.v1.Durability\x12\x10\n\x08requests\x18\x04 \x01(\x04\x12\x10\n\x08\x61nswered\x18\x05 \x01(\x04\x12\x0e\n\x06\x66\x61iled\x18\x06 \x01(\x04\x12\x15\n\rlongest_gap_s\x18\x07 \x01(\x01\x12\x15\n\rlatency_p50_s\x18\x08 \x01(\x01\x12\x15\n\rlatency_p95_s\x18\t \x01(\x01\x12\x15\n\rlatency_p99_s\x18\n \x01(\x01\x12\x10\n\x08verified\x18\x0b \x01(\x08\x12\x0c\n\x04lost\x18\x0c \x01(\x04\x12\x14\n\x0clost_durable\x18\r \x01(\x04\x12-\n\x04gaps\x18\x0e \x03(\x0b\x32\x1f.fusion.v1.ReadClientsReply.Gap\x12\x14\n\x0clost_reach_s\x18\x0f \x01(\x01\x12\x13\n\x0brolled_back\x18\x10 \x01(\x04\x12\r\n\x05\x65nded\x18\x11 \x01(\x08\x12\x15\n\rguest_cluster\x18\x12 \x01(\x08\"F\n\x13ReadAttemptsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\x12\x14\n\x07\x63lients\x18\x02 \x01(\rH\x00\x88\x01\x01\x42\n\n\x08_clients\"\xb1\x01\n\x11ReadAttemptsReply\x12\x10\n\x08position\x18\x01 \x01(\x04\x12\r\n\x05now_s\x18\x02 \x01(\x01\x12\x0e\n\x06\x63lient\x18\x03 \x03(\r\x12\x0e\n\x06sent_s\x18\x04 \x03(\x01\x12\x0f\n\x07\x65nded_s\x18\x05 \x03(\x01\x12\x10\n\x08\x61nswered\x18\x06 \x03(\x08\x12\x38\n\x0bnew_clients\x18\x07 \x03(\x0b\x32#.fusion.v1.AddClientsRequest.Client*5\n\nDurability\x12\x12\n\x0e\x44URABILITY_RAM\x10\x00\x12\x13\n\x0f\x44URABILITY_DISK\x10\x01\x32\xdf\x01\n\x05Guest\x12:\n\x06\x41ppend\x12\x18.fusion.v1.AppendRequest\x1a\x16.fusion.v1.AppendReply\x12R\n\x0e\x41ppendTogether\x12 .fusion.v1.AppendTogetherRequest\x1a\x1e.fusion.v1.AppendTogetherReply\x12\x46\n\nReadLedger\x12\x1c.fusion.v1.ReadLedgerRequest\x1a\x1a.fusion.v1.ReadLedgerReply2\xf8\x03\n\x07Gateway\x12:\n\x06\x41ppend\x12\x18.fusion.v1.AppendRequest\x1a\x16.fusion.v1.AppendReply\x12\x46\n\nReadLedger\x12\x1c.fusion.v1.ReadLedgerRequest\x1a\x1a.fusion.v1.ReadLedgerReply\x12I\n\x0bReadClients\x12\x1d.fusion.v1.ReadClientsRequest\x1a\x1b.fusion.v1.ReadClientsReply\x12L\n\x0cReadAttempts\x12\x1e.fusion.v1.ReadAttemptsRequest\x1a\x1c.fusion.v1.ReadAttemptsReply\x12\x46\n\nAddClients\x12\x1c.fusion.v1.AddClientsRequest\x1a\x1a.fusion.v1.AddClientsReply\x12\x46\n\nEndClients\x12\x1c.fusion.v1.EndClientsRequest\x1a\x1a.fusion.v1.EndClientsReply\x12@\n\x08\x41nnounce\x12\x1a.fusion.v1.AnnounceRequest\x1a\x18.fusion.v1.AnnounceReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'cluster.rpc.v1.service_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_DURABILITY']._serialized_start=1869
-  _globals['_DURABILITY']._serialized_end=1922
+  _globals['_DURABILITY']._serialized_start=1927
+  _globals['_DURABILITY']._serialized_end=1980
   _globals['_ADDCLIENTSREQUEST']._serialized_start=44
-  _globals['_ADDCLIENTSREQUEST']._serialized_end=323
+  _globals['_ADDCLIENTSREQUEST']._serialized_end=358
   _globals['_ADDCLIENTSREQUEST_CLIENT']._serialized_start=137
-  _globals['_ADDCLIENTSREQUEST_CLIENT']._serialized_end=323
-  _globals['_ADDCLIENTSREPLY']._serialized_start=325
-  _globals['_ADDCLIENTSREPLY']._serialized_end=358
-  _globals['_ENDCLIENTSREQUEST']._serialized_start=360
-  _globals['_ENDCLIENTSREQUEST']._serialized_end=395
-  _globals['_ENDCLIENTSREPLY']._serialized_start=397
-  _globals['_ENDCLIENTSREPLY']._serialized_end=414
-  _globals['_ANNOUNCEREQUEST']._serialized_start=416
-  _globals['_ANNOUNCEREQUEST']._serialized_end=481
-  _globals['_ANNOUNCEREPLY']._serialized_start=483
-  _globals['_ANNOUNCEREPLY']._serialized_end=498
-  _globals['_APPENDREQUEST']._serialized_start=501
-  _globals['_APPENDREQUEST']._serialized_end=673
-  _globals['_APPENDREPLY']._serialized_start=675
-  _globals['_APPENDREPLY']._serialized_end=703
-  _globals['_APPENDTOGETHERREQUEST']._serialized_start=706
-  _globals['_APPENDTOGETHERREQUEST']._serialized_end=857
-  _globals['_APPENDTOGETHERREPLY']._serialized_start=859
-  _globals['_APPENDTOGETHERREPLY']._serialized_end=912
-  _globals['_READLEDGERREQUEST']._serialized_start=914
-  _globals['_READLEDGERREQUEST']._serialized_end=991
-  _globals['_READLEDGERREPLY']._serialized_start=993
-  _globals['_READLEDGERREPLY']._serialized_end=1054
-  _globals['_READCLIENTSREQUEST']._serialized_start=1056
-  _globals['_READCLIENTSREQUEST']._serialized_end=1121
-  _globals['_READCLIENTSREPLY']._serialized_start=1124
-  _globals['_READCLIENTSREPLY']._serialized_end=1615
-  _globals['_READCLIENTSREPLY_GAP']._serialized_start=1197
-  _globals['_READCLIENTSREPLY_GAP']._serialized_end=1232
-  _globals['_READCLIENTSREPLY_CLIENT']._serialized_start=1235
-  _globals['_READCLIENTSREPLY_CLIENT']._serialized_end=1615
-  _globals['_READATTEMPTSREQUEST']._serialized_start=1617
-  _globals['_READATTEMPTSREQUEST']._serialized_end=1687
-  _globals['_READATTEMPTSREPLY']._serialized_start=1690
-  _globals['_READATTEMPTSREPLY']._serialized_end=1867
-  _globals['_GUEST']._serialized_start=1925
-  _globals['_GUEST']._serialized_end=2148
-  _globals['_GATEWAY']._serialized_start=2151
-  _globals['_GATEWAY']._serialized_end=2655
+  _globals['_ADDCLIENTSREQUEST_CLIENT']._serialized_end=358
+  _globals['_ADDCLIENTSREPLY']._serialized_start=360
+  _globals['_ADDCLIENTSREPLY']._serialized_end=393
+  _globals['_ENDCLIENTSREQUEST']._serialized_start=395
+  _globals['_ENDCLIENTSREQUEST']._serialized_end=430
+  _globals['_ENDCLIENTSREPLY']._serialized_start=432
+  _globals['_ENDCLIENTSREPLY']._serialized_end=449
+  _globals['_ANNOUNCEREQUEST']._serialized_start=451
+  _globals['_ANNOUNCEREQUEST']._serialized_end=516
+  _globals['_ANNOUNCEREPLY']._serialized_start=518
+  _globals['_ANNOUNCEREPLY']._serialized_end=533
+  _globals['_APPENDREQUEST']._serialized_start=536
+  _globals['_APPENDREQUEST']._serialized_end=708
+  _globals['_APPENDREPLY']._serialized_start=710
+  _globals['_APPENDREPLY']._serialized_end=738
+  _globals['_APPENDTOGETHERREQUEST']._serialized_start=741
+  _globals['_APPENDTOGETHERREQUEST']._serialized_end=892
+  _globals['_APPENDTOGETHERREPLY']._serialized_start=894
+  _globals['_APPENDTOGETHERREPLY']._serialized_end=947
+  _globals['_READLEDGERREQUEST']._serialized_start=949
+  _globals['_READLEDGERREQUEST']._serialized_end=1026
+  _globals['_READLEDGERREPLY']._serialized_start=1028
+  _globals['_READLEDGERREPLY']._serialized_end=1089
+  _globals['_READCLIENTSREQUEST']._serialized_start=1091
+  _globals['_READCLIENTSREQUEST']._serialized_end=1156
+  _globals['_READCLIENTSREPLY']._serialized_start=1159
+  _globals['_READCLIENTSREPLY']._serialized_end=1673
+  _globals['_READCLIENTSREPLY_GAP']._serialized_start=1232
+  _globals['_READCLIENTSREPLY_GAP']._serialized_end=1267
+  _globals['_READCLIENTSREPLY_CLIENT']._serialized_start=1270
+  _globals['_READCLIENTSREPLY_CLIENT']._serialized_end=1673
+  _globals['_READATTEMPTSREQUEST']._serialized_start=1675
+  _globals['_READATTEMPTSREQUEST']._serialized_end=1745
+  _globals['_READATTEMPTSREPLY']._serialized_start=1748
+  _globals['_READATTEMPTSREPLY']._serialized_end=1925
+  _globals['_GUEST']._serialized_start=1983
+  _globals['_GUEST']._serialized_end=2206
+  _globals['_GATEWAY']._serialized_start=2209
+  _globals['_GATEWAY']._serialized_end=2713
 # @@protoc_insertion_point(module_scope)
