@@ -13,13 +13,15 @@ from cluster.vrm.volumes.checks import VolumeChecks
 from cluster.vrm.volumes.copies import COPY, VolumeCopies
 from cluster.vrm.volumes.moves import MIGRATE, VolumeMoves
 from cluster.vrm.volumes.procedure import ATTACH, CREATE, DETACH, REMOVE, RESIZE, VolumeProcedure
+from cluster.vrm.volumes.sharing_checks import SharingChecks
 from cluster.vrm.volumes.sources import CopySource, CopySources
-from cluster.vrm.volumes.volume_log import Volume, VolumeLog, VolumeState
+from cluster.vrm.volumes.volume_log import FoundVolume, Volume, VolumeLog, VolumeState
 from fusion import plausible
 from fusion.attached_volumes import free_index, without_volume
 from fusion.errors import InvalidInput, Refused
 from fusion.names import suggestion
 from fusion.spec import VolumeSpec
+from fusion.storage.shared_volumes import MAX_MEMBERS, free_partition
 from fusion.units import format_size
 from fusion.vm_rules import name_violations, volume_violations
 
@@ -35,6 +37,7 @@ class VolumeOrders:
     _: KW_ONLY
     log: VolumeLog
     checks: VolumeChecks
+    sharing: SharingChecks
     procedure: VolumeProcedure
     sources: CopySources
     copies: VolumeCopies
@@ -56,6 +59,8 @@ class VolumeOrders:
             )
             _check_fits(origin, wanted.size_bytes)
         spec = self._checked(name, wanted)
+        if spec.shared:
+            spec = replace(spec, partition_bytes=spec.size_bytes // MAX_MEMBERS)
         with self.core.store.transaction():
             if origin is not None:
                 spec = self.copies.numbered(spec)
@@ -93,31 +98,62 @@ class VolumeOrders:
         self.core.spawn(self.procedure.delete(volume, task))
         return task
 
-    def attach(self, name: str, vm: Vm, request_id: str, index: int | None = None) -> Task:
+    def attach(
+        self,
+        name: str,
+        vm: Vm,
+        request_id: str,
+        index: int | None = None,
+        *,
+        launching: bool = False,
+    ) -> Task:
         """Attach a volume to a VM that runs or is stopped, at ``index`` or at the lowest free one.
 
-        The first volume of a VM that has none is attached while that is stopped.
+        The first volume of a VM that has none is attached while that is stopped. A VM that is
+        ``launching`` is kept for the caller, which starts it later.
         """
         found = self.log.find(name)
-        self.checks.check_free(found)
-        self.checks.check_attachable(vm, found.spec.array)
+        spec, details = found.spec, ""
+        if spec.shared:
+            self.sharing.check_joinable(found, vm, launching=launching)
+            spec, details = self._with_partition(found, vm), f" {vm.number}"
+        else:
+            self.checks.check_free(found)
+            self.checks.check_attachable(vm, spec.array)
         index = free_index(vm.spec, self.log.leaving(vm), index)
         with self.core.store.transaction():
             # The number is one of snapshots: each has what was attached before it.
-            spec = replace(self.copies.numbered(found.spec), index=index)
+            spec = replace(self.copies.numbered(spec), index=index)
             volume = self.log.put(found.id, spec, VolumeState.ATTACHING, vm.number)
-            task = self._open(ATTACH, found, request_id)
+            task = self._open(ATTACH, found, request_id, details)
         vm.holds.take(task, Hold.CHANGE)
         self.core.spawn(self.procedure.attach(volume, vm, task))
         return task
 
-    def detach(self, name: str, request_id: str, *, drop_snapshots: bool = False) -> Task:
-        """Detach a volume from its VM, which runs or is stopped."""
+    def _with_partition(self, found: FoundVolume, vm: Vm) -> VolumeSpec:
+        """Return the specification of a shared volume with a partition that no other VM has."""
+        others = [self.log.member(found, each) for each in found.vms]
+        size_bytes = max(1, found.spec.partition_bytes)
+        taken = {
+            each.spec.partition_offset // size_bytes
+            for each in (*others, *self.log.moving_shares(found.id))
+        }
+        return replace(found.spec, partition_offset=free_partition(vm.number, taken) * size_bytes)
+
+    def detach(
+        self, name: str, request_id: str, *, drop_snapshots: bool = False, vm: Vm | None = None
+    ) -> Task:
+        """Detach a volume from its VM, which runs or is stopped; a shared one from ``vm``."""
         found = self.log.find(name)
+        if found.spec.shared:
+            return self._detach_shared(found, vm, request_id)
+        if vm is not None:
+            self.log.member(found, vm)
         vm = found.vm
         if vm is None or found.state is not VolumeState.ATTACHED:
             raise Refused(f"volume {found.title} is {found.state}, so there is nothing to detach")
         self.checks.check_detachable(found, vm, drop_snapshots=drop_snapshots)
+        self.sharing.check_keeps_first(found, vm)
         with self.core.store.transaction():
             spec = replace(found.spec, index=found.index)
             volume = self.log.put(found.id, spec, VolumeState.DETACHING, vm.number)
@@ -126,6 +162,13 @@ class VolumeOrders:
         vm.holds.take(task, Hold.CHANGE)
         self.procedure.hold(volume, vm, task)  # before another order can start the VM
         self.core.spawn(self.procedure.detach(volume, vm, task))
+        return task
+
+    def _detach_shared(self, found: FoundVolume, named: Vm | None, request_id: str) -> Task:
+        vm = self.sharing.leaving_vm(found, named)
+        with self.core.store.transaction():
+            task = self._open(DETACH, found, request_id, f" {vm.number}")
+        self.procedure.shared_detachment.begin(self.log.member(found, vm), vm, task)
         return task
 
     def resize(self, name: str, size_bytes: int, request_id: str) -> Task:
@@ -141,8 +184,8 @@ class VolumeOrders:
         self.checks.check_changeable(found)
         with self.core.store.transaction():
             task = self._open(RESIZE, found, request_id, f" {size_bytes}")
-        if found.vm is not None:
-            found.vm.holds.take(task, Hold.CHANGE)
+        for vm in found.vms:
+            vm.holds.take(task, Hold.CHANGE)
         self.core.spawn(self.procedure.resize(found, size_bytes, task))
         return task
 

@@ -7,6 +7,7 @@ has confirmed it, and an attachment that was given up is ended there, whether it
 from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass, replace
+from functools import partial
 
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.holds import Hold
@@ -16,6 +17,8 @@ from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.volumes.clients import VolumeArrays
 from cluster.vrm.volumes.plugging import VolumePlugging
 from cluster.vrm.volumes.repetition import Repetition
+from cluster.vrm.volumes.shared_arrays import SharedArrays
+from cluster.vrm.volumes.shared_detachment import SharedDetachment
 from cluster.vrm.volumes.unlinking import Unlinking
 from cluster.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
 from fusion.attached_volumes import with_volume
@@ -24,7 +27,8 @@ from fusion.spec import VmSpec
 from fusion.units import format_size
 from fusion.volume_id import VolumeId
 
-#: Kinds of tasks. Their mode begins with the identity of the volume.
+#: Kinds of tasks. Their mode begins with the identity of the volume; the number of the VM follows
+#: where a shared one is attached or detached.
 CREATE, REMOVE, ATTACH = "volume.create", "volume.remove", "volume.attach"
 DETACH, RESIZE = "volume.detach", "volume.resize"
 
@@ -40,9 +44,11 @@ class VolumeProcedure:
     arrays: VolumeArrays
     repetition: Repetition
     unlinking: Unlinking
+    shared_arrays: SharedArrays
+    shared_detachment: SharedDetachment
 
     def __post_init__(self) -> None:
-        self._resumed: set[VolumeId] = set()
+        self._resumed: set[LooseVolume] = set()
         for kind in (REMOVE, ATTACH, DETACH, RESIZE):
             self.core.kinds.register(kind, self.resume)
 
@@ -70,10 +76,13 @@ class VolumeProcedure:
     async def attach(self, volume: LooseVolume, vm: Vm, task: Task) -> None:
         """Attach a volume at the array, and then plug it in; or give it up."""
         epoch = vm.epoch
+        attach = self.shared_arrays.join if volume.spec.shared else self.arrays.attach
         try:
-            await self.repetition.attempt(lambda: self.arrays.attach(volume, epoch))
+            await self.repetition.attempt(lambda: attach(volume, epoch))
             spec = with_volume(vm.spec, volume.index, volume.spec)
             await self.plugging.plug_in(vm, epoch, spec)
+            if volume.spec.shared:  # the VM may have joined a group of two sites meanwhile
+                self.core.hooks.check_member(vm)
         except FusionError as failure:
             await self.give_up(volume, vm, task, str(failure))
             return
@@ -122,6 +131,12 @@ class VolumeProcedure:
 
     async def free(self, volume: LooseVolume, task: Task | None) -> None:
         """End an attachment at the array, which then accepts another."""
+        if volume.spec.shared:  # one that was given up
+            leave = partial(self.shared_arrays.leave, volume, always=True)
+            await self.repetition.insist(leave, None)
+            with self.core.store.transaction():
+                self.log.remove(volume)
+            return
         await self.repetition.insist(lambda: self.arrays.detach(volume), task)
         vm = self.core.inventory.vms.get(volume.vm_number)
         with self.core.store.transaction():
@@ -130,7 +145,7 @@ class VolumeProcedure:
                 self.core.outcomes.succeed(task, f"volume {volume.title} is detached", vm)
 
     async def resize(self, found: FoundVolume, size_bytes: int, task: Task) -> None:
-        """Enlarge a volume at its array, and then let its guest see that."""
+        """Enlarge a volume at its array, and then let its guests see that."""
         vm, text = found.vm, f"volume {found.title} has {format_size(size_bytes)} now"
         try:
             await self.repetition.attempt(
@@ -143,12 +158,12 @@ class VolumeProcedure:
                 )
         else:
             self.log.configure(found, replace(found.spec, size_bytes=size_bytes))
-            if vm is not None:
-                await self.plugging.settle(vm, vm.epoch)
+            for each in found.vms:
+                await self.plugging.settle(each, each.epoch)
             with self.core.store.transaction():
                 self.core.outcomes.succeed(task, text, vm)
-        if vm is not None:
-            vm.holds.drop(task)
+        for each in found.vms:
+            each.holds.drop(task)
 
     def configure(self, vm: Vm, spec: VmSpec) -> None:
         self.core.inventory.configure(vm, spec, unsure=vm.cpu_unsure)
@@ -157,11 +172,15 @@ class VolumeProcedure:
 
     def resume(self, task: Task) -> None:
         """Continue an order; an attachment that was not complete is given up."""
-        identity, _, size_bytes = task.mode.partition(" ")
+        identity, _, details = task.mode.partition(" ")
         if task.kind == RESIZE:
-            self._resume_resize(task, identity, int(size_bytes))
+            self._resume_resize(task, identity, int(details))
             return
-        volume = self.volume_of(task)
+        member = int(details) if details and task.kind in (ATTACH, DETACH) else 0
+        volume = self.volume_of(task, member)
+        if volume is None and member:
+            self.core.tasks.fail(task, f"{RESTARTED} before anything changed; repeat the request")
+            return
         if volume is None:
             self.core.tasks.fail(
                 task, f"{RESTARTED}, and there is no volume {identity} to go on with"
@@ -170,7 +189,7 @@ class VolumeProcedure:
         vm = self.core.inventory.vms.get(volume.vm_number)
         if volume.moving and vm is not None:
             vm.holds.take(task, Hold.CHANGE)
-            if task.kind == DETACH:
+            if task.kind == DETACH and not member:
                 self.hold(volume, vm, task)
         if task.kind == CREATE:
             self.core.spawn(self.create(volume, task))
@@ -178,20 +197,22 @@ class VolumeProcedure:
             self.core.spawn(self.delete(volume, task))
         elif task.kind == ATTACH:
             self.core.spawn(self.give_up(volume, vm, task, f"{RESTARTED}; repeat the request"))
+        elif member:
+            self.core.spawn(self.shared_detachment.resume(volume, vm, task))
         else:
             self.core.spawn(self._finish_detaching(volume, vm, task))
 
-    def volume_of(self, task: Task) -> LooseVolume | None:
+    def volume_of(self, task: Task, member: int = 0) -> LooseVolume | None:
         """Return the volume that an open task continues with, if it is not attached or gone."""
         volume_id = VolumeId.parse(task.mode.partition(" ")[0])
-        volume = self.log.get(volume_id) if volume_id is not None else None
+        volume = self.log.get(volume_id, member) if volume_id is not None else None
         if volume is not None:
-            self._resumed.add(volume.id)
+            self._resumed.add(volume)
         return volume
 
     def has_resumed(self, volume: LooseVolume) -> bool:
         """Return whether a task has continued with ``volume``."""
-        return volume.id in self._resumed
+        return volume in self._resumed
 
     def _resume_resize(self, task: Task, identity: str, size_bytes: int) -> None:
         try:
@@ -199,8 +220,8 @@ class VolumeProcedure:
         except FusionError:
             self.core.tasks.fail(task, f"{RESTARTED}, and volume {identity} is gone")
             return
-        if found.vm is not None:
-            found.vm.holds.take(task, Hold.CHANGE)
+        for vm in found.vms:
+            vm.holds.take(task, Hold.CHANGE)
         self.core.spawn(self.resize(found, size_bytes, task))
 
     async def _finish_detaching(self, volume: LooseVolume, vm: Vm | None, task: Task) -> None:

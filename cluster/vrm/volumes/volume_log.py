@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from itertools import chain
 
 from cluster.rpc.convert import volume_from_message, volume_to_message
 from cluster.rpc.v1 import common_pb2
@@ -12,7 +13,7 @@ from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Vm
 from cluster.vrm.tasks.table import Form, Table
 from fusion.attached_volumes import id_of, with_volume
-from fusion.errors import NotFound
+from fusion.errors import NotFound, Refused
 from fusion.names import suggestion
 from fusion.spec import VolumeSpec
 from fusion.volume_id import VolumeId
@@ -76,20 +77,30 @@ class LooseVolume(Volume):
 
 @dataclass(frozen=True, slots=True)
 class FoundVolume(Volume):
-    """Volume as operators see it, with its VM and the index there if it is attached."""
+    """Volume as operators see it, with its VM and the index there if it is attached.
+
+    A shared one has no single VM, except in the list of one of its ``members``.
+    """
 
     id: VolumeId
     spec: VolumeSpec
     state: VolumeState
     vm: Vm | None = None
     index: int = 0
+    members: tuple[Vm, ...] = ()
+
+    @property
+    def vms(self) -> tuple[Vm, ...]:
+        """All VMs that have it."""
+        return self.members or (() if self.vm is None else (self.vm,))
 
 
 class VolumeLog:
     """All volumes. Those of VMs are in the inventory, and the others have rows of their own.
 
     A volume has a row until the transaction that adds it to its VM, and again from the transaction
-    that removes it there.
+    that removes it there. A shared one always has its row, and a further one for each VM that it
+    is on its way to or from.
     """
 
     def __init__(self, core: Core) -> None:
@@ -101,23 +112,41 @@ class VolumeLog:
         }
         self._table = Table(core.store, "volumes", LooseVolume, forms=forms)
         self._loose = {each.id: each for each in self._table.read("ORDER BY number, place")}
-        for number in {loose.vm_number for loose in self._loose.values()}:
+        self._share_table = Table(core.store, "moving_shares", LooseVolume, forms=forms)
+        shares = self._share_table.read("ORDER BY number, place, vm_number")
+        self._shares = {(each.id, each.vm_number): each for each in shares}
+        for number in {loose.vm_number for loose in self.loose()}:
             self._update_vm(number)
 
     # Finding volumes
 
     def loose(self) -> Sequence[LooseVolume]:
-        """Return the volumes that are not attached."""
-        return list(self._loose.values())
+        """Return the volumes that are not attached, and the rows of shared ones."""
+        return [*self._loose.values(), *self._shares.values()]
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of volumes that are not attached, by state."""
-        found = [loose.state for loose in self._loose.values()]
+        found = [volume.state for volume in self._with_rows()]
         states = (state for state in VolumeState if state is not VolumeState.ATTACHED)
         return {(state.value,): found.count(state) for state in states}
 
-    def get(self, volume_id: VolumeId) -> LooseVolume | None:
-        return self._loose.get(volume_id)
+    def count_shared(self) -> int:
+        return sum(loose.spec.shared for loose in self._loose.values())
+
+    def get(self, volume_id: VolumeId, member: int = 0) -> LooseVolume | None:
+        """Return the row of a volume, or that of a shared one for the VM number ``member``."""
+        return self._shares.get((volume_id, member)) if member else self._loose.get(volume_id)
+
+    def moving_shares(self, volume_id: VolumeId) -> list[LooseVolume]:
+        """Return the attachments of a shared volume that are beginning or ending."""
+        return [each for each in self._shares.values() if each.id == volume_id]
+
+    def member(self, found: FoundVolume, vm: Vm) -> FoundVolume:
+        """Return a volume as ``vm`` has it. Raises ``Refused`` if that does not."""
+        for volume in self.of_vm(vm):
+            if volume.id == found.id:
+                return volume
+        raise Refused(f"volume {found.title} is not attached to VM {vm.title}")
 
     def leaving(self, vm: Vm) -> list[int]:
         """Return the indexes of volumes that are being detached from ``vm``."""
@@ -129,18 +158,34 @@ class VolumeLog:
 
     def _moving(self, vm_number: int) -> Iterator[LooseVolume]:
         """Iterate over the volumes that are on their way to a VM or from it."""
-        for loose in self._loose.values():
+        for loose in chain(self._loose.values(), self._shares.values()):
             if loose.moving and loose.vm_number == vm_number:
                 yield loose
 
     def all(self) -> Iterator[FoundVolume]:
         """Iterate over all volumes, first those of VMs."""
+        for vm in self._inventory.vms.values():
+            yield from (volume for volume in self.of_vm(vm) if not volume.spec.shared)
+        yield from self._with_rows()
+
+    def _with_rows(self) -> Iterator[FoundVolume]:
         vms = self._inventory.vms
-        for vm in vms.values():
-            yield from self.of_vm(vm)
+        members = self._members() if self.count_shared() else {}
+        moving = {each.id: each.state for each in self._shares.values()}
         for loose in self._loose.values():
+            its = tuple(members.get(loose.id, ()))
+            state = moving.get(loose.id, VolumeState.ATTACHED if its else loose.state)
             owner = vms.get(loose.vm_number)
-            yield FoundVolume(loose.id, loose.spec, loose.state, owner, loose.index)
+            yield FoundVolume(loose.id, loose.spec, state, owner, loose.index, its)
+
+    def _members(self) -> dict[VolumeId, list[Vm]]:
+        """Return the VMs of each shared volume that has some."""
+        found: dict[VolumeId, list[Vm]] = {}
+        for vm in self._inventory.vms.values():
+            for volume in vm.spec.volumes:
+                if volume.shared and volume.id is not None:
+                    found.setdefault(volume.id, []).append(vm)
+        return found
 
     def of_vm(self, vm: Vm) -> Iterator[FoundVolume]:
         """Iterate over the volumes that are attached to ``vm``."""
@@ -169,6 +214,8 @@ class VolumeLog:
     ) -> LooseVolume:
         """Store a volume that is not attached, or its new state."""
         named = replace(spec, id=volume_id)
+        if spec.shared and vm_number:
+            return self._put_share(LooseVolume(volume_id, named, state, vm_number))
         loose = self._loose.get(volume_id)
         if loose is None:
             loose = self._loose[volume_id] = LooseVolume(volume_id, named, state, vm_number)
@@ -179,19 +226,50 @@ class VolumeLog:
         self._update_vm(vm_number)
         return loose
 
+    def _put_share(self, new: LooseVolume) -> LooseVolume:
+        share = self._shares.setdefault((new.id, new.vm_number), new)
+        share.spec, share.state = new.spec, new.state
+        self._share_table.put(share)
+        self._update_vm(share.vm_number)
+        return share
+
     def configure(self, found: FoundVolume, spec: VolumeSpec) -> None:
-        """Store another specification of a volume, unless that was deleted with its VM."""
+        """Store another specification of a volume, unless that was deleted with its VM.
+
+        All VMs get that of a shared one, and keep their places and attachments.
+        """
         vm = found.vm
-        if vm is None:
+        if spec.shared:
+            self._configure_shared(found.id, spec)
+        elif vm is None:
             self.put(found.id, spec, found.state)
         elif not vm.deleted:
             changed = with_volume(vm.spec, found.index, spec)
             self._inventory.configure(vm, changed, unsure=vm.cpu_unsure)
 
+    def _configure_shared(self, volume_id: VolumeId, spec: VolumeSpec) -> None:
+        with self._store.transaction():
+            row = replace(spec, id=volume_id, index=0, partition_offset=0)
+            self.put(volume_id, row, self._loose[volume_id].state)
+            for vm in self._members().get(volume_id, ()):
+                for own in self.of_vm(vm):
+                    if own.id == volume_id:
+                        attachment, offset = own.spec.attachment, own.spec.partition_offset
+                        its = replace(row, attachment=attachment, partition_offset=offset)
+                        changed = with_volume(vm.spec, own.index, its)
+                        self._inventory.configure(vm, changed, unsure=vm.cpu_unsure)
+
     def remove(self, loose: LooseVolume) -> None:
         """Delete the row of a volume that is attached, or gone."""
-        del self._loose[loose.id]
-        self._store.write("DELETE FROM volumes WHERE number = ? AND place = ?", loose.id)
+        if loose.spec.shared and loose.vm_number:
+            del self._shares[loose.id, loose.vm_number]
+            self._store.write(
+                "DELETE FROM moving_shares WHERE number = ? AND place = ? AND vm_number = ?",
+                (*loose.id, loose.vm_number),
+            )
+        else:
+            del self._loose[loose.id]
+            self._store.write("DELETE FROM volumes WHERE number = ? AND place = ?", loose.id)
         self._update_vm(loose.vm_number)
 
     def _update_vm(self, number: int) -> None:
