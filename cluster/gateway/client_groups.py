@@ -87,11 +87,19 @@ class ClientGroups:
 
     async def _join(self, client: LedgerClient, rank: int) -> None:
         """Add a client to a group once its VM is on a host."""
-        spec, locations = client.spec, self._guests.locations
-        while not (location := await locations.locate(spec.vm, math.inf)) or not location.host:
+        spec = client.spec
+        while not (host := await self._first_host(spec.vms)):
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
         del self._joining[client]
-        self._assign(client, _GroupKey(location.host, spec.every_s, spec.time_limit_s, rank))
+        self._assign(client, _GroupKey(host, spec.every_s, spec.time_limit_s, rank))
+
+    async def _first_host(self, vms: Sequence[str]) -> str:
+        """Return the host of the first of ``vms`` that is on one; empty if none is."""
+        for vm in vms:
+            location = await self._guests.locations.locate(vm, math.inf)
+            if location is not None and location.host:
+                return location.host
+        return ""
 
     def _assign(self, client: LedgerClient, key: _GroupKey) -> None:
         """Add a client to the group with ``key``."""

@@ -9,6 +9,7 @@ import structlog
 from cluster.clock import Clock
 from cluster.gateway.guest_client import GuestClient, GuestUnavailable
 from cluster.gateway.log import ClientLog
+from cluster.gateway.member_calls import MemberCalls
 from cluster.metrics.gateway import ClientCounters
 from cluster.rpc.v1 import service_pb2 as pb
 from fusion.errors import InvalidInput
@@ -34,6 +35,8 @@ def client_to_message(client: ClientSpec) -> pb.AddClientsRequest.Client:
         port=client.port,
         volume=client.volume,
         overwrites=client.overwrites,
+        members=client.members,
+        together=client.together,
     )
 
 
@@ -51,6 +54,8 @@ def client_from_message(client: pb.AddClientsRequest.Client) -> ClientSpec:
         port=client.port or SERVICE_PORT,
         volume=client.volume,
         overwrites=client.overwrites,
+        members=tuple(client.members),
+        together=client.together,
     )
 
 
@@ -86,6 +91,7 @@ class LedgerClient:
         self._row = row
         #: Way to the VMs of the site that serves its VM.
         self.guests = guests
+        self._members = MemberCalls(spec, guests, clock) if spec.members else None
         self._log = log
         self._clock = clock
         self._counters = counters
@@ -112,12 +118,13 @@ class LedgerClient:
     def check_guest(self) -> None:
         """Have the VRM asked whether the guest works, unless that is known."""
         if not (self._counts or self._should_answer):
-            self.guests.locations.request_location(self.spec.vm)
+            for vm in self.spec.vms:
+                self.guests.locations.request_location(vm)
 
     @property
     def _should_answer(self) -> bool:
         """Return whether the guest has worked before."""
-        return self.number > 1 or self.guests.locations.has_worked(self.spec.vm)
+        return self.number > 1 or any(map(self.guests.locations.has_worked, self.spec.vms))
 
     async def append(self, sent_s: float) -> None:
         """Send the entry that started at ``sent_s`` to its VM, on whichever host that is."""
@@ -135,7 +142,7 @@ class LedgerClient:
         left_s = sent_s + spec.time_limit_s - self._clock.now()
         guests = self.guests
         try:
-            location, reply = await guests.append(request, left_s)
+            location, reply = await (self._members or guests).append(request, left_s)
         except GuestUnavailable as failure:
             self._busy_until_s = ended_s = self._clock.now()
             if self._counts:

@@ -111,6 +111,12 @@ class GuestClient:
         """
         return self._answer(_APPEND, request, time_limit_s, wakes=True)
 
+    def append_to_member(
+        self, request: pb.AppendRequest, time_limit_s: float
+    ) -> Awaitable[tuple[VmLocation, pb.AppendReply]]:
+        """Do the same for a member of a guest cluster, which is not woken: others serve."""
+        return self._answer(_APPEND, request, time_limit_s, refusal=grpc.StatusCode.ABORTED)
+
     async def append_together(
         self, host: str, vms: Sequence[str], request: pb.AppendTogetherRequest, time_limit_s: float
     ) -> Sequence[tuple[int, float]]:
@@ -149,8 +155,15 @@ class GuestClient:
         return self._answer(_READ_LEDGER, request, time_limit_s)
 
     async def _answer(
-        self, method: Method[R], request: Any, time_limit_s: float, *, wakes: bool = False
+        self,
+        method: Method[R],
+        request: Any,
+        time_limit_s: float,
+        *,
+        wakes: bool = False,
+        refusal: grpc.StatusCode | None = None,
     ) -> tuple[VmLocation, R]:
+        """Call the VM wherever it is; the status ``refusal`` shows that it is still there."""
         vm: str = request.vm
         until_s = self._clock.now() + time_limit_s
         location = self.locations.last_location(vm)
@@ -161,7 +174,9 @@ class GuestClient:
                 location = await self._woken(vm, location, until_s, wakes=wakes)
             try:
                 return location, await self._attempt(vm, location, method, request, until_s)
-            except GuestUnavailable:
+            except GuestUnavailable as failure:
+                if failure.code is refusal:
+                    raise
                 moved = await self._new_location(vm, location, until_s)
                 if moved is None:
                     raise

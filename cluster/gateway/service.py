@@ -11,6 +11,7 @@ from cluster.gateway.added_clients import AddedClients
 from cluster.gateway.clients import DURABILITIES, client_from_message, client_to_message, port_of
 from cluster.gateway.guest_client import GuestClient, GuestUnavailable
 from cluster.gateway.inspection import GatewayInspection
+from cluster.gateway.member_calls import MemberCalls
 from cluster.gateway.sites import FollowedSites
 from cluster.rpc.errors import unary, unary_with_context
 from cluster.rpc.v1 import service_pb2 as pb
@@ -122,6 +123,7 @@ class GatewayService(GatewayServicer):
         client = pb.ReadClientsReply.Client(
             name=spec.name,
             vm=spec.vm,
+            guest_cluster=bool(spec.members),
             durability=DURABILITIES[spec.durability],
             requests=len(attempts),
             answered=answered,
@@ -150,12 +152,13 @@ class GatewayService(GatewayServicer):
         request = pb.ReadLedgerRequest(
             vm=client.vm, client=client.name, port=port_of(spec), volume=spec.volume
         )
+        members = MemberCalls(spec, self._guests, self._clock) if spec.members else None
         try:
-            _, ledger = await self._guests_of(client.vm).read_ledger(request, limit_s)
+            _, ledger = await (members or self._guests_of(client.vm)).read_ledger(request, limit_s)
         except GuestUnavailable:
             return  # it stays unverified
         lost = client_log.lost(attempts[row], ledger.first, ledger.last)
-        if lost.entries:
+        if lost.entries and not spec.members:
             restores = await self._guests_of(client.vm).read_restores(client.vm, limit_s)
             lost = client_log.lost(attempts[row], ledger.first, ledger.last, restores)
         client.verified, client.rolled_back = True, lost.rolled_back

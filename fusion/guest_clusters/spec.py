@@ -76,6 +76,16 @@ def with_guest_clusters(datacenter: Datacenter, added: Sequence[GuestClusterSpec
     )
 
 
+def without_guest_clusters(datacenter: Datacenter) -> Datacenter:
+    """Return ``datacenter`` without its guest clusters and their rules."""
+    names = {rule_name(each.name) for each in datacenter.guest_clusters}
+    clusters = (
+        replace(cluster, rules=tuple(rule for rule in cluster.rules if rule.name not in names))
+        for cluster in datacenter.clusters
+    )
+    return replace(datacenter, guest_clusters=(), clusters=tuple(clusters))
+
+
 def _reserving(vm: PlannedVm) -> PlannedVm:
     """Reserve all memory: a guest that waits for swapped pages can look dead."""
     return replace(vm, spec=replace(vm.spec, memory_reservation_bytes=vm.spec.memory_bytes))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import math
+from collections.abc import Callable
+from typing import Protocol
 
 from cluster.agent.networks.host_switches import HostSwitches
 from cluster.agent.vms.client_exchanges import ClientExchanges
@@ -18,7 +20,25 @@ from cluster.rpc.columns import check_lengths
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
-from fusion.guest.ledger import LedgerEntry
+from fusion.errors import InvalidInput
+from fusion.guest.ledger import Ledger, LedgerEntry
+
+
+class ClusterMember(Protocol):
+    """Guest that keeps entries on the volume of its guest cluster."""
+
+    async def append(self, entry: LedgerEntry) -> None:
+        """Return once ``entry`` is on the volume."""
+
+    async def read_volume(self) -> Ledger:
+        """Return the entries on the volume."""
+
+    async def answer_epoch(self) -> int:
+        """Return the epoch at which it may answer now. Raises ``GuestSilent``."""
+
+
+#: Returns a VM as a member, if the volume with a name or index is that of its guest cluster.
+FindMember = Callable[[int, str], ClusterMember | None]
 
 
 class GuestService(service_pb2_grpc.GuestServicer):
@@ -37,7 +57,9 @@ class GuestService(service_pb2_grpc.GuestServicer):
         slow_guests: SlowGuests,
         clock: Clock,
         counters: AgentCounters,
+        find_member: FindMember | None = None,
     ) -> None:
+        self._find_member = find_member
         self._ledgers = ledgers
         self._copies = copies
         self._switches = switches
@@ -52,6 +74,8 @@ class GuestService(service_pb2_grpc.GuestServicer):
         await self._pass_switch(vm, request.port)
         began_s = self._clock.now()
         try:
+            if request.volume and (member := self._member(vm, request.volume)):
+                return await self._append_to_cluster(vm, member, request)
             memory = await ledgers.read(vm, request.volume)
             entry = LedgerEntry(
                 request.client, request.number, request.size_bytes, request.overwrites
@@ -74,6 +98,25 @@ class GuestService(service_pb2_grpc.GuestServicer):
             raise
         self._counters.answers[CallOutcome.DONE] += 1
         return pb.AppendReply(epoch=memory.copy.epoch)
+
+    def _member(self, vm: int, volume: str) -> ClusterMember | None:
+        return None if self._find_member is None else self._find_member(vm, volume)
+
+    async def _append_to_cluster(
+        self, vm: int, member: ClusterMember, request: pb.AppendRequest
+    ) -> pb.AppendReply:
+        """Answer once the entry is on the shared volume, whatever durability it asks for."""
+        if request.overwrites:
+            raise InvalidInput("a guest cluster appends entries, and does not overwrite any")
+        began_s = self._clock.now()
+        await member.append(LedgerEntry(request.client, request.number, request.size_bytes))
+        delay_s = self._slow_guests.delay_s(vm, self._clock.now() - began_s)
+        if delay_s > 0:
+            await self._clock.sleep(delay_s)
+        await self._exchanges.carry(vm, request.port, request.size_bytes)
+        reply = pb.AppendReply(epoch=await member.answer_epoch())
+        self._counters.answers[CallOutcome.DONE] += 1
+        return reply
 
     @unary
     async def AppendTogether(self, request: pb.AppendTogetherRequest) -> pb.AppendTogetherReply:
@@ -118,6 +161,9 @@ class GuestService(service_pb2_grpc.GuestServicer):
         vm = parse_vm_number(request.vm)
         await self._pass_switch(vm, request.port)
         try:
+            if request.volume and (member := self._member(vm, request.volume)):
+                first, last = (await member.read_volume()).runs(request.client)
+                return pb.ReadLedgerReply(epoch=await member.answer_epoch(), first=first, last=last)
             memory = await self._ledgers.read(vm, request.volume)
             first, last = memory.ledger.runs(request.client)
             if memory.copy.gate is not None:

@@ -180,6 +180,7 @@ class _Conditions:
         self._experiment = experiment
         self._hosts = len(datacenter.hosts)
         self._vms = [planned.spec.name for planned in datacenter.vms]
+        self._guest_clusters = [each.name for each in datacenter.guest_clusters]
         self._asked = [client.vm for client in datacenter.clients]
         self._senders = [request.sender for request in datacenter.traffic.requests]
         self._services = [service.name for service in datacenter.services]
@@ -235,6 +236,10 @@ class _Conditions:
         match FIGURES[condition.figure].by:
             case None:
                 return f" has no value per VM; leave 'of {pattern}' out"
+            case FigureScope.VM if condition.figure in OF_CLIENTS and any(
+                fnmatchcase(name, pattern) for name in self._guest_clusters
+            ):
+                return ""
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
                 return f" of {pattern}: no VM of the datacenter is called so"
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):

@@ -1,0 +1,1 @@
+"""Guests that are members of guest clusters."""

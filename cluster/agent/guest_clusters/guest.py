@@ -1,0 +1,89 @@
+"""One boot of a member's guest on one host."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.agent.host.array_client import ArrayStubs
+from cluster.agent.host.background import Background
+from cluster.agent.host.host_group import HostGroup
+from cluster.agent.host.notices import DatedNotices
+from cluster.agent.vms.ledger_memory import GuestSilent
+from cluster.agent.vms.ledgers import ANSWERING
+from cluster.agent.vms.vm_copies import VmCopies
+from cluster.agent.vms.vm_copy import VmCopy
+from cluster.clock import Clock
+from cluster.network import Stubs
+from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub
+from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
+from fusion.errors import NotFound
+from fusion.guest_clusters.spec import GuestClusterSpec
+from fusion.spec import VolumeSpec
+from fusion.vm import VmState
+
+
+@dataclass(frozen=True, slots=True)
+class MemberContext:
+    """Parts of the agent that all members use. ``time_limit_s`` is that of calls to arrays."""
+
+    host_group: HostGroup
+    copies: VmCopies
+    arrays: ArrayStubs
+    shared: Stubs[ArraySharedVolumesStub]
+    hosts: Stubs[ClusterMembersStub]
+    notices: DatedNotices
+    background: Background
+    clock: Clock
+    time_limit_s: float
+
+
+def cluster_volume(copy: VmCopy, cluster: GuestClusterSpec) -> VolumeSpec | None:
+    """Return the volume of ``cluster``, if it is attached to ``copy``."""
+    return next((one for one in copy.volumes if one.shared and one.name == cluster.name), None)
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Guest:
+    """Guest of a member, until it boots again, leaves its host or loses this attachment."""
+
+    context: MemberContext
+    cluster: GuestClusterSpec
+    copy: VmCopy
+    boot: int
+    attachment: int
+
+    def volume(self) -> VolumeSpec:
+        """Return the volume with its present size. Raises ``GuestSilent``."""
+        volume = cluster_volume(self.copy, self.cluster)
+        if volume is None or volume.attachment != self.attachment:
+            raise GuestSilent(f"{self.copy} no longer has the volume {self.cluster.name}")
+        return volume
+
+    def state(self) -> VmState | None:
+        """Return the state of its VM; ``None`` once this guest is gone."""
+        copy, context = self.copy, self.context
+        try:
+            state, boot = context.host_group.guest(copy.host, copy.vm)
+            self.volume()
+        except (NotFound, GuestSilent):
+            return None
+        present = boot == self.boot and state is not VmState.STOPPED and context.copies.has(copy)
+        return state if present else None
+
+    def works(self) -> bool:
+        """Return whether it may send and answer at this instant."""
+        return self.state() in ANSWERING and self.copy.answers(self.context.clock.now())
+
+    def check_works(self) -> None:
+        """Raise ``GuestSilent`` unless it works. Call it right before each message."""
+        if not self.works():
+            raise GuestSilent(f"the guest of {self.copy} does not work now")
+
+    async def check_may_answer(self) -> None:
+        """Do the same, after a hand-over to another host has been decided."""
+        await self.context.copies.wait_until_decided(self.copy)
+        self.check_works()
+
+    def report(self, kind: str, predicate: str) -> None:
+        """Have the VRM record an event about it."""
+        self.context.notices.add_about_vm(kind, self.copy, predicate, severe=False)

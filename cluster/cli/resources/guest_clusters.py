@@ -1,0 +1,82 @@
+"""``guest-cluster``: VMs that serve clients from one shared volume, and planned takeovers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Annotated
+
+import typer
+
+from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.rows import Row
+from cluster.rpc.v1 import guest_clusters_pb2 as pb
+from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
+
+guest_clusters = typer.Typer(help="VMs that serve from one shared volume.", no_args_is_help=True)
+
+
+@guest_clusters.command("list")
+def list_guest_clusters(datacenter: DatacenterName = None, json: Json = False) -> None:
+    """List the guest clusters with the roles of their members, and their takeovers."""
+    request = pb.ListGuestClustersRequest()
+    reply = ask(
+        datacenter, lambda vrm: vrm.call(GuestClustersStub(vrm.channel).ListGuestClusters, request)
+    )
+    rows = [guest_cluster_row(each) for each in reply.guest_clusters]
+    if json:
+        output.document({"guest_clusters": rows})
+    else:
+        tables.show(output.console(), _columns(rows), "There are no guest clusters.")
+
+
+@guest_clusters.command("switch")
+def switch(
+    name: Annotated[str, typer.Argument(metavar="GUEST_CLUSTER", help="Name.")],
+    to: Annotated[
+        str, typer.Option("--to", metavar="VM", help="Standby to take over; by default the next.")
+    ] = "",
+    datacenter: DatacenterName = None,
+    json: Json = False,
+) -> None:
+    """Let a standby take over, and wait until it is active."""
+    request = pb.SwitchGuestClusterRequest(name=name, to=to)
+    reply = ask(
+        datacenter, lambda vrm: vrm.call(GuestClustersStub(vrm.channel).SwitchGuestCluster, request)
+    )
+    row = guest_cluster_row(reply)
+    if json:
+        output.document(row)
+    else:
+        print(f"{name}: {', '.join(row['active']) or 'no member'} is active")
+
+
+def guest_cluster_row(cluster: pb.GuestCluster) -> Row:
+    """Return a guest cluster as ``--json`` prints it."""
+    return {
+        "name": cluster.name,
+        "mode": cluster.mode,
+        "takeover_s": cluster.takeover_s,
+        "state": cluster.state,
+        "takeovers": cluster.takeovers,
+        "active": [each.vm for each in cluster.members if each.role == "active"],
+        "members": [
+            {"vm": each.vm, "host": each.host or None, "role": each.role}
+            for each in cluster.members
+        ],
+    }
+
+
+def _columns(clusters: Sequence[Row]) -> list[Column]:
+    rows = [cluster | member for cluster in clusters for member in cluster["members"]]
+    return [
+        Column("GUEST CLUSTER", [row["name"] for row in rows]),
+        Column("MODE", [row["mode"] for row in rows], dispensable=1),
+        Column("STATE", [row["state"] for row in rows]),
+        Column("TAKEOVERS", [str(row["takeovers"]) for row in rows], right=True),
+        Column("VM", [row["vm"] for row in rows]),
+        Column("HOST", [row["host"] or "-" for row in rows], dispensable=2),
+        Column("ROLE", [row["role"] for row in rows]),
+    ]

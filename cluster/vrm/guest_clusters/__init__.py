@@ -1,0 +1,1 @@
+"""Guest clusters: their volumes at the launch, their roles, and planned takeovers."""
