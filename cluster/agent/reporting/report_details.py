@@ -125,7 +125,7 @@ class ReportDetails:
 
         ``last_notice`` is the result of ``add_to_report``.
         """
-        self._connectivity.vrm_answered_s = self._clock.now()
+        self._connectivity.note_vrm_answer(self._clock.now())
         self._notices.acknowledge(last_notice, hosts)
 
     def _frozen_vms(self, hosts: Collection[str]) -> list[_FrozenVm]:
