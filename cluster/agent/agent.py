@@ -13,6 +13,7 @@ from cluster.agent import vm_network
 from cluster.agent.black_box import build as black_box
 from cluster.agent.fault_tolerance.pairs import AgentPairs
 from cluster.agent.fault_tolerance.stream import follow_over
+from cluster.agent.guest_clusters import build as guest_clusters
 from cluster.agent.guest_faults.guest_watch import GuestWatch
 from cluster.agent.hibernation.orders import ImageOrders
 from cluster.agent.host.array_client import ArrayStubs
@@ -291,6 +292,8 @@ class Agent:
             images,
             self.image_orders,
         )
+        #: Members of guest clusters on these hosts, in datacenters that have any; read-only.
+        self.members = guest_clusters.build(self.migrations.context, network, dated, self.services)
         self._reporter = Reporter(
             host_group=self._host_group,
             membership=self._requests.membership,
@@ -471,6 +474,8 @@ class Agent:
                 if self._surroundings.arrays:
                     self._keep_leases()
                 self._vm_network.keep_running()
+                if self.members is not None:
+                    self._background.keep_running("following members", self.members.keep_following)
                 serving()
         except Exception as error:
             self._background.on_fatal_error(error)
@@ -520,6 +525,7 @@ class Agent:
             switches=self.switches,
             exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, self._clock),
             slow_guests=SlowGuests(self._host_group),
+            find_member=None if self.members is None else self.members.serving,
             clock=self._clock,
             counters=self.counters,
         )

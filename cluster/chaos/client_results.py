@@ -47,7 +47,7 @@ def client_results(
         ours = requests.rows(order[bounds[row] : bounds[row + 1]])
         ledger = read_back.get(spec.name)
         result = _result_of(spec, ours, zero_s, lasts_s, ledger, expected=spec.vm in wanted)
-        seen.append(replace(result, exists=spec.vm in existing))
+        seen.append(replace(result, exists=not existing.isdisjoint(spec.vms)))
     return tuple(seen)
 
 

@@ -133,7 +133,7 @@ async def _clients(
         observer.gateway_zero_s,
         lasts_s,
         read_back,
-        wanted=observer.wanted,
+        wanted=observer.wanted | observer.serving,
         existing=observer.existing_vms(lasts_s),
     )
     outcomes: dict[str, float] = {}

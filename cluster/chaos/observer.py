@@ -79,6 +79,10 @@ class Observer:
         self.loads = HostLoads(datacenter)
         self.requests: list[ClientRequests] = []
         self.wanted = frozenset(vm.spec.name for vm in datacenter.vms if vm.lasting)
+        #: Guest clusters with such a member; their clients name them in place of a VM.
+        self.serving = frozenset(
+            each.name for each in datacenter.guest_clusters if self.wanted & set(each.vms)
+        )
         self._clock = clock
         self._vrm = vrm_pb2_grpc.VrmStub(network.channel(VRM))
         self._balancing = balancing_pb2_grpc.BalancingStub(network.channel(VRM))

@@ -10,6 +10,7 @@ from cluster.datacenter_file.expansion.service_expansion import patterns
 from cluster.datacenter_file.schema.mistakes import DatacenterFileError
 from cluster.datacenter_file.schema.site_schema import SecondSite, SiteGroup
 from fusion import second_site as spec
+from fusion.guest_clusters.spec import without_guest_clusters
 from fusion.networks.traffic.specification import Traffic
 from fusion.spec import Datacenter
 
@@ -66,6 +67,7 @@ def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
 
 def _equal_site(first: Datacenter, name: str) -> Datacenter:
     """Return a datacenter with the hosts and arrays of ``first``, and no VMs."""
+    first = without_guest_clusters(first)
     return replace(
         first, name=name, vms=(), clients=(), services=(), traffic=Traffic(), faults=None, notes=()
     )

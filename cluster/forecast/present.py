@@ -110,7 +110,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
             faults=None,
             starts_at=launched.starts_at + timedelta(seconds=now_s),
             network=network_of(launched.network, reading.network),
-            clients=tuple(client for client in launched.clients if client.vm in names),
+            clients=tuple(one for one in launched.clients if names.keys() & set(one.vms)),
             services=with_members(launched.services, names),
         )
 

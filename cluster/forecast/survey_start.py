@@ -33,7 +33,7 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
         if not stops_hosts(each.fault):
             targets = format_names(each.fault.targets, NAMED)
             notes.append(f"{each.fault.kind} of {targets} lasts, and is taken as healed")
-    clients = tuple(client for client in datacenter.clients if client.vm in running)
+    clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
     start = replace(datacenter, services=services, clients=clients)
     return start, (*now.left_out, *notes)
 

@@ -35,6 +35,7 @@ from cluster.vrm.copies import build as copies
 from cluster.vrm.core import Core
 from cluster.vrm.datastores import build as datastores
 from cluster.vrm.fault_tolerance import build as fault_tolerance
+from cluster.vrm.guest_clusters import build as guest_clusters
 from cluster.vrm.hibernation import build as hibernation
 from cluster.vrm.hibernation.plans import build as hibernation_plans
 from cluster.vrm.hosts import build as hosts
@@ -176,6 +177,7 @@ class Wiring:
             lost=self.liveness.disconnect,
         )
         datastores.build(core, self._agents, datacenter, network)
+        guest_clusters.build(core, datacenter, network)
         group_copies = copies.build(
             core,
             self._agents,

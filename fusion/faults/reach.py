@@ -40,7 +40,7 @@ def reach(fault: Fault, datacenter: Datacenter, vms: Iterable[RunningVm]) -> Rea
     The VRM, the gateway and the arbiter carry no VMs. Without the gateway, clients have no answers.
     """
     targets = frozenset(fault.targets)
-    clients = {client.vm for client in datacenter.clients}
+    clients = {vm for client in datacenter.clients for vm in client.vms}
     hosts = _hosts(fault, datacenter)
     blind = fault.kind.spec.only_target == "gateway"
     hit = [

@@ -211,9 +211,10 @@ def client_entries(clients: Sequence[ClientSpec]) -> list[dict[str, Any]]:
             "overwrites": client.overwrites,
         }
 
+    of_vms = [each for each in clients if MARK not in each.name and not each.members]
     return [
-        {**shared, "vms": [each.vm for each in ours]}
-        for shared, ours in groupby([each for each in clients if MARK not in each.name], entry)
+        *({**shared, "vms": [each.vm for each in ours]} for shared, ours in groupby(of_vms, entry)),
+        *({**entry(one), "volume": 0, "guest_cluster": one.vm} for one in clients if one.members),
     ]
 
 

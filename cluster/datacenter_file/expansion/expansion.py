@@ -47,7 +47,7 @@ def expand(
     """Return the datacenter that ``file`` describes."""
     lease_s, renewal_s = lease_and_renewal_s(file)
     services = _services(file, vms)
-    return spec.Datacenter(
+    datacenter = spec.Datacenter(
         name=file.datacenter,
         clusters=tuple(cluster_of(cluster) for cluster in file.clusters),
         hosts=tuple(host for plan in hosts for host in hosts_of(plan, file.clusters)),
@@ -78,6 +78,11 @@ def expand(
         notes=notes_of(vms),
         standby_vrm=file.vrm.standby,
     )
+    if not file.guest_clusters:
+        return datacenter
+    from cluster.datacenter_file.expansion.guest_cluster_expansion import add_guest_clusters
+
+    return add_guest_clusters(datacenter, file, vms)
 
 
 # Few files have these keys, and what belongs to them takes long to import.
