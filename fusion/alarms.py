@@ -356,6 +356,7 @@ for _kind, _meaning, *_others in (
     ("volume.limit", "a volume did not get other load limits", "volume.remove"),
     ("volume.copy", "a volume did not get the content of another one", "volume.remove"),
     ("volume.migrate", "a volume could not be moved to another datastore", "volume.remove"),
+    ("datastore.evacuate", "a datastore could not be emptied"),
     ("volume.snapshot-create", "a snapshot of a volume could not be taken", "volume.remove"),
     ("volume.snapshot-delete", "a snapshot of a volume could not be deleted", "volume.remove"),
     ("site.fail-over", "a group could not be taken over from the other site", "site.unprotect"),

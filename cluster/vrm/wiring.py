@@ -175,6 +175,7 @@ class Wiring:
             clones=self._clones,
             vms=self._vms,
             lost=self.liveness.disconnect,
+            speed=1.0 if world == "simulated" else datacenter.speed,
         )
         datastores.build(core, self._agents, datacenter, network)
         guest_clusters.build(core, datacenter, network)

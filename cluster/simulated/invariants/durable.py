@@ -36,7 +36,7 @@ class DurableEntries(Invariant):
     def __init__(self) -> None:
         self._position = 0
         self._array_of: dict[int, str] = {}  # array of each VM's ledger, by number
-        self._acknowledged: dict[_Entry, Acknowledged] = {}
+        self._acknowledged: dict[_Entry, tuple[Acknowledged, str]] = {}  # each with its array
         self._facts: dict[str, ArrayInspection] = {}
         self._written_s: dict[str, dict[_Entry, float]] = {}  # entries of each array, since when
 
@@ -69,9 +69,9 @@ class DurableEntries(Invariant):
         """Read the store of an array, and check that it has all acknowledged entries."""
         there = dict.fromkeys(self._facts[array].entries(LEDGER), -math.inf)
         self._written_s[array] = there
-        for entry, one in self._acknowledged.items():
-            if entry not in there and self._array_of[one.vm_number] == array:
-                self._report_missing(scene, one, report)
+        for entry, (one, kept_by) in self._acknowledged.items():
+            if entry not in there and kept_by == array:
+                self._report_missing(scene, one, array, report)
 
     def _check_acknowledged(self, scene: Scene, report: Report) -> None:
         """Check the entries that were acknowledged since the last call."""
@@ -94,11 +94,14 @@ class DurableEntries(Invariant):
             array = self._array_of.get(number)
             if array is not None:
                 entry = number, encoded(client, entry_number)
-                self._acknowledged[entry] = one
+                if self._written_s[array].get(entry, math.inf) > at_s:  # the volume may have moved
+                    having = (name for name, there in self._written_s.items() if entry in there)
+                    array = next(having, array)
+                self._acknowledged[entry] = one, array
                 if self._written_s[array].get(entry, math.inf) > at_s:
-                    self._report_missing(scene, one, report)
+                    self._report_missing(scene, one, array, report)
 
-    def _report_missing(self, scene: Scene, one: Acknowledged, report: Report) -> None:
+    def _report_missing(self, scene: Scene, one: Acknowledged, array: str, report: Report) -> None:
         """Report an entry that is missing, unless its VM was deleted or returned to a snapshot."""
         known, vm = scene.known, vm_id(one.vm_number)
         restores = scene.facts.snapshots.restores(one.vm_number) if scene.facts is not None else ()
@@ -117,7 +120,7 @@ class DurableEntries(Invariant):
             or not known.vm_state[one.vm_number]
         ):
             return
-        if not self._facts[self._array_of[one.vm_number]].has_volume(one.vm_number, LEDGER):
+        if not self._facts[array].has_volume(one.vm_number, LEDGER):
             report(vm, text=f"the volume of VM {vm} is gone")
             return
         report(

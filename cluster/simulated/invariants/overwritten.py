@@ -28,7 +28,8 @@ class OverwrittenBlocks(Invariant):
 
     def __init__(self) -> None:
         self._facts: dict[str, ArrayInspection] = {}
-        self._last: dict[tuple[int, str], int] = {}  # entry on a volume, by VM and client
+        #: Entry on a volume by VM and client, and by array: a volume that moves is on two.
+        self._last: dict[tuple[int, str, str], int] = {}
         self._found: list[tuple[int, str, str]] = []
         self._dropped: dict[str, int] = {}
         self._position = 0
@@ -52,7 +53,7 @@ class OverwrittenBlocks(Invariant):
                 dropped = scene.world.storage.dropped(name)
                 if dropped != self._dropped.get(name, 0):
                     self._dropped[name] = dropped
-                    self._forget_unacknowledged(facts)
+                    self._forget_unacknowledged(name)
                 for vm_number, data in facts.entries(LEDGER):
                     self._note(name, vm_number, data)
         found, self._found = self._found, []
@@ -70,18 +71,19 @@ class OverwrittenBlocks(Invariant):
         self.check(scene, report)
         assert scene.facts is not None
         there = {vm.number for vm in scene.facts.vms() if vm.state is VmState.RUNNING}
+        arrays = scene.world.arrays
         for (vm_number, client), one in self._acknowledged.items():
-            last = self._last.get((vm_number, client), 0)
+            last = max(self._last.get((vm_number, client, name), 0) for name in arrays)
             restored = scene.facts.snapshots.restores(vm_number)
             if last < one.number and vm_number in there and not restored:
                 text = f"the block of client {client} has entry {last}, although {one.number} was"
                 report(vm_id(vm_number), client, text=f"{text} acknowledged as durable")
 
-    def _forget_unacknowledged(self, facts: ArrayInspection) -> None:
+    def _forget_unacknowledged(self, array: str) -> None:
         """Expect only acknowledged entries on the volumes of an array."""
         for key, last in self._last.items():
-            if facts.has_volume(key[0], LEDGER):
-                one = self._acknowledged.get(key)
+            if key[2] == array:
+                one = self._acknowledged.get(key[:2])
                 self._last[key] = min(last, one.number) if one is not None else 0
 
     def _follow(self, array: str, writes: Sequence[Write]) -> None:
@@ -94,8 +96,8 @@ class OverwrittenBlocks(Invariant):
         client, number, _, overwrites = decoded(data, 0)
         if not overwrites:
             return
-        key = vm_number, client
+        key = vm_number, client, array
         last, self._last[key] = self._last.get(key, 0), number
         if number < last:
             text = f"array {array} has entry {number} of client {client} again, after {last}"
-            self._found.append((*key, text))
+            self._found.append((vm_number, client, text))

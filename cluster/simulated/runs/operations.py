@@ -22,6 +22,7 @@ from cluster.simulated.runs.disk_load_orders import LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
 from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
 from cluster.simulated.runs.hot_plug_orders import MEMORY, HotPlugOrders
+from cluster.simulated.runs.move_orders import MoveOrders
 from cluster.simulated.runs.operator_action import OperatorAction, OrdersPart
 from cluster.simulated.runs.snapshot_orders import SnapshotOrders
 from cluster.simulated.runs.transfer_orders import TransferOrders
@@ -71,6 +72,7 @@ PARTS: tuple[type[OrdersPart], ...] = (
     CloneOrders,
     TransferOrders,
     VolumeOrders,
+    MoveOrders,
     HibernationPlanOrders,
     DiskLoadOrders,
     FaultToleranceOrders,

@@ -23,6 +23,7 @@ CHANGES = frozenset(
             "Clones": "CloneVm",
             "Datastores": "CreateDatastore ExpandDatastore DeleteDatastore ReopenDatastore",
             "Devices": "AttachNic DetachNic AttachGpu DetachGpu",
+            "Evacuations": "EvacuateDatastore",
             "FaultTolerance": "ProtectVm UnprotectVm SwitchVm",
             "GuestClusters": "SwitchGuestCluster",
             "Networks": "SetPort PutPortGroup RemovePortGroup PutSecurityGroup RemoveSecurityGroup "

@@ -17,6 +17,8 @@ from cluster.vrm.volumes.clients import VolumeArrays, VolumeHosts
 from cluster.vrm.volumes.copies import VolumeCopies
 from cluster.vrm.volumes.labels import VolumeLabels
 from cluster.vrm.volumes.limits import VolumeLimits
+from cluster.vrm.volumes.move_build import build_evacuations, build_live_moves
+from cluster.vrm.volumes.move_checks import MoveChecks
 from cluster.vrm.volumes.moves import VolumeMoves
 from cluster.vrm.volumes.orders import VolumeOrders
 from cluster.vrm.volumes.parts import VolumeParts
@@ -24,6 +26,7 @@ from cluster.vrm.volumes.plugging import VolumePlugging
 from cluster.vrm.volumes.procedure import VolumeProcedure
 from cluster.vrm.volumes.repetition import Repetition
 from cluster.vrm.volumes.reservations import ReservationHosts, ReservationService
+from cluster.vrm.volumes.room import Room
 from cluster.vrm.volumes.service import VolumesService
 from cluster.vrm.volumes.shared_arrays import SharedArrays
 from cluster.vrm.volumes.shared_detachment import SharedDetachment
@@ -48,6 +51,7 @@ def build(
     clones: CloneParts,
     vms: VmParts,
     lost: Callable[[Host, str], None],
+    speed: float,
 ) -> None:
     """Build the parts; ``lost`` is called with a host that does not answer, and the reason.
 
@@ -101,7 +105,9 @@ def build(
         snapshot_log=snapshot_log,
         snapshots=snapshots,
         copies=copies,
-        procedure=procedure,
+        checks=MoveChecks(checks),
+        live=build_live_moves(core, datacenter, network, lost=lost, speed=speed),
+        room=Room(core, arrays=arrays, datastores=agents.arrays),
         plugging=plugging,
         arrays=arrays,
         repetition=repetition,
@@ -119,6 +125,7 @@ def build(
         moves=moves,
         datastores=agents.arrays,
     )
+    build_evacuations(core, agents, datacenter, network, orders)
     # Continue what a restart of the VRM interrupted, and no task does.
     for part in (copies, procedure, snapshots):
         core.hooks.serving.follow(part.finish)

@@ -6,7 +6,7 @@ from dataclasses import KW_ONLY, dataclass
 
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.holds import Hold
-from cluster.vrm.inventory.records import Vm
+from cluster.vrm.inventory.records import Host, Vm
 from cluster.vrm.snapshots.restoring import check_at_rest
 from cluster.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.vrm.tasks.tasks import TaskStatus
@@ -88,6 +88,10 @@ class VolumeChecks:
             return
         self.check_vm(vm)
         check_at_rest(vm, "its volumes move to another array while it is stopped")
+        self.check_independent(volume, vm)
+
+    def check_independent(self, volume: FoundVolume, vm: Vm) -> None:
+        """Check that no image and no snapshot of ``vm`` binds ``volume`` to its array."""
         if self._reads_image(volume, vm):
             raise Refused(
                 f"VM {vm.title} is a linked clone, whose volumes stay on the array of their image; "
@@ -133,17 +137,26 @@ class VolumeChecks:
 
         A running one needs its arrays, and ``further`` ones.
         """
-        check_not_migrating(vm, self.core.migrations)
-        check_unprotected(vm)
-        vm.holds.check(vm.title, Hold.CHANGE)
-        self._check_idle(vm.id, f"VM {vm.title}")
+        self.check_unclaimed(vm)
         if vm.state is VmState.HIBERNATED:
             raise Refused(f"VM {vm.title} is hibernated with its present volumes; wake it first")
         if vm.state is not VmState.RUNNING or vm.host is None:
             check_at_rest(vm, "its volumes change while it runs or is stopped")
-        elif vm.host.misses((*vm.spec.arrays, *further)):
+        else:
+            self.check_reaches(vm, vm.host, *further)
+
+    def check_unclaimed(self, vm: Vm) -> None:
+        """Check that no task has ``vm``, and that it has no standby."""
+        check_not_migrating(vm, self.core.migrations)
+        check_unprotected(vm)
+        vm.holds.check(vm.title, Hold.CHANGE)
+        self._check_idle(vm.id, f"VM {vm.title}")
+
+    def check_reaches(self, vm: Vm, host: Host, *further: str) -> None:
+        """Check that ``host`` reaches the arrays of ``vm``, and ``further`` ones."""
+        if host.misses((*vm.spec.arrays, *further)):
             raise Refused(
-                f"host {vm.host.name} of VM {vm.title} does not reach {some_of(vm.host.missed)}; "
+                f"host {host.name} of VM {vm.title} does not reach {some_of(host.missed)}; "
                 "migrate the VM, or wait until the host reaches all arrays again"
             )
 
