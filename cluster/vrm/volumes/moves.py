@@ -1,68 +1,47 @@
 """Moves of volumes to other datastores, which keep their identity.
 
 An array moves a volume among its own datastores in one step, with its snapshots, whatever its VM
-does. Another array gets a copy first. The VM, which is stopped, then has the copy: that is the
-commitment. Before it, a failure deletes the copy; after it, the original is deleted, however long
-that takes.
+does. Another array gets a copy first: from the host if the VM runs (``live_moves.py``), or else
+from the VRM. Once the outcome is stored, the original or the copy is deleted, however long that
+takes.
 """
 
 from __future__ import annotations
 
-import json
-from dataclasses import KW_ONLY, asdict, dataclass, replace
+from collections import Counter
+from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
 
+from cluster.hooks import Event
+from cluster.interruption import Interruption
+from cluster.vrm.agents.array_client import ArrayUnavailable
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.holds import Hold
+from cluster.vrm.inventory.records import Vm
 from cluster.vrm.tasks.kinds import RESTARTED
 from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.volumes.clients import VolumeArrays
-from cluster.vrm.volumes.copies import CopyOrder, VolumeCopies
+from cluster.vrm.volumes.copies import CANCELLED, CopyOrder, VolumeCopies
+from cluster.vrm.volumes.live_moves import LiveMoves
+from cluster.vrm.volumes.move_checks import MoveChecks
+from cluster.vrm.volumes.move_order import MoveOrder
 from cluster.vrm.volumes.plugging import VolumePlugging
-from cluster.vrm.volumes.procedure import VolumeProcedure
 from cluster.vrm.volumes.repetition import Repetition
+from cluster.vrm.volumes.room import Room
 from cluster.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.vrm.volumes.snapshots import VolumeSnapshots
 from cluster.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
-from fusion.errors import FusionError
+from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec
+from fusion.vm import VmState
 
 #: Kind of the tasks.
 MIGRATE = "volume.migrate"
 
 
-@dataclass(frozen=True, slots=True)
-class MoveOrder:
-    """A move, as its task keeps it.
-
-    The content goes to the new place by the number ``content``, and a VM has the volume there by
-    the next one. ``snapshot`` is that of the original on another array.
-    """
-
-    volume: str
-    array: str  # where the original is
-    to_array: str
-    datastore: str
-    content: int
-    snapshot: int = 0
-    committed: bool = False
-
-    @staticmethod
-    def of(task: Task) -> MoveOrder:
-        return MoveOrder(**json.loads(task.mode.partition(" ")[2]))
-
-    @property
-    def last(self) -> int:
-        return self.content + 1
-
-    def packed(self) -> str:
-        """Return the order as text, for ``of``."""
-        return f"{self.volume} {json.dumps(asdict(self))}"
-
-
 @dataclass(eq=False)
 class VolumeMoves:
-    """Carries out orders that were checked, each for one task."""
+    """Carries out orders that have passed its ``checks``, each for one task."""
 
     core: Core
     _: KW_ONLY
@@ -70,16 +49,24 @@ class VolumeMoves:
     snapshot_log: VolumeSnapshotLog
     snapshots: VolumeSnapshots
     copies: VolumeCopies
-    procedure: VolumeProcedure
+    checks: MoveChecks
+    live: LiveMoves
+    room: Room
     plugging: VolumePlugging
     arrays: VolumeArrays
     repetition: Repetition
 
     def __post_init__(self) -> None:
-        self.core.kinds.register(MIGRATE, self._resume)
+        self._copying: dict[Task, tuple[FoundVolume, Interruption]] = {}
+        #: Moves that have ended since the start of the VRM, by way and outcome.
+        self.totals: Counter[tuple[str, str]] = Counter()
+        #: A volume is on another array now, while the original still exists.
+        self.moved = Event[[FoundVolume, MoveOrder]]()
+        self.core.kinds.register(MIGRATE, self._resume, self.cancel)
 
     def begin(self, found: FoundVolume, target: VolumeSpec, task: Task) -> None:
         """Store an order with its task, within a transaction, and begin it."""
+        vm = found.vm
         order = MoveOrder(
             volume=str(found.id),
             array=found.spec.array,
@@ -87,111 +74,182 @@ class VolumeMoves:
             datastore=target.datastore,
             content=self.core.store.raise_counter("snapshot", by=2) - 1,
         )
-        if order.array != order.to_array:
+        if order.across and vm is not None and vm.host is not None:
+            order = self.live.reserve(order, vm, vm.host)
+        elif order.across:
             snapshot = self.snapshot_log.add(found.id, found.spec, "", hidden=True)
             snapshot.copies.append(task)
             order = replace(order, snapshot=snapshot.number)
         self.core.tasks.set_mode(task, order.packed())
-        self._run(found, order, task)
-
-    def _run(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
-        across = order.array != order.to_array
-        if found.vm is not None:
-            found.vm.holds.take(task, Hold.PLACE if across else Hold.CHANGE)
-        move = self._move_across if across else self._move_within
+        self._hold(found, order, task)
+        if order.across:
+            self._allow_cancelling(found, task)
+        move = self._move_across if order.across else self._move_within
         self.core.spawn(move(found, order, task))
+
+    async def cancel(self, task: Task) -> None:
+        """Leave a volume where it is. Raises ``Refused`` if it is too late."""
+        self.core.tasks.check_cancellable(task)
+        found, interruption = self._copying[task]
+        order = self._update(task, replace(MoveOrder.of(task), cancelled=True))
+        interruption.interrupt(Refused(CANCELLED))
+        if found.vm is not None:
+            await self.live.cancel(found.vm, order)
+
+    def _hold(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Hold the VMs of a volume for as long as the order concerns them."""
+        for vm in found.vms:
+            if order.decided and order.leftover_array not in vm.spec.arrays:
+                vm.holds.drop(task)  # that array may be silent for long
+            elif order.across or vm.state is VmState.HIBERNATED:
+                vm.holds.take(task, Hold.CHANGE | Hold.PLACE)
+            else:
+                vm.holds.take(task, Hold.CHANGE)
+
+    def _allow_cancelling(self, found: FoundVolume, task: Task) -> None:
+        self._copying[task] = found, Interruption()
+        self.core.tasks.unlock(task)
+
+    def _update(self, task: Task, order: MoveOrder) -> MoveOrder:
+        self.core.tasks.set_mode(task, order.packed())
+        return order
+
+    # On one array
 
     async def _move_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
         """Have one array move a volume to another of its datastores."""
-        try:
-            move = partial(self.arrays.move, found.id, order.array, order.datastore, order.content)
-            await self.repetition.attempt(move)
-        except FusionError as failure:
-            self._end(found, order, task, str(failure))
-            return
+        while True:
+            try:
+                await self.arrays.move(found.id, order.array, order.datastore, order.content)
+                break
+            except ArrayUnavailable as silence:  # it may have moved the volume
+                self.core.tasks.set_wait_reason(task, f"waits: {silence}")
+                await self.core.clock.sleep(self.repetition.retry_s)
+            except FusionError as refusal:
+                self._end(found, replace(order, failure=str(refusal)), task)
+                return
         with self.core.store.transaction():
             there = replace(found.spec, id=found.id, datastore=order.datastore)
             self.log.configure(found, there)
-        if found.vm is not None:
-            await self.plugging.settle(found.vm, found.vm.epoch)
+        for vm in found.vms:
+            await self.plugging.settle(vm, vm.epoch)
         self._end(found, order, task)
+
+    # To another array
 
     async def _move_across(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
         """Give another array a copy, and then the VM the copy."""
-        there = replace(
-            found.spec,
-            id=found.id,
-            index=found.index,
-            array=order.to_array,
-            datastore=order.datastore,
-            attachment=order.content,
-        )
         try:
-            await self._copy(found, order, there, task)
-            if found.vm is not None:
-                there = replace(there, attachment=order.last)
-                copy = LooseVolume(found.id, there, VolumeState.ATTACHING, found.vm.number)
-                epoch = found.vm.epoch
-                await self.repetition.attempt(partial(self.arrays.attach, copy, epoch))
+            with self._copying[task][1]:
+                await self._prepare(found, order, task)
         except FusionError as failure:
-            await self._finish(found, order, task, str(failure))
-            return
-        with self.core.store.transaction():
-            self.log.configure(found, there)
-            self.core.tasks.set_mode(task, replace(order, committed=True).packed())
-        await self._finish(found, order, task)
+            self._decide(found, task, str(failure))
+        else:
+            if order.host and found.vm is not None:
+                there = order.placed(found, order.last)
+                epoch, reason = await self.live.carry_out(found.vm, task, there)
+                self._decide(found, task, reason, epoch)
+            else:
+                self._decide(found, task)
+        await self._finish(found, task)
 
-    async def _copy(
-        self, found: FoundVolume, order: MoveOrder, there: VolumeSpec, task: Task
-    ) -> None:
-        """Give the other array the content. Raises ``FusionError``."""
+    async def _prepare(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Create the volume on the other array, and attach it. Raises ``FusionError``.
+
+        It has all content then, unless its VM runs.
+        """
+        attempt = self.repetition.attempt
+        await attempt(partial(self.room.check, found, order.to_array, order.datastore))
+        copy = LooseVolume(found.id, order.placed(found, order.content), VolumeState.CREATING)
+        await attempt(partial(self.arrays.receive, copy))
         snapshot = self.snapshot_log.get(order.snapshot)
-        assert snapshot is not None  # it is deleted after the end of the order
-        await self.snapshots.take(snapshot)
-        copy = LooseVolume(found.id, there, VolumeState.CREATING)
-        await self.repetition.attempt(partial(self.arrays.receive, copy))
-        source = CopyOrder(order.volume, order.array, order.snapshot, image=False)
-        await self.copies.transfer(copy, source, task)
+        if snapshot is not None:
+            await self.snapshots.take(snapshot)
+            source = CopyOrder(order.volume, order.array, order.snapshot, image=False)
+            await self.copies.transfer(copy, source, task)
+        vm = found.vm
+        if vm is not None:
+            there = order.placed(found, order.last)
+            attached = LooseVolume(found.id, there, VolumeState.ATTACHING, vm.number)
+            await attempt(partial(self.arrays.attach, attached, order.epoch or vm.epoch))
 
-    async def _finish(
-        self, found: FoundVolume, order: MoveOrder, task: Task, reason: str = ""
-    ) -> None:
-        """Delete the original or, with a ``reason`` to undo the move, what there is of the copy."""
-        array = order.to_array if reason else order.array
-        release = partial(self.arrays.release, array, found.id, order.last)
+    def _decide(self, found: FoundVolume, task: Task, reason: str = "", epoch: int = 0) -> None:
+        """Store the new place or the ``reason`` against it, and the ``epoch`` of a running VM."""
+        order = replace(MoveOrder.of(task), committed=not reason, failure=reason)
+        self._copying.pop(task, None)
+        self.core.tasks.lock(task)
+        with self.core.store.transaction():
+            if found.vm is not None:
+                self.core.inventory.note_epoch(found.vm, epoch)
+            if order.committed:
+                attachment = order.content if found.vm is None else order.last
+                self.log.configure(found, order.placed(found, attachment))
+            self._update(task, order)
+        self._hold(found, order, task)
+        if order.committed:
+            self.moved(found, order)
+
+    async def _finish(self, found: FoundVolume | None, task: Task) -> None:
+        """Delete the original, or what there is of the copy."""
+        order = MoveOrder.of(task)
+        release = partial(self.arrays.release, order.leftover_array, order.volume_id, order.last)
         await self.repetition.insist(release, task)
-        self._end(found, order, task, reason)
+        self._end(found, order, task)
 
-    def _end(self, found: FoundVolume, order: MoveOrder, task: Task, reason: str = "") -> None:
-        """End an order, with the ``reason`` if the volume stays where it was."""
+    # The end
+
+    def _end(self, found: FoundVolume | None, order: MoveOrder, task: Task) -> None:
+        """End an order, whose volume may have been deleted with its VM."""
+        title, vm = (order.volume, None) if found is None else (found.title, found.vm)
+        stays = f"volume {title} stays " + (
+            "where it was" if found is None else f"on datastore {found.spec.datastore}"
+        )
+        outcomes = self.core.outcomes
         with self.core.store.transaction():
             snapshot = self.snapshot_log.get(order.snapshot)
             if snapshot is not None:
                 self.snapshots.release(snapshot, task)
-            if reason:
-                text = f"volume {found.title} stays on datastore {found.spec.datastore}: {reason}"
-                self.core.outcomes.fail(task, text, found.vm)
+            if not order.failure:
+                outcomes.succeed(task, f"volume {title} is on datastore {order.datastore} now", vm)
+            elif order.cancelled:
+                outcomes.end_cancelled(task, f"{stays}: {CANCELLED}", vm)
             else:
-                text = f"volume {found.title} is on datastore {order.datastore} now"
-                self.core.outcomes.succeed(task, text, found.vm)
-        if found.vm is not None:
-            found.vm.holds.drop(task)
+                outcomes.fail(task, f"{stays}: {order.failure}", vm)
+        way = "live" if order.host else "copy" if order.across else "on-array"
+        self.totals[way, task.status.value] += 1
+        for each in found.vms if found is not None else ():
+            each.holds.drop(task)
+
+    # After a restart of the VRM
 
     def _resume(self, task: Task) -> None:
-        """Finish a move after a restart of the VRM, or undo one that was not committed."""
+        """Continue a move. A copy by the VRM that was not committed is undone."""
         order = MoveOrder.of(task)
-        try:
-            found = self.log.find(order.volume)
-        except FusionError:
-            self.core.tasks.fail(task, f"{RESTARTED}, and volume {order.volume} is gone")
-            return
-        if order.array == order.to_array:
-            self._run(found, order, task)
-            return
         snapshot = self.snapshot_log.get(order.snapshot)
         if snapshot is not None:
             snapshot.copies.append(task)
-        if found.vm is not None:
-            found.vm.holds.take(task, Hold.PLACE)
-        reason = "" if order.committed else f"{RESTARTED}; repeat the request"
-        self.core.spawn(self._finish(found, order, task, reason))
+        try:
+            found = self.log.find(order.volume)
+        except NotFound:
+            if order.decided:
+                self.core.spawn(self._finish(None, task))
+            else:
+                self.core.tasks.fail(task, f"{RESTARTED}, and volume {order.volume} is gone")
+            return
+        if order.across and not (order.host or order.decided):
+            order = self._update(task, replace(order, failure=f"{RESTARTED}; repeat the request"))
+        self._hold(found, order, task)
+        if not order.across:
+            self.core.spawn(self._move_within(found, order, task))
+        elif found.vm is not None and not order.decided:
+            self._allow_cancelling(found, task)
+            self.live.expect(found.vm)
+            self.core.spawn(self._find_out(found, found.vm, task))
+        else:
+            self.core.spawn(self._finish(found, task))
+
+    async def _find_out(self, found: FoundVolume, vm: Vm, task: Task) -> None:
+        """Finish a move that a host may have continued without the VRM."""
+        epoch, reason = await self.live.outcome(vm, task)
+        self._decide(found, task, reason, epoch)
+        await self._finish(found, task)

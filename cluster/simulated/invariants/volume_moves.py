@@ -1,0 +1,92 @@
+"""Invariant 2, for volumes that move to another array."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.storage.inspection import ArrayInspection
+from cluster.storage.store import Write
+from cluster.vrm.api.inspection import VrmInspection
+from cluster.vrm.volumes.move_order import MoveOrder
+from cluster.vrm.volumes.moves import VolumeMoves
+from cluster.vrm.volumes.volume_log import FoundVolume
+from fusion.errors import FusionError
+from fusion.guest.ledger import decoded, encoded
+from fusion.spec import Datacenter
+from fusion.vm import vm_id
+
+
+class MovedEntries(Invariant):
+    """The new place of a volume gets every entry that was acknowledged as durable at the old one.
+
+    It may lack writes whose answers were lost, which the guest repeats or never acknowledges. So
+    what it lacks at the commitment is only noted, until a later write has it.
+    """
+
+    name = "2 (moved entries)"
+
+    def __init__(self) -> None:
+        self._vrm: VrmInspection | None = None
+        self._arrays: dict[str, ArrayInspection] = {}
+        #: Volumes that have left entries behind, by the number of the VM and the entry.
+        self._left: dict[tuple[int, bytes], str] = {}
+
+    def applies(self, datacenter: Datacenter) -> bool:
+        return len(datacenter.arrays) > 1 and bool(datacenter.clients)
+
+    def check(self, scene: Scene, report: Report) -> None:
+        if scene.facts is not None and scene.facts is not self._vrm:
+            self._vrm = scene.facts
+            scene.facts.part(VolumeMoves).moved.follow(partial(self._compare, scene))
+        if self._left:
+            self._follow_arrays(scene)
+
+    def _compare(self, scene: Scene, volume: FoundVolume, order: MoveOrder) -> None:
+        world, names = scene.world, (order.array, order.to_array)
+        old, new = (world.arrays[name].facts for name in names)
+        if volume.vm is None or old is None or new is None:
+            return
+        if any(world.array_process(name) is None for name in names):
+            return
+        there = new.volume_blocks(volume.id)
+        for offset, data in old.volume_blocks(volume.id).items():
+            if not _covers(there.get(offset), data):
+                self._left[volume.vm.number, data] = volume.title
+        self._follow_arrays(scene)
+
+    def _follow_arrays(self, scene: Scene) -> None:
+        for name, array in scene.world.arrays.items():
+            if array.facts is not None and array.facts is not self._arrays.get(name):
+                self._arrays[name] = array.facts
+                array.facts.follow(self._written)
+
+    def _written(self, writes: Sequence[Write]) -> None:
+        for vm_number, data in list(self._left):
+            blocks = (each for one in writes if one.vm_number == vm_number for each in one.blocks)
+            if any(_covers(block.data, data) for block in blocks):
+                del self._left[vm_number, data]
+
+    def finish(self, scene: Scene, report: Report) -> None:
+        gateway = scene.world.gateway
+        if not self._left or gateway is None or gateway.facts is None:
+            return
+        overwriting = {client.name for client in scene.datacenter.clients if client.overwrites}
+        for one in gateway.facts.acknowledged_durable():
+            data = encoded(one.client, one.number, overwrites=one.client in overwriting)
+            title = self._left.pop((one.vm_number, data), "")
+            if title:
+                text = f"entry {one.number} of client {one.client} was acknowledged as durable"
+                report(vm_id(one.vm_number), text=f"{text}, and volume {title} moved without it")
+
+
+def _covers(data: bytes | None, earlier: bytes) -> bool:
+    """Return whether a block has an ``earlier`` entry, or one that overwrites that."""
+    if data is None or data == earlier:
+        return data is not None
+    try:
+        now, before = decoded(data, 0), decoded(earlier, 0)
+    except FusionError:  # no entry of a client
+        return False
+    return now.overwrites and now.client == before.client and now.number > before.number
