@@ -54,7 +54,7 @@ class Volumes(Invariant):
             if not index and not attachment:
                 continue  # the usual case: the first volume stays where it is
             volume = facts.volume_at(vm_number, index)
-            if volume is None or facts.attachments()[volume].number != attachment:
+            if volume is None or facts.attachment_at(vm_number, index) != attachment:
                 text = f"array {array} took a write for {volume} by its former attachment"
                 self._foreign.append(f"{text} {attachment}")
             else:
@@ -156,6 +156,8 @@ def _disagreements(scene: Scene, alive: dict[str, ArrayInspection]) -> Iterator[
         wanted = (volume.id, 0, 0, volume.spec.attachment)
         if owner is not None and state is VolumeState.ATTACHED:
             wanted = (volume.id, owner.number, volume.index, volume.spec.attachment)
+        if volume.spec.shared and found is not None:  # shared_volumes.py compares its attachments
+            wanted = (volume.id, 0, 0, found.number)
         if found is None or (found != wanted and state in _LASTING):
             text = f"the VRM has volume {volume.title} as {wanted}, and its array as {found}"
             yield volume.title, text
