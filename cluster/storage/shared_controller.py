@@ -28,6 +28,7 @@ class SharedController:
         self, volumes: Volumes, locks: Locks, store: ArrayStore, refused: Callable[[], None]
     ) -> None:
         self.volumes = SharedVolumes(volumes)
+        self.commands = 0  # that took effect
         self.conflicts = 0
         #: Called with each command that took effect, its sender and the volume.
         self.followers: list[Callable[[Sender, ReservationCommand, SharedVolume], None]] = []
@@ -61,6 +62,7 @@ class SharedController:
         if after != shared.reservation:
             shared.reservation = after
             self._store.shared.write_reservation(shared)
+        self.commands += 1
         for follower in self.followers:
             follower(sender, command, shared)
         return after
