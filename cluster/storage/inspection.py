@@ -65,6 +65,10 @@ class ArrayInspection:
         """Call ``carried_out`` with all reservation commands as soon as they took effect."""
         self._controller.shared.followers.append(carried_out)
 
+    def reservation_commands(self) -> int:
+        """Return the number of those that took effect since the array started."""
+        return self._controller.shared.commands
+
     def shared(self) -> Mapping[VolumeId, SharedVolume]:
         """Return attachments and reservations of the volumes that VMs share, or have shared."""
         return self._controller.shared.volumes.by_id
