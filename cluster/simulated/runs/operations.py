@@ -24,6 +24,7 @@ from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
 from cluster.simulated.runs.hot_plug_orders import MEMORY, HotPlugOrders
 from cluster.simulated.runs.move_orders import MoveOrders
 from cluster.simulated.runs.operator_action import OperatorAction, OrdersPart
+from cluster.simulated.runs.shared_orders import SharedOrders
 from cluster.simulated.runs.snapshot_orders import SnapshotOrders
 from cluster.simulated.runs.transfer_orders import TransferOrders
 from cluster.simulated.runs.volume_orders import VolumeOrders
@@ -72,6 +73,7 @@ PARTS: tuple[type[OrdersPart], ...] = (
     CloneOrders,
     TransferOrders,
     VolumeOrders,
+    SharedOrders,
     MoveOrders,
     HibernationPlanOrders,
     DiskLoadOrders,
