@@ -18,6 +18,7 @@ from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from cluster.simulated.runs import balancing_orders, snapshot_orders, vrm_pair_orders
 from cluster.simulated.runs.clone_orders import CloneOrders
+from cluster.simulated.runs.datastore_orders import DatastoreOrders
 from cluster.simulated.runs.disk_load_orders import LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
 from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
@@ -79,6 +80,7 @@ PARTS: tuple[type[OrdersPart], ...] = (
     DiskLoadOrders,
     FaultToleranceOrders,
     HotPlugOrders,
+    DatastoreOrders,
 )
 
 #: Kinds for runs that are about the states of VMs: hibernation, snapshots, clones, volumes and
