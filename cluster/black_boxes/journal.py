@@ -100,7 +100,8 @@ def _part(
         step_s=journal.step_s,
         arrays=journal.arrays,
         load_s=journal.load_s[:count],
-        loads=_loads_of(journal, own[0].row, count),
+        used_mhz=_column(journal.used_mhz, len(journal.load_s), own[0].row, count),
+        demand_mhz=_column(journal.demand_mhz, len(journal.load_s), own[0].row, count),
         vrm_answer_s=journal.vrm_answer_s,
         answers=journal.answers,
         peer_answer_s=journal.peer_answer_s,
@@ -114,13 +115,11 @@ def _part(
     return part
 
 
-def _loads_of(journal: Journal, row: int, count: int) -> bytes:
-    """Return the first ``count`` demands and uses of the host in ``row``."""
-    instants, loads = len(journal.load_s), journal.loads
-    if not instants:
+def _column(figures: bytes, instants: int, row: int, count: int) -> bytes:
+    """Return the first ``count`` figures of the host in ``row``."""
+    if not figures or not instants:
         return b""
-    hosts, rest = divmod(len(loads), 2 * instants * FIGURE_BYTES)
+    hosts, rest = divmod(len(figures), instants * FIGURE_BYTES)
     if rest or row >= hosts:
         raise InvalidInput("the black box is damaged (it lacks loads)")
-    figures = memoryview(loads).cast("I")[row::hosts]
-    return figures[:count].tobytes() + figures[instants : instants + count].tobytes()
+    return memoryview(figures).cast("I")[row::hosts][:count].tobytes()

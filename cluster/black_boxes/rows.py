@@ -8,7 +8,7 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from cluster.black_boxes.journal import NEVER, Journal
+from cluster.black_boxes.journal import FIGURE_BYTES, NEVER, Journal
 from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy
 from fusion.vm import VmState, vm_id
 
@@ -98,11 +98,15 @@ def _last(instants: Sequence[float], at_s: float) -> int:
 
 
 def _load(journal: Journal, at_s: float) -> tuple[float, float]:
-    place, count = _last(journal.load_s, at_s), len(journal.load_s)
+    """Return demand and use."""
+    place = _last(journal.load_s, at_s)
     if place < 0:
         return 0.0, 0.0
-    figures = struct.unpack(f"<{2 * count}f", journal.loads)
-    return round(figures[place], 1), round(figures[count + place], 1)
+    [demand_mhz], [used_mhz] = (
+        struct.unpack_from("<f", figures or journal.used_mhz, place * FIGURE_BYTES)
+        for figures in (journal.demand_mhz, journal.used_mhz)
+    )
+    return round(demand_mhz, 1), round(used_mhz, 1)
 
 
 def _answers(journal: Journal, entry: Journal.Host, at_s: float) -> tuple[list[float], list[float]]:

@@ -35,8 +35,8 @@ def build(
     recorder = Recorder(
         host_group=host_group, copies=copies, arrays=arrays, tick_s=tick_s, files=files, clock=clock
     )
-    host_group.followers.append(recorder.note_view)
-    renewals.complete.answer_with(recorder.with_black_box)
+    host_group.sample_with(recorder.note_views)
+    renewals.on_request.follow(recorder.add_to_renewal)
     renewals.on_applied.follow(recorder.note_renewed)
     connectivity.on_vrm_answer.follow(recorder.note_vrm_answer)
     connectivity.on_peer_answer.follow(recorder.note_peer_answer)

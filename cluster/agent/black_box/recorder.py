@@ -1,6 +1,6 @@
 """Recorder of the hosts of a process.
 
-It sets no timer, and at a tick it only keeps two columns that exist anyway: a journal is encoded
+It sets no timer, and at a tick it only keeps columns that exist anyway: a journal is encoded
 when a renewal or a file needs it.
 """
 
@@ -9,6 +9,7 @@ from __future__ import annotations
 import traceback
 from collections import deque
 from collections.abc import Iterable, Sequence
+from operator import attrgetter
 
 import numpy as np
 
@@ -22,8 +23,7 @@ from cluster.box_files import BoxFiles
 from cluster.clock import Clock
 from cluster.rpc.v1.registry_pb2 import Notice
 from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
-from fusion.arrays import Floats
-from fusion.fleet.view import FleetView
+from fusion.fleet.view import FleetView, HostColumns
 
 #: Limits of the time between two rows, which otherwise is a tick.
 SHORTEST_STEP_S, LONGEST_STEP_S = 0.1, 1.0
@@ -35,6 +35,7 @@ EVENTS, MESSAGE_LENGTH, TRACEBACK_LENGTH = 4096, 1000, 8000
 MOST_RENEWAL_BYTES = 2 << 20
 
 _FIGURE = np.dtype("<f4")
+_DEMAND, _USED = attrgetter("cpu_demand_mhz"), attrgetter("cpu_used_mhz")
 
 
 class Recorder:
@@ -55,11 +56,11 @@ class Recorder:
         self._arrays = arrays
         self._files = files
         self._now = clock.now
-        step_s = min(max(tick_s, SHORTEST_STEP_S), LONGEST_STEP_S)
+        self._step_s = step_s = min(max(tick_s, SHORTEST_STEP_S), LONGEST_STEP_S)
         self._constant = Journal(step_s=step_s, arrays=arrays).SerializeToString()
         self._view = view = host_group.view  # as of the last entries
         self._row_of = {host: row for row, host in enumerate(view.hosts.names)}
-        self._loads: Trail[tuple[Floats, Floats]] = Trail(step_s)
+        self._loads: Trail[HostColumns] = Trail(step_s)
         self._vrm: Trail[None] = Trail(step_s)
         self._peers: Trail[str] = Trail(step_s)
         self._answers: dict[str, Trail[float]] = {array: Trail(step_s) for array in arrays}
@@ -72,22 +73,21 @@ class Recorder:
         self._events: deque[tuple[float, bytes]] = deque(maxlen=EVENTS)
         self._pauses = Pauses()
         self._enter(self._row_of.values(), view.now_s)
-        self.note_view(view)
 
     # Recording
 
-    def note_view(self, view: FleetView) -> None:
-        now_s, hosts, vms = view
-        self._loads.add(now_s, (hosts.cpu_demand_mhz, hosts.cpu_used_mhz))
-        before = self._view
+    def note_views(self, before: FleetView, view: FleetView) -> float:
+        """Note a new view; return the end of its step, until which other loads do not matter."""
+        self._loads.add(before.now_s, before.hosts)
+        (now_s, hosts, vms), entered = view, self._view
         if (
-            vms.state is not before.vms.state
-            or hosts.cpu_capacity_mhz is not before.hosts.cpu_capacity_mhz
-            or hosts.memory_bytes is not before.hosts.memory_bytes
-            or self._copies.revised
+            vms.state is not entered.vms.state
+            or hosts.cpu_capacity_mhz is not entered.hosts.cpu_capacity_mhz
+            or hosts.memory_bytes is not entered.hosts.memory_bytes
         ):
             self._view = view
-            self._enter(changed_hosts(before, view), self._now())
+            self._enter(changed_hosts(entered, view), self._now())
+        return now_s + -now_s % self._step_s
 
     def note_vrm_answer(self, at_s: float) -> None:
         self._vrm.add(at_s, None)
@@ -192,16 +192,10 @@ class Recorder:
 
     # Journals
 
-    def with_black_box(self, request: RenewRequest) -> RenewRequest:
-        """Return a copy of a renewal with the black box.
-
-        A message never frees replaced bytes, and ``request`` is sent again and again.
-        """
-        journal, sent = self.journal(self._now(), RENEWAL_S), RenewRequest()
-        sent.CopyFrom(request)
-        if len(journal) <= MOST_RENEWAL_BYTES:
-            sent.black_box = journal
-        return sent
+    def add_to_renewal(self, request: RenewRequest) -> None:
+        """Replace the black box in a renewal."""
+        journal = self.journal(self._now(), RENEWAL_S)
+        request.black_box = journal if len(journal) <= MOST_RENEWAL_BYTES else b""
 
     def journal(self, until_s: float, span_s: float = FILE_S) -> bytes:
         """Return the encoded journal of the time for which the process ran before ``until_s``."""
@@ -209,13 +203,18 @@ class Recorder:
             self._enter((), until_s)
         self._files.find_pause()
         from_s, pauses = self._pauses.window(until_s, span_s)
-        load_s, loads = self._loads.since(from_s)
-        demands, uses = zip(*loads, strict=True)
+        view = self._host_group.view
+        self._loads.add(view.now_s, view.hosts)
+        load_s, hosts = self._loads.since(from_s)
+        demands, uses = b"".join(map(_DEMAND, hosts)), b"".join(map(_USED, hosts))
         journal = Journal(
             until_s=until_s,
             from_s=from_s,
             load_s=load_s,
-            loads=np.concatenate(demands + uses).astype(_FIGURE).tobytes(),
+            used_mhz=np.frombuffer(uses).astype(_FIGURE).tobytes(),
+            demand_mhz=None
+            if demands == uses
+            else np.frombuffer(demands).astype(_FIGURE).tobytes(),
             vrm_answer_s=self._vrm.since(from_s)[0],
         )
         for answers in self._answers.values():

@@ -104,6 +104,15 @@ class HostGroup:
         self._disk_counts = self._fleet.disks.counts()
         #: Called with every new view.
         self.followers: list[Callable[[FleetView], None]] = []
+        self._sample: Callable[[FleetView, FleetView], float] = lambda _, __: math.inf
+        self._sample_after_s = math.inf
+
+    def sample_with(self, sample: Callable[[FleetView, FleetView], float]) -> None:
+        """Call ``sample`` with the last and the new view, after requests and changes of states.
+
+        While only loads change, it is not called until the instant that it returned has passed.
+        """
+        self._sample, self._sample_after_s = sample, -math.inf
 
     # Power
 
@@ -347,8 +356,10 @@ class HostGroup:
         before = self.view
         view = self.view = self._fleet.view()
         self.guest_paces = self._fleet.paces.use()
-        self._stale = False
+        requested, self._stale = self._stale, False
         changed = view.vms.state is not before.vms.state
+        if requested or changed or view.now_s > self._sample_after_s:
+            self._sample_after_s = self._sample(before, view)
         if changed and self._fleet.disks.arrays:
             self._disk_counts = self._fleet.disks.counts()
         for follower in self.followers:
