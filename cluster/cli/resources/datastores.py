@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import typer
 
 from cluster.cli.resources import datastore_orders
+from cluster.cli.resources.datastore_evacuation import evacuate_datastore
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import VrmClient, ask
 from cluster.cli.terminal.columns import Column
@@ -53,6 +54,7 @@ def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
 
 datastores.command("create")(datastore_orders.create_datastore)
 datastores.command("expand")(datastore_orders.expand_datastore)
+datastores.command("evacuate")(evacuate_datastore)
 datastores.command("reopen")(datastore_orders.reopen_datastore)
 datastores.command("delete")(datastore_orders.delete_datastore)
 
