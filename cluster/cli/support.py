@@ -1,0 +1,141 @@
+"""``collect`` and ``audit``: tools for incidents, which work without the VRM."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from itertools import count
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from cluster.cli.terminal import output
+from cluster.cli.terminal.exits import ExitCode
+from cluster.cli.terminal.options import DatacenterName, Json, duration
+from cluster.support import runs
+from fusion.errors import InvalidInput
+from fusion.names import format_names, suggestion
+from fusion.units import format_count, format_size
+
+
+def collect(
+    *,
+    run: Annotated[
+        str | None,
+        typer.Option(
+            "--run",
+            metavar="RUN",
+            help="Name or folder of a run, or 'previous'; default: the present or the last one.",
+        ),
+    ] = None,
+    last: Annotated[
+        str | None,
+        typer.Option(metavar="TIME", help="Only the end of the run, such as 30m of emulated time."),
+    ] = None,
+    only: Annotated[
+        list[str] | None,
+        typer.Option(metavar="PART", help="Only logs, black-boxes or state, beside the summary."),
+    ] = None,
+    out: Annotated[
+        Path | None,
+        typer.Option(metavar="DIR", help="New folder; default: one in the current folder."),
+    ] = None,
+    datacenter: DatacenterName = None,
+    json: Json = False,
+) -> None:
+    """Write logs, black boxes, state and a summary to a folder and its archive, without secrets.
+
+    It also works with a dead VRM, and after 'fusion down'.
+    """
+    from cluster.support.collection.collect import collect as write_collection
+
+    last_s = None if last is None else duration(last, "--last")
+    if last_s is not None and last_s <= 0:
+        raise InvalidInput(f"--last: {last} is no time; write for example 30m")
+    parts = _parts(only or ())
+    found = runs.find_run(datacenter, run)
+    target = _new_folder(found.datacenter) if out is None else out.resolve()
+    done = write_collection(found, target, last_s=last_s, parts=parts)
+    size_bytes = done.archive.stat().st_size
+    if json:
+        output.document(
+            {
+                "datacenter": found.datacenter,
+                "run": found.folder.name,
+                "folder": str(done.folder),
+                "archive": str(done.archive),
+                "archive_bytes": size_bytes,
+                "silent": list(done.silent),
+                "missing": [{"what": what, "reason": why} for what, why in done.missing],
+            }
+        )
+        return
+    print(f"collected {found.folder.name} of {found.datacenter}")
+    print(f"  summary  {done.folder / 'summary.md'}")
+    print(f"  archive  {done.archive} ({format_size(size_bytes)})")
+    if done.silent:
+        print(f"  silent   {format_names(done.silent, 12)}")
+    if done.missing:
+        print(f"  missing  {format_count(len(done.missing), 'item')}, see missing.md")
+
+
+def _parts(only: Sequence[str]) -> tuple[str, ...]:
+    from cluster.support.collection.folder import PARTS
+
+    words = [word.strip().removesuffix("/") for each in only for word in each.split(",")]
+    for word in words:
+        if word not in PARTS:
+            hint = suggestion(word, PARTS, f"write {', '.join(PARTS[:-1])} or {PARTS[-1]}")
+            raise InvalidInput(f"--only: {word!r} is no part of a collection; {hint}")
+    return tuple(part for part in PARTS if part in words or not words)
+
+
+def _new_folder(datacenter: str) -> Path:
+    from cluster.support.collection.folder import is_free
+
+    name = f"fusion-{datacenter}-{time.strftime('%Y%m%d-%H%M%S')}"
+    folders = (Path.cwd() / (f"{name}-{number}" if number > 1 else name) for number in count(1))
+    return next(filter(is_free, folders))
+
+
+def audit(
+    datacenter: Annotated[
+        str | None,
+        typer.Option("--datacenter", "-d", metavar="NAME", help="Datacenter; default: all."),
+    ] = None,
+    json: Json = False,
+) -> int:
+    """Check the ports, files, certificates and users of the emulator on this machine.
+
+    It connects to nothing. With any finding, the exit code is 1.
+    """
+    from cluster.support.audit.audit import audit as check
+
+    found = [runs.current_run(folder) for folder in runs.datacenters(datacenter)]
+    report = check(found)
+    findings = report.by_urgency()
+    if json:
+        output.document(
+            {
+                "datacenters": [run.datacenter for run in found],
+                "findings": [finding._asdict() for finding in findings],
+                "checked": {f"{noun}s": number for noun, number in report.checked.items()},
+                "unchecked": report.unchecked,
+            }
+        )
+    else:
+        for each in findings:
+            print(_shown(f"{each.level:<7}{each.place} {each.text}"))
+            print(_shown(f"       remedy: {each.remedy}"))
+        for text in report.unchecked:
+            output.warning(_shown(f"not checked: {text}"))
+        checked = ", ".join(format_count(number, noun) for noun, number in report.checked.items())
+        result = format_count(len(findings), "finding") if findings else "no findings"
+        print(f"{result} in {format_names([run.datacenter for run in found], 5)} ({checked})")
+    return ExitCode.FAILED if findings else ExitCode.DONE
+
+
+def _shown(text: str) -> str:
+    """Return a line in which names of users and files cannot control the terminal."""
+    return text if text.isprintable() else ascii(text)[1:-1]

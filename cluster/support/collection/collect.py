@@ -1,0 +1,106 @@
+"""Procedure of a collection: files first, then all parties at once."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from cluster.parties import PARTIES
+from cluster.run_credentials import fingerprints_of, secrets_of
+from cluster.support.collection.black_boxes import read_black_boxes, write_black_boxes
+from cluster.support.collection.datacenter import (
+    NAME,
+    read_datacenter,
+    webhooks_in,
+    write_datacenter,
+)
+from cluster.support.collection.environment import environment_of
+from cluster.support.collection.faults import collect_faults
+from cluster.support.collection.folder import PARTS, Folder, archive_of, packed
+from cluster.support.collection.gaps import gap_entries
+from cluster.support.collection.history import history_entries
+from cluster.support.collection.logs import collect_logs
+from cluster.support.collection.parties import Answers, ask_parties
+from cluster.support.collection.period import period_of
+from cluster.support.collection.places import note_absent_files
+from cluster.support.collection.redaction import Redaction, secrets_in_url, secrets_in_variables
+from cluster.support.collection.state import collect_state
+from cluster.support.collection.summary import missing_text, summary_text
+from cluster.support.runs import Run
+
+
+@dataclass(frozen=True, slots=True)
+class Collection:
+    """A written collection. ``missing`` has parties and files with reasons; of them, the
+    ``silent`` parties did not answer.
+    """
+
+    folder: Path
+    archive: Path
+    missing: Sequence[tuple[str, str]]
+    silent: Sequence[str]
+
+
+def collect(
+    run: Run, target: Path, *, last_s: float | None = None, parts: Sequence[str] = PARTS
+) -> Collection:
+    """Write the folder ``target`` and its archive, or neither. Raises ``FusionError`` only where
+    they cannot be written.
+    """
+    datacenter, absence = read_datacenter(run.folder)
+    period = period_of(run, datacenter, last_s)
+    with packed(target) as path:
+        folder = Folder(path, _redaction(run, datacenter), parts)
+        if run.damage:
+            folder.miss("all parties", f"their addresses are not known: {run.damage}")
+        if absence:
+            folder.miss(NAME, absence)
+        else:
+            write_datacenter(datacenter, folder)
+        entries = collect_faults(run, period, folder)
+        entries += collect_logs(run, period, folder, _names(run))
+        records = collect_state(run, period, folder)
+        entries += history_entries(records.vrm)
+        if records.attempts is not None:
+            entries += gap_entries(records.attempts, datacenter)
+        boxes = read_black_boxes(run.folder, records.vrm_file, folder)
+        hosts = [host["name"] for host in datacenter.get("hosts", ())]
+        arrays = [array["name"] for array in datacenter.get("arrays", ())] or records.arrays
+        note_absent_files(run, arrays, records.roles, folder)
+
+        answers = Answers()
+        if run.state is not None and run.running:
+            answers = ask_parties(run.state, arrays, folder)
+        elif not run.damage:  # their ports may belong to another datacenter by now
+            folder.miss("answers of the parties", "none of them runs any more")
+
+        entries += write_black_boxes([*boxes, *answers.boxes], hosts, period, folder)
+        _note_empty_parts(folder)
+        environment = environment_of(run, period, folder.parts) | {"state_from": records.nodes}
+        folder.write_document("environment.json", environment)
+        folder.write_text("summary.md", summary_text(run, period, entries, answers, folder.clean))
+        folder.write_text("missing.md", missing_text(folder.missing, folder.clean))
+    missing = [(folder.clean(what), folder.clean(why)) for what, why in folder.missing]
+    return Collection(target, archive_of(target), [*dict.fromkeys(missing)], [*answers.silent])
+
+
+def _redaction(run: Run, datacenter: dict[str, Any]) -> Redaction:
+    secrets = {*secrets_of(run.folder), *secrets_in_variables(os.environ)}
+    for url in webhooks_in(datacenter):
+        secrets |= secrets_in_url(url)
+    return Redaction(secrets, fingerprints_of(run.folder))
+
+
+def _names(run: Run) -> set[str]:
+    return {*PARTIES, *(run.state.addresses if run.state else ())}
+
+
+def _note_empty_parts(folder: Folder) -> None:
+    for part in PARTS:
+        if part not in folder.parts:
+            folder.miss(f"{part}/", "left out by --only")
+        elif not (folder.path / part).exists():
+            folder.miss(f"{part}/", "the run has nothing for it on this machine, in this period")

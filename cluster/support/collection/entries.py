@@ -1,0 +1,28 @@
+"""Lines of the summary, which the readers of files and answers find."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import NamedTuple
+
+
+class Topic(Enum):
+    """Sections of the summary, in their order, with their titles."""
+
+    FAULT = "Faults"
+    VERDICT = "Verdicts"
+    RESTART = "Restarts"
+    ALARM = "Alarms"
+    GAP = "Gaps of clients"
+    ERROR = "Errors of processes"
+    WARNING = "Warnings of processes"
+    REQUEST = "Requests of operators, and failed tasks"
+
+
+class Entry(NamedTuple):
+    """Something that began at ``at_s``, and lasted ``until_s``: infinite if it still does."""
+
+    at_s: float
+    topic: Topic
+    text: str
+    until_s: float | None = None
