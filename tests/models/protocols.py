@@ -7,6 +7,7 @@ from tests.models.engine import Model
 from tests.models.fault_tolerance import FaultTolerance
 from tests.models.hibernation import Hibernation
 from tests.models.layers import Layers
+from tests.models.moves import Moves
 from tests.models.sites import Sites
 from tests.models.snapshots import Snapshots
 from tests.models.volumes import Volumes
@@ -19,6 +20,7 @@ PROTOCOLS: dict[str, type[Model]] = {
     "layers": Layers,
     "clones": Clones,
     "volumes": Volumes,
+    "moves": Moves,
     "vrm-pair": VrmPair,
     "sites": Sites,
 }

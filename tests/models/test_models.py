@@ -29,6 +29,7 @@ SHORT = {
     "layers": ("tree",),
     "clones": ("clone",),
     "volumes": ("move", "hibernate", "delete"),
+    "moves": ("move",),
     "vrm-pair": ("small", "link-cut", "witness-away"),
     "sites": ("planned", "there-and-back", "doubts", "forced", "forced-copies"),
 }
@@ -36,6 +37,7 @@ LONG = {
     "fault-tolerance": ("durable-two-arrays", "reprotect", "reprotect-two-arrays"),
     "hibernation": ("stop", "delete", "migrate", "elsewhere", "overlap"),
     "snapshots": ("basic", "delete", "all"),
+    "moves": ("twice",),
     "vrm-pair": ("launch", "crashes", "doubts", "commands", "machine", "planned", "reboots"),
     "sites": ("both-forced", "restarts"),
 }
