@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -263,23 +264,34 @@ class _LabelledVms:
         )
 
     def disks(self, use: DiskUse | None) -> Iterator[Metric]:
-        """Yield the disk loads of the VMs that have one and are still there."""
+        """Yield the disk loads of the VMs that have one and are still there, and by volume."""
+        vms = () if use is None else zip(use.host_row.tolist(), use.vm_number.tolist(), strict=True)
+        rows = [self.rows.get(vm, -1) for vm in vms]
         for name, documentation in (
-            ("wanted", "Operations per second that the guest wants of its disk"),
-            ("served", "Operations per second that the guest gets of its disk"),
+            ("wanted", "Operations per second that the guest wants of its disks"),
+            ("served", "Operations per second that the guest gets of its disks"),
         ):
             family = Metric(f"fusion_vm_disk_{name}_iops", documentation, "gauge")
-            if use is not None and len(use.vm_number):
-                family.samples = [
-                    Sample(family.name, self.labels[row], value)
-                    for vm, value in zip(
-                        zip(use.host_row.tolist(), use.vm_number.tolist(), strict=True),
-                        getattr(use, name).tolist(),
-                        strict=True,
-                    )
-                    if (row := self.rows.get(vm, -1)) >= 0
-                ]
+            totals = defaultdict[int, float](float)
+            for row, value in zip(rows, getattr(use, name).tolist() if rows else (), strict=True):
+                totals[row] += value
+            family.samples = [
+                Sample(family.name, self.labels[row], value)
+                for row, value in totals.items()
+                if row >= 0
+            ]
             yield family
+        text = "Operations per second that the guest gets of a volume, by its index in the VM"
+        family = Metric("fusion_vm_volume_served_iops", text, "gauge")
+        if use is not None:
+            family.samples = [
+                Sample(family.name, {**self.labels[row], "volume": str(index)}, value)
+                for row, index, value in zip(
+                    rows, use.volume.tolist(), use.served.tolist(), strict=True
+                )
+                if row >= 0
+            ]
+        yield family
 
     @cached_property
     def rows(self) -> dict[tuple[int, int], int]:

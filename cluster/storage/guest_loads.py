@@ -95,4 +95,8 @@ def wanted(message: pb.DiskLoads) -> Wanted:
     reads, writes, weight = rates
     if not (np.isfinite(rates).all() and (rates >= 0).all() and (weight > 0).all()):
         raise InvalidInput("disks.figures: rates are 0 or more, and weights above 0")
-    return Wanted(np.fromiter(message.vm_number, np.int64, rows), reads, writes, weight)
+    volume = np.zeros(rows, np.int64)
+    if message.index:
+        check_lengths(rows, message.index)
+        volume = np.fromiter(message.index, np.int64, rows)
+    return Wanted(np.fromiter(message.vm_number, np.int64, rows), reads, writes, weight, volume)

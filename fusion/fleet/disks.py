@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -10,11 +10,12 @@ import numpy as np
 from fusion.arrays import Bools, Floats, Ints, places
 from fusion.compute.processors import Guest
 from fusion.fleet.domains import Domains
+from fusion.storage.entry_limits import Written
 from fusion.storage.load_sharing import Wanted
 
 
 class _Wishes(NamedTuple):
-    """Guests that want something of an array: their rows and slots, and operations per second."""
+    """Volumes that want something of an array: rows of VMs, slots, and operations per second."""
 
     rows: Ints
     slots: Ints
@@ -23,7 +24,7 @@ class _Wishes(NamedTuple):
 
 
 class DiskUse(NamedTuple):
-    """Disk loads of VMs as of the last answers of their arrays ``[N]``, operations per second."""
+    """Loads of volumes as of the last answers of their arrays ``[N]``, operations per second."""
 
     host_row: Ints
     vm_number: Ints
@@ -31,14 +32,11 @@ class DiskUse(NamedTuple):
     served: Floats
     served_bytes_s: Floats
     dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.devices.disks``
+    volume: Ints  # its index
 
 
 class DiskTotals(NamedTuple):
-    """Reads and writes of VMs since they started on their hosts ``[N]``.
-
-    These are on the first volume of each VM, where its disk load is. VMs without a disk load are
-    not among them.
-    """
+    """Reads and writes of volumes with a load, since their VMs started on their hosts ``[N]``."""
 
     host_row: Ints
     vm_number: Ints
@@ -46,28 +44,30 @@ class DiskTotals(NamedTuple):
     read_bytes: Floats
     writes: Floats
     written_bytes: Floats
+    volume: Ints  # its index
 
 
 class DiskCounts(NamedTuple):
-    """Counters of the same VMs at the last answers of their arrays ``[N]``, and their growth."""
+    """Counters of the same volumes at the last answers of arrays ``[N]``, and their growth."""
 
     host_row: Ints
     vm_number: Ints
     at_s: Floats
     counted: Floats  # [N, COUNTERS]
     rates: Floats  # [N, COUNTERS], per second
+    volume: Ints
 
     def totals(self, now_s: float) -> DiskTotals:
         since_s = np.maximum(now_s - self.at_s, 0.0)
-        columns = (self.counted + self.rates * since_s[:, None]).T
-        return DiskTotals(self.host_row, self.vm_number, *columns)
+        reads, read, writes, written = (self.counted + self.rates * since_s[:, None]).T
+        return DiskTotals(self.host_row, self.vm_number, reads, read, writes, written, self.volume)
 
 
 class FleetDisks:
     """Disk loads of the guests of a fleet.
 
     Arrays divide their capacity at renewals, so all figures change only then. A boot lasts until
-    its disk work is done: it gets longer whenever its array serves less.
+    the work on its first volume is done: it gets longer whenever its array serves less.
     """
 
     def __init__(self, domains: Domains) -> None:
@@ -85,24 +85,40 @@ class FleetDisks:
         reads = wishes.rate * np.where(
             wishes.booting, disks.boots_reads[wishes.slots], disks.works_reads[wishes.slots]
         )
-        weight = disks.weight[wishes.slots]
-        return Wanted(vms.number[wishes.rows], reads, wishes.rate - reads, weight)
+        weight, volume = disks.weight[wishes.slots], disks.index[wishes.slots]
+        return Wanted(vms.number[wishes.rows], reads, wishes.rate - reads, weight, volume)
+
+    def yield_to_entries(
+        self, array: str, entries: Iterable[tuple[str, int, int, Written]]
+    ) -> None:
+        """Leave the loads on ``array`` what entries of clients leave of their limits.
+
+        ``entries`` are per second, each after its host, VM number and index of the volume.
+        """
+        domains = self._domains
+        rows = (
+            (row, index, written)
+            for host, vm, index, written in entries
+            if (row := domains.rows[domains.row_of[host]].get(vm)) is not None
+        )
+        domains.disks.yield_to_entries(domains.disks.arrays.index(array), rows)
 
     def _wishes(self, array: str) -> _Wishes:
         domains, vms, disks = self._domains, self._domains.vms, self._domains.disks
         domains.processors.settle(domains.now_s)
-        rows = places(vms.disk >= 0)
-        rows = rows[disks.array[vms.disk[rows]] == disks.arrays.index(array)]
-        slots, guest = vms.disk[rows], vms.guest[rows]
+        slots = places(disks.array == disks.arrays.index(array))
+        rows = disks.row[slots]
+        guest = vms.guest[rows]
         booting = guest == Guest.BOOTING
         busy = vms.used_mhz[rows] / (vms.vcpus[rows] * vms.vcpu_mhz[rows])
         works = disks.works[slots] * np.where(disks.scaled[slots], busy, 1.0)
+        works = np.minimum(works, disks.left[slots])
         rate = np.where(booting, disks.boots[slots], np.where(guest == Guest.WORKING, works, 0.0))
         some = rate > 0.0
         return _Wishes(rows[some], slots[some], booting[some], rate[some])
 
     def serve(self, array: str, level: float, now_s: float) -> bool:
-        """Apply the answer of ``array``: the operations per second that a guest gets at most for
+        """Apply the answer of ``array``: the operations per second that a volume gets at most for
         each unit of its weight.
 
         Returns whether the end of a boot moved.
@@ -111,6 +127,7 @@ class FleetDisks:
         rows, slots, booting, rate = self._wishes(array)
         disks.count(disks.arrays.index(array), now_s)
         disks.serve(disks.arrays.index(array), slots, rate, booting, level)
+        booting &= slots == vms.disk[rows]
         rows = rows[booting]
         faster, since_s = disks.hurry(slots[booting], rate[booting], now_s)
         if not np.count_nonzero(faster != 1.0):
@@ -121,10 +138,10 @@ class FleetDisks:
         return True
 
     def use(self) -> DiskUse:
-        """Return what VMs with a disk load wanted and got at the last answers."""
+        """Return what volumes with a load wanted and got at the last answers."""
         vms, disks = self._domains.vms, self._domains.disks
-        rows = places(vms.disk >= 0)
-        slots = vms.disk[rows]
+        slots = places(disks.array >= 0)
+        rows = disks.row[slots]
         return DiskUse(
             vms.host_row[rows],
             vms.number[rows],
@@ -132,17 +149,19 @@ class FleetDisks:
             disks.served[slots],
             disks.served_bytes_s[slots],
             disks.served_bytes_s[slots] * disks.dom0_work[slots],
+            disks.index[slots],
         )
 
     def counts(self) -> DiskCounts:
-        """Return the counters of VMs with a disk load, as a copy that never changes."""
+        """Return the counters of volumes with a load, as a copy that never changes."""
         vms, disks = self._domains.vms, self._domains.disks
-        rows = places(vms.disk >= 0)
-        slots = vms.disk[rows]
+        slots = places(disks.array >= 0)
+        rows = disks.row[slots]
         return DiskCounts(
             vms.host_row[rows],
             vms.number[rows],
             disks.counted_s[slots],
             disks.counted[slots],
             disks.rates[slots],
+            disks.index[slots],
         )

@@ -10,7 +10,6 @@ import numpy as np
 
 from fusion.arrays import Ints, places
 from fusion.compute.processors import Guest, Processors
-from fusion.devices.disks import RELATIVE_WORK
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.fleet.room import Room
 from fusion.fleet.suspension import Suspension
@@ -144,12 +143,7 @@ class Domains:
         row = self.rows[host_row].get(number)
         if row is None:
             row = self.rows[host_row][number] = self.vms.append(number, host_row)
-        self.vms.disk[row] = NO_DISK
-        if spec.disk is not None and spec.volumes:
-            first = spec.volumes[0]
-            self.vms.disk[row] = self.disks.add(
-                spec.disk, first.array, first.qos, RELATIVE_WORK[spec.disk_device]
-            )
+        self.vms.disk[row] = self.disks.configure(row, spec)
         self.vms.set_spec(row, spec)
         self.specs[host_row, number] = spec
         self.memories.pop((host_row, number), None)
@@ -168,9 +162,10 @@ class Domains:
         self.faulty.pop((host_row, number), None)
         if self.vms.workload[row] >= 0:
             self._bank.remove(int(self.vms.workload[row]))
-        self.disks.remove(int(self.vms.disk[row]))
+        self.disks.remove(row)
         self.vms.remove(row)
         if row < len(self.vms):
+            self.disks.move(len(self.vms), row)
             self.rows[int(self.vms.host_row[row])][int(self.vms.number[row])] = row
         self.layout = None
         self.mark_changed(host_row)
@@ -270,7 +265,7 @@ class Domains:
         """Stop a VM. Its row stays, without memory, processors or workload."""
         self._bank.remove(int(self.vms.workload[row]))
         self.vms.workload[row] = -1
-        self.disks.remove(int(self.vms.disk[row]))
+        self.disks.remove(row)
         self.vms.disk[row] = NO_DISK
         self.vms.added_load[row] = self.vms.hog_bytes_s[row] = 0.0
         key = int(self.vms.host_row[row]), int(self.vms.number[row])

@@ -22,7 +22,6 @@ from fusion.fleet.paces import FleetPaces
 from fusion.fleet.snapshots import FleetSnapshots
 from fusion.fleet.view import STATES, FleetView, HostColumns, Occupancy, ViewLayout
 from fusion.spec import HostSpec, VmSpec, VolumeSpec
-from fusion.storage.load_guests import NO_DISK
 from fusion.vm import ON_HOST, VmAction, VmState, next_state, vm_id
 from fusion.vm_rules import changed_fields, check, check_changeable, migrating, value_violations
 
@@ -270,9 +269,9 @@ class Fleet:
         domains = self._domains
         key = domains.host_row(host), number
         spec = domains.specs[key] = replace(domains.specs[key], volumes=volumes)
-        slot = domains.vms.disk[domains.vm_row(host, number)]
-        if slot != NO_DISK and spec.disk is not None:
-            domains.disks.limit(int(slot), spec.disk, volumes[0].qos)
+        row = domains.vm_row(host, number)
+        if domains.state_of(row) is not VmState.STOPPED:
+            domains.vms.disk[row] = domains.disks.configure(row, spec)
 
     def forget(self, host: str, number: int) -> None:
         """Remove the row of a stopped VM."""

@@ -18,7 +18,7 @@ from fusion.memory.places import Guests, Places, Reclaim
 from fusion.memory.sharing import frames_saved
 from fusion.memory.slowdown import READ_S, Slowdown, slowdown
 from fusion.memory.spec import PAGE_BITS, PAGE_BYTES
-from fusion.spec import HostSpec
+from fusion.spec import HostSpec, VolumeSpec
 from fusion.storage.load_sharing import NOTHING, Wanted
 from fusion.storage.load_spec import TRANSFER_BYTES
 
@@ -119,7 +119,8 @@ class FleetFrames:
         if not len(waiting):
             return NOTHING
         rates = self._use.slowdown.wanted_s[waiting]
-        return Wanted(self._use.vm_number[waiting], rates, rates, np.ones(len(waiting)))
+        first = np.array([each[0].index for each in self._volumes_of(waiting)], np.int64)
+        return Wanted(self._use.vm_number[waiting], rates, rates, np.ones(len(waiting)), first)
 
     def serve(self, array: str, level: float) -> None:
         """Apply the answer of ``array``: the operations per second that a guest gets at most."""
@@ -127,16 +128,19 @@ class FleetFrames:
 
     def _waiting_for(self, array: str) -> Ints:
         """Return the places of the guests that need swapped pages from ``array``."""
+        waiting = places(self._use.slowdown.wanted_s > 0)
+        there = [bool(each) and each[0].array == array for each in self._volumes_of(waiting)]
+        return waiting[np.array(there, dtype=np.bool_)]
+
+    def _volumes_of(self, waiting: Ints) -> list[tuple[VolumeSpec, ...]]:
+        """Return the volumes of the guests at these places."""
         use = self._use
-        waiting = places(use.slowdown.wanted_s > 0)
         owners = zip(
             use.host_row[use.guests.host[waiting]].tolist(),
             use.vm_number[waiting].tolist(),
             strict=True,
         )
-        volumes = [self._domains.specs[owner].volumes for owner in owners]
-        there = [bool(each) and each[0].array == array for each in volumes]
-        return waiting[np.array(there, dtype=np.bool_)]
+        return [self._domains.specs[owner].volumes for owner in owners]
 
     def reading_s(self, host: str, number: int) -> float:
         """Return the time in which all swapped pages of a VM are read, in large operations."""

@@ -15,13 +15,16 @@ def longest_boots_s(arrays: Sequence[ArraySpec], vms: Sequence[VmSpec]) -> list[
     """Return the boot time of each VM if all boot at once, and their arrays are slow for that."""
     wanted: defaultdict[str, float] = defaultdict(float)
     for vm in vms:
-        if vm.disk is not None and vm.volumes:
-            wanted[vm.volumes[0].array] += vm.disk.boots.operations_s
+        for _, volume, load in vm.disk_loads():
+            wanted[volume.array] += load.boots.operations_s
     slowness = {
         array.name: max(wanted[array.name] * array.service_s / array.channels / FREE_SHARE, 1.0)
         for array in arrays
     }
     return [
-        vm.boot_s * (slowness[vm.volumes[0].array] if vm.disk is not None and vm.volumes else 1.0)
-        for vm in vms
+        vm.boot_s * (slowness[vm.volumes[0].array] if _reads_to_boot(vm) else 1.0) for vm in vms
     ]
+
+
+def _reads_to_boot(vm: VmSpec) -> bool:
+    return bool(vm.volumes) and (vm.volumes[0].disk or vm.disk) is not None

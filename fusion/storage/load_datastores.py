@@ -19,14 +19,16 @@ class DatastoreLoad:
 
 
 def load_on(volumes: Volumes, rates: Wanted) -> tuple[DatastoreLoad, ...]:
-    """Return the load on each datastore of the first volumes of VMs.
+    """Return the load on each datastore.
 
     Linked clones read their image and write their own volume.
     """
     loads = {each.name: DatastoreLoad(each.name) for each in volumes.datastores}
     numbers, reads, writes = (column.tolist() for column in rates[:3])
-    for vm_number, read, written in zip(numbers, reads, writes, strict=True):
-        for volume in volumes.of_vm(vm_number)[:1]:
+    indexes = rates.volume.tolist()
+    for vm_number, index, read, written in zip(numbers, indexes, reads, writes, strict=True):
+        volume = volumes.get(vm_number, index)
+        if volume is not None:
             loads[_read_from(volume).name].reads += read
             loads[volume.datastore.name].writes += written
     return tuple(loads.values())

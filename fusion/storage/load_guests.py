@@ -3,31 +3,46 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
+from typing import NamedTuple
 
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, grown
+from fusion.devices.disks import RELATIVE_WORK
+from fusion.spec import VmSpec, VolumeSpec
+from fusion.storage.entry_limits import Written
 from fusion.storage.load_spec import DiskLoad, VolumeQos, most_operations_s
 
 FIRST_ROOM = 16
 
-#: Slot of a VM without a disk load.
+#: Slot of a volume without a disk load.
 NO_DISK = -1
 
 #: Counters of each disk: reads, bytes read, writes and bytes written.
 COUNTERS = 4
 
 
+class _Settings(NamedTuple):
+    attachment: int
+    load: DiskLoad
+    qos: VolumeQos
+
+
 class GuestDisks:
-    """Disk loads, each in a slot, with what arrays serve of them.
+    """Disk loads of volumes, each in a slot, with what arrays serve of them.
 
     All rates are operations per second, except for bytes. The *pace* of a boot is the share of its
     wanted operations that it gets.
     """
 
     array: Ints  # index into ``arrays``; -1 in a free slot
+    row: Ints  # of the VM
+    index: Ints  # of the volume in its VM
     scaled: Bools
-    works: Floats
+    works: Floats  # without limits
+    most: Floats  # of that, within the limits
+    left: Floats  # of that, beside the entries of clients
     works_reads: Floats  # share of reads
     works_bytes: Floats  # of each operation
     boots: Floats
@@ -47,7 +62,7 @@ class GuestDisks:
     _FLOATS = (
         *("works", "works_reads", "works_bytes", "boots", "boots_reads", "boots_bytes"),
         *("weight", "wanted", "served", "served_bytes_s", "pace", "dom0_work", "begun_s"),
-        *("counted_s", "counted", "rates"),
+        *("most", "left", "counted_s", "counted", "rates"),
     )
 
     def __init__(self) -> None:
@@ -56,6 +71,9 @@ class GuestDisks:
         self._free: list[int] = []
         self._used = 0
         self.array = np.full(FIRST_ROOM, -1)
+        self._slots: dict[int, dict[int, int]] = {}  # by row and index
+        self._settings: dict[int, _Settings] = {}  # by slot
+        self.row, self.index = np.zeros(FIRST_ROOM, np.int64), np.zeros(FIRST_ROOM, np.int64)
         self.scaled = np.zeros(FIRST_ROOM, dtype=np.bool_)
         for name in self._FLOATS:
             setattr(self, name, np.zeros(FIRST_ROOM))
@@ -65,41 +83,77 @@ class GuestDisks:
     def __len__(self) -> int:
         return self._used - len(self._free)
 
-    def add(self, load: DiskLoad | None, array: str, qos: VolumeQos, dom0_work: float = 1.0) -> int:
-        """Add a load on ``array`` and return its slot; ``NO_DISK`` if there is no load.
+    def configure(self, row: int, spec: VmSpec) -> int:
+        """Give the VM of ``row`` the loads of ``spec``; volumes that it had keep their counters.
 
-        ``dom0_work`` is the work of Dom0 for each byte, relative to a split driver.
+        Returns the slot of its first volume, ``NO_DISK`` if that has no load.
         """
-        if load is None:
+        loads = spec.disk_loads()
+        if not loads:  # the usual case
+            self.remove(row)
             return NO_DISK
+        before = self._slots.pop(row, {})
+        slots = self._slots[row] = {}
+        for index, volume, load in loads:
+            had = before.get(index)
+            same = had is not None and self._settings[had].attachment == volume.attachment
+            slot = slots[index] = before.pop(index) if same else self._add(row, index)
+            self._set(slot, volume, load)
+            self.dom0_work[slot] = RELATIVE_WORK[spec.disk_device]
+        for slot in before.values():
+            self._free_slot(slot)
+        return slots.get(spec.volumes[0].index, NO_DISK)
+
+    def remove(self, row: int) -> None:
+        """Remove all loads of the VM of ``row``."""
+        for slot in self._slots.pop(row, {}).values():
+            self._free_slot(slot)
+
+    def move(self, from_row: int, to_row: int) -> None:
+        """Note that a VM has another row."""
+        if from_row in self._slots:
+            slots = self._slots[to_row] = self._slots.pop(from_row)
+            self.row[list(slots.values())] = to_row
+
+    def yield_to_entries(self, array: int, entries: Iterable[tuple[int, int, Written]]) -> None:
+        """Leave the loads on ``array`` what entries of clients leave of their limits.
+
+        ``entries`` are per second, each after the row of its VM and the index of its volume.
+        """
+        here = self.array == array
+        self.left[here] = self.most[here]
+        for row, index, written in entries:
+            slot = self._slots.get(row, {}).get(index)
+            if slot is not None:
+                _, load, qos = self._settings[slot]
+                self.left[slot] = most_operations_s(load.works, qos.less(*written))
+
+    def _add(self, row: int, index: int) -> int:
         slot = self._take_slot()
-        if array not in self.arrays:
-            self.arrays.append(array)
+        self.row[slot], self.index[slot], self.pace[slot] = row, index, 1.0
+        self.counted[slot] = self.rates[slot] = 0.0
+        return slot
+
+    def _set(self, slot: int, volume: VolumeSpec, load: DiskLoad) -> None:
+        if volume.array not in self.arrays:
+            self.arrays.append(volume.array)
             self._level.append(math.inf)
-        self.array[slot], self.scaled[slot] = self.arrays.index(array), load.scaled
+        self._settings[slot] = _Settings(volume.attachment, load, volume.qos)
+        self.array[slot], self.scaled[slot] = self.arrays.index(volume.array), load.scaled
         for phase, rate in (("works", load.works), ("boots", load.boots)):
             getattr(self, f"{phase}_reads")[slot] = rate.read_share
             wanted = rate.operations_s
             getattr(self, f"{phase}_bytes")[slot] = rate.bytes_s / wanted if wanted else 0.0
-        self.limit(slot, load, qos)
-        self.pace[slot] = 1.0
-        self.dom0_work[slot] = dom0_work
+        self.works[slot] = load.works.operations_s
+        self.most[slot] = self.left[slot] = most_operations_s(load.works, volume.qos)
+        self.boots[slot] = most_operations_s(load.boots, volume.qos)
+        self.weight[slot] = volume.qos.weight
+
+    def _free_slot(self, slot: int) -> None:
+        self.array[slot] = -1
         self.wanted[slot] = self.served[slot] = self.served_bytes_s[slot] = 0.0
-        self.counted[slot] = self.rates[slot] = 0.0
-        return slot
-
-    def limit(self, slot: int, load: DiskLoad, qos: VolumeQos) -> None:
-        """Set the limits and the weight of the volume that has the ``load`` in ``slot``."""
-        self.works[slot] = most_operations_s(load.works, qos)
-        self.boots[slot] = most_operations_s(load.boots, qos)
-        self.weight[slot] = qos.weight
-
-    def remove(self, slot: int) -> None:
-        """Free ``slot``; nothing happens for ``NO_DISK``."""
-        if slot != NO_DISK:
-            self.array[slot] = -1
-            self.wanted[slot] = self.served[slot] = self.served_bytes_s[slot] = 0.0
-            self._free.append(slot)
+        del self._settings[slot]
+        self._free.append(slot)
 
     def begin_boot(self, slot: int, now_s: float, lasting_s: float) -> float:
         """Return the duration of a boot that takes ``lasting_s`` if its disk never waits.
@@ -157,6 +211,7 @@ class GuestDisks:
         if self._used == len(self.array):
             rows = 2 * self._used
             self.array, self.scaled = grown(self.array, rows), grown(self.scaled, rows)
+            self.row, self.index = grown(self.row, rows), grown(self.index, rows)
             self.array[self._used :] = -1
             for name in self._FLOATS:
                 setattr(self, name, grown(getattr(self, name), rows))

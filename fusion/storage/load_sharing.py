@@ -14,37 +14,46 @@ from fusion.arrays import Floats, Ints, joined, places, some
 #: division for each of them would take longer than it is worth.
 DIVISION_S = 0.1
 
+#: Bits for the index of a volume beside the number of its VM.
+_INDEX_BITS = 16
+
 
 class Wanted(NamedTuple):
-    """Operations per second that guests want, as columns ``[N]``.
+    """Operations per second that guests want of their volumes, as columns ``[N]``.
 
-    ``weight`` decides where the array cannot serve all.
+    ``weight`` decides where the array cannot serve all; ``volume`` is the index within the VM.
     """
 
     vm_number: Ints
     reads: Floats
     writes: Floats
     weight: Floats
+    volume: Ints
+
+    def keys(self) -> Ints:
+        """Return a number for each row that is equal for the same volume of the same VM."""
+        return self.vm_number << _INDEX_BITS | self.volume
 
     def without(self, vm_numbers: Collection[int]) -> Wanted:
         kept = np.isin(self.vm_number, list(vm_numbers), invert=True)
-        return Wanted(self.vm_number[kept], self.reads[kept], self.writes[kept], self.weight[kept])
+        return Wanted._make(column[kept] for column in self)
 
 
 _NONE: Floats = np.zeros(0)
-NOTHING = Wanted(np.zeros(0, np.int64), _NONE, _NONE, _NONE)
+NOTHING = Wanted(np.zeros(0, np.int64), _NONE, _NONE, _NONE, np.zeros(0, np.int64))
 
 
 def together(one: Wanted, other: Wanted) -> Wanted:
-    """Return the sum of two loads, with one row for each VM, at the higher of its weights."""
+    """Return the sum of two loads, with one row for each volume of a VM, at the higher weight."""
     if not len(one.vm_number) or not len(other.vm_number):
         return one if len(one.vm_number) else other
-    number, row = np.unique(np.concatenate([one.vm_number, other.vm_number]), return_inverse=True)
+    keys, row = np.unique(np.concatenate([one.keys(), other.keys()]), return_inverse=True)
+    number, volume = np.divmod(keys, 1 << _INDEX_BITS)
     reads, writes, weight = (np.zeros(len(number)) for _ in range(3))
     np.add.at(reads, row, np.concatenate([one.reads, other.reads]))
     np.add.at(writes, row, np.concatenate([one.writes, other.writes]))
     np.maximum.at(weight, row, np.concatenate([one.weight, other.weight]))
-    return Wanted(number, reads, writes, weight)
+    return Wanted(number, reads, writes, weight, volume)
 
 
 def fair_level(capacity: float, wanted: Floats, weight: Floats) -> float:
@@ -92,7 +101,7 @@ class ArrayLoad:
 
     @property
     def level(self) -> float:
-        """Operations per second that a guest gets at most for each unit of its weight."""
+        """Operations per second that a volume gets at most for each unit of its weight."""
         return self._level
 
     @property

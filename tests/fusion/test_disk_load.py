@@ -34,6 +34,7 @@ def guests(*numbers: int, reads: float = 60.0, writes: float = 40.0) -> Wanted:
         np.full(count, reads),
         np.full(count, writes),
         np.ones(count),
+        np.zeros(count, np.int64),
     )
 
 

@@ -36,7 +36,7 @@ def started(fleet: Fleet, number: int) -> None:
 
 def of(totals: DiskTotals) -> dict[int, list[float]]:
     """Return reads, bytes read, writes and bytes written by VM."""
-    columns = np.array(totals[2:]).T.tolist()
+    columns = np.array(totals[2:6]).T.tolist()
     return dict(zip(totals.vm_number.tolist(), columns, strict=True))
 
 

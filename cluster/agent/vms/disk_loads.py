@@ -6,12 +6,14 @@ Reads and writes of swap files of overcommitted hosts belong to them.
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 
 from cluster.agent.host.host_group import HostGroup
-from cluster.hooks import Event
+from cluster.hooks import Event, Question
 from cluster.rpc import figures
 from cluster.rpc.v1 import registry_pb2, storage_pb2
 from fusion.fleet.disks import DiskUse
+from fusion.storage.entry_limits import Written
 from fusion.storage.load_sharing import NOTHING, together
 
 #: Whether an array is overloaded, and its datastores that are nearly full.
@@ -27,6 +29,8 @@ class DiskLoads:
 
     def __init__(self, process: str, host_group: HostGroup) -> None:
         self._process = process
+        #: Returns the entries per second that guests wrote to limited volumes of an array.
+        self.entries = Question[[str], Iterable[tuple[str, int, int, Written]]](lambda array: ())
         self._host_group = host_group
         self._conditions: dict[str, _Condition] = {}  # by array, once it was not good
         #: Called with the disk loads after every answer.
@@ -37,16 +41,20 @@ class DiskLoads:
     def add_to(self, request: storage_pb2.RenewRequest, array: str) -> None:
         """Replace the disk loads in a renewal; without any ever, it has none."""
         disks, frames = self._host_group.disks, self._host_group.frames
-        wanted = disks.wanted(array) if array in disks.arrays else NOTHING
+        entries, wanted = self.entries(array), NOTHING
+        if array in disks.arrays:
+            disks.yield_to_entries(array, entries)
+            wanted = disks.wanted(array)
         if frames:
             wanted = together(wanted, frames.wanted(array))
         elif array not in disks.arrays:
             return
-        vm_number, *rates = wanted
         request.disks.Clear()
         request.disks.process = self._process
-        request.disks.vm_number.extend(vm_number.tolist())
-        request.disks.figures = figures.to_message(*rates)
+        request.disks.vm_number.extend(wanted.vm_number.tolist())
+        request.disks.figures = figures.to_message(wanted.reads, wanted.writes, wanted.weight)
+        if wanted.volume.any():
+            request.disks.index.extend(wanted.volume.tolist())
 
     def apply(self, reply: storage_pb2.RenewReply, array: str) -> None:
         """Apply the answer of ``array``."""
@@ -70,6 +78,8 @@ class DiskLoads:
             rows.process = self._process
             rows.vm_number.extend(use.vm_number.tolist())
             rows.figures = figures.to_message(use.wanted, use.served)
+            if use.volume.any():
+                rows.index.extend(use.volume.tolist())
             for array, (overloaded, nearly_full) in self._conditions.items():
                 rows.arrays.add(array=array, overloaded=overloaded, nearly_full=nearly_full)
 

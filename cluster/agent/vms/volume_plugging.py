@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 import structlog
@@ -13,7 +14,7 @@ from cluster.agent.vms.leases import LeaseRenewals
 from cluster.agent.vms.ledgers import Ledgers
 from cluster.agent.vms.starter import parse_vm_number
 from cluster.agent.vms.vm_copies import VmCopies
-from cluster.agent.vms.vm_copy import NOT_FROZEN, VmCopy
+from cluster.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
 from cluster.agent.vms.volume_opening import VolumeOpener, WantedVm
 from cluster.clock import Clock
 from cluster.rpc.convert import volume_from_message
@@ -55,6 +56,11 @@ class VolumePlugger:
         self._membership = membership
         self._clock = clock
         self._lease_s = lease_s
+        self._revisions = Counter[int]()  # by VM number
+
+    def revision(self, vm: int) -> int:
+        """Return a number that rises with each request about the volumes of a VM."""
+        return self._revisions[vm]
 
     async def set_volumes(self, request: pb.SetVolumesRequest) -> VmState:
         """Return once the guest uses the volumes of ``request``, and writes to no others.
@@ -65,6 +71,7 @@ class VolumePlugger:
         if not volumes:
             raise InvalidInput("volumes: a VM keeps its first one")
         copy = self._find(request)
+        revision = self._revisions[copy.vm] = self._revisions[copy.vm] + 1
         until_s = await self._open(request, copy, volumes)
         await self._close(copy, volumes)
         command = request.command
@@ -72,16 +79,25 @@ class VolumePlugger:
         self._membership.accept_session(command.host, command.incarnation, command.session)
         if self._find(request) is not copy:
             raise Refused(f"{copy} was started again meanwhile")
+        if revision != self._revisions[copy.vm]:
+            raise Refused(f"a later request about the volumes of {copy} has arrived")
+        self.apply(copy, volumes, until_s)
+        log.info("volumes set", vm=str(copy), host=copy.host, volumes=len(volumes))
+        return self._host_group.guest(copy.host, copy.vm)[0]
+
+    def apply(
+        self, copy: VmCopy, volumes: tuple[VolumeSpec, ...], until_s: Mapping[str, float] = {}
+    ) -> None:
+        """Let a guest see ``volumes`` at once; ``until_s`` has the leases on further arrays."""
         before = dict(indexed(copy.volumes))
         with self._host_group.change() as fleet:
             fleet.set_volumes(copy.host, copy.vm, volumes)
             self._copies.set_volumes(copy, volumes, until_s)
         for index, volume in indexed(volumes):
-            if before.get(index, volume).size_bytes != volume.size_bytes:
+            had = before.get(index, volume)
+            if had != volume and had.attachment == volume.attachment:
                 self._ledgers.resize(copy.host, copy.vm, index, volume)
         self._renewals.recheck()
-        log.info("volumes set", vm=str(copy), host=copy.host, volumes=len(volumes))
-        return self._host_group.guest(copy.host, copy.vm)[0]
 
     def _find(self, request: pb.SetVolumesRequest) -> VmCopy:
         """Return the copy that is meant, if its guest can change its volumes now."""
@@ -92,7 +108,7 @@ class VolumePlugger:
         if copy.epoch != request.epoch:
             raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {request.epoch}")
         state = self._host_group.state(host, copy.vm)
-        if state not in _CHANGEABLE or copy.causes is not NOT_FROZEN:
+        if state not in _CHANGEABLE or copy.causes not in (NOT_FROZEN, FreezeCause.SPACE):
             raise Refused(f"{copy} is {state}; its volumes change while it runs or is stopped")
         return copy
 

@@ -9,7 +9,7 @@ from fusion.vm import vm_id
 
 
 class DiskLoads(Invariant):
-    """An array has one disk load of a VM at most, and none of a VM that no host holds.
+    """An array has at most one load of each volume of a VM, and none of a VM that no host holds.
 
     Hosts report a VM that has ended with their next renewal, and a lost host reports nothing: its
     loads end with its leases. An array that hangs ends no load before it wakes.
@@ -31,8 +31,11 @@ class DiskLoads(Invariant):
             if process.party.frozen:
                 self._judge(array, set(), scene, report)
                 continue
-            numbers = np.sort(role.facts.disk_loads().vm_number)
-            for vm in numbers[1:][numbers[1:] == numbers[:-1]].tolist():
+            loads = role.facts.disk_loads()
+            keys = loads.keys()
+            order = np.argsort(keys)
+            keys, numbers = keys[order], loads.vm_number[order]
+            for vm in numbers[1:][keys[1:] == keys[:-1]].tolist():
                 report(vm_id(vm), text=f"array {array} counts the disk load of {vm_id(vm)} twice")
             ended = {(array, vm) for vm in numbers.tolist() if vm not in held}
             self._judge(array, ended, scene, report)
