@@ -17,6 +17,7 @@ from cluster.agent.networks.port_counters import PortCounters
 from cluster.agent.reporting.messages import ReportMessage, register_request
 from cluster.agent.reporting.report_details import ReportDetails
 from cluster.agent.vms.disk_loads import DiskLoads
+from cluster.agent.vms.host_volumes import HostVolumes
 from cluster.clock import Clock
 from cluster.metrics.agent import AgentCounters, CallOutcome
 from cluster.network import Network, Stubs
@@ -51,6 +52,7 @@ class Reporter:
         switches: HostSwitches,
         port_counters: PortCounters,
         disk_loads: DiskLoads,
+        volumes: HostVolumes | None = None,
         endpoint: Endpoint,
         interval_s: float,
         first_heartbeat_s: float,
@@ -65,6 +67,7 @@ class Reporter:
         self._switches = switches
         self._port_counters = port_counters
         self._disk_loads = disk_loads
+        self._volumes = volumes
         self._endpoint = endpoint
         self._interval_s = interval_s
         self._first_heartbeat_s = first_heartbeat_s
@@ -157,6 +160,8 @@ class Reporter:
                 self._port_counters.changed_rows(),
             )
             self._disk_loads.add_to_report(request)
+            if self._volumes is not None:
+                self._volumes.add_to_report(request)
             last_notice = self._details.add_to_report(request, incarnations)
             reply = await self._registries[VRM].Report(request, timeout=time_limit_s)
             self._membership.accept_generation(reply.vrm_generation)

@@ -25,6 +25,8 @@ class ImageOrderClient(AgentClient):
 
     async def wake(self, order: ImageOrder) -> None:
         """Have the host of ``order`` reserve room and read the image."""
+        for error in (await self.core.hooks.take_swap_files([order.vm])).values():
+            raise error
         request = agent_pb2.WakeVmRequest(
             order=order.id,
             image_epoch=order.epoch,

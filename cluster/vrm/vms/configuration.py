@@ -12,6 +12,7 @@ from google.protobuf.field_mask_pb2 import FieldMask
 from cluster.rpc import convert
 from cluster.rpc.field_mask import merge, top_fields
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.vrm.agents.array_client import ArrayUnavailable
 from cluster.vrm.agents.client import AgentClient, AgentUnavailable
 from cluster.vrm.availability.admission_control import AdmissionControl
 from cluster.vrm.core import Core
@@ -29,6 +30,7 @@ from fusion.hot_plug.growth import Room, check_growth
 from fusion.hot_plug.hot_plug import Split, split
 from fusion.setting_texts import stated_fields, value_text
 from fusion.spec import CpuQos, VmSpec
+from fusion.storage.swap_files import unreserved_bytes
 from fusion.vm import ON_HOST, VmState
 from fusion.vm_rules import (
     CHANGEABLE,
@@ -239,10 +241,14 @@ class VmConfiguration:
     async def _apply(self, vm: Vm, before: VmSpec, task: Task) -> None:
         changed = stated_fields(before, vm.spec)
         try:
+            if unreserved_bytes(vm.spec) > unreserved_bytes(before):
+                for lack in (await self.core.hooks.take_swap_files([vm])).values():
+                    raise lack
             await self._send(vm)
         except FusionError as error:
-            # Without an answer the agent may have applied the change; it gets the old values later.
-            unsure = isinstance(error, AgentUnavailable)
+            # The agent may have applied the change, without an answer or before a restart of the
+            # VRM; it gets the old values later.
+            unsure = isinstance(error, AgentUnavailable | ArrayUnavailable)
             self.core.inventory.configure(vm, before, unsure=unsure)
             self.core.tasks.fail(task, str(error))
             subject = "CPU settings" if task.kind == SET_CPU else "settings"
