@@ -41,7 +41,7 @@ from fusion.spec import (
     VolumeSpec,
     Workload,
 )
-from fusion.storage.load_spec import NO_QOS, VolumeQos
+from fusion.storage.load_spec import NO_QOS, DiskLoad, VolumeQos
 from fusion.units import format_duration, format_mhz, format_size
 from fusion.violation import Violation
 from fusion.vm import VmState
@@ -321,9 +321,15 @@ def overcommit_violations(
 
 
 def disk_violations(spec: VmSpec) -> Iterator[Violation]:
-    """Yield the rules that a disk load and the limits of volumes break."""
-    load = spec.disk
-    for field, rate in (("disk", load.works), ("disk.boot", load.boots)) if load else ():
+    """Yield the rules that disk loads and the limits of volumes break."""
+    yield from load_violations(spec.disk, "disk")
+    for index, volume in enumerate(spec.volumes):
+        yield from qos_violations(volume.qos, f"volumes[{index}].qos")
+        yield from load_violations(volume.disk, f"volumes[{index}].disk")
+
+
+def load_violations(load: DiskLoad | None, place: str) -> Iterator[Violation]:
+    for field, rate in ((place, load.works), (f"{place}.boot", load.boots)) if load else ():
         if not (0 <= rate.iops < math.inf and 0 <= rate.bytes_s < math.inf):
             yield Violation(
                 field,
@@ -332,14 +338,15 @@ def disk_violations(spec: VmSpec) -> Iterator[Violation]:
             )
         if not 0 <= rate.read_share <= 1:
             yield Violation(field, f"{rate.read_share:g} is not a share of reads", "write 0 to 1")
-    for index, volume in enumerate(spec.volumes):
-        yield from qos_violations(volume.qos, f"volumes[{index}].qos")
 
 
 def qos_violations(qos: VolumeQos, field: str) -> Iterator[Violation]:
-    if qos != NO_QOS and not min(astuple(qos)) > 0:
-        least = f"{min(astuple(qos)):g} is not a limit or weight"
-        yield Violation(field, least, "write more than 0")
+    if qos == NO_QOS:
+        return
+    wrong = [each for each in astuple(qos) if not each > 0]
+    if wrong or qos.weight == math.inf:
+        text = f"{min(wrong, default=qos.weight):g} is not a limit or weight"
+        yield Violation(field, text, "write more than 0")
 
 
 def volume_violations(volume: VolumeSpec, capacity_bytes: int) -> Iterator[Violation]:

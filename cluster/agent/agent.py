@@ -46,6 +46,7 @@ from cluster.agent.snapshots.taking import SnapshotTaker
 from cluster.agent.vms.client_exchanges import ClientExchanges
 from cluster.agent.vms.disk_loads import DiskLoads
 from cluster.agent.vms.guest_service import GuestService
+from cluster.agent.vms.host_volumes import HostVolumes
 from cluster.agent.vms.leases import LeaseRenewals
 from cluster.agent.vms.ledgers import Ledgers
 from cluster.agent.vms.reservations import HostReservations
@@ -149,6 +150,7 @@ class Agent:
             clock=clock,
             background=background,
         )
+        disk_loads.entries.answer_with(self._ledgers.limits.rates)
         self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
         self.services.serve(
             HostReservations(
@@ -241,6 +243,8 @@ class Agent:
             clock=clock,
             lease_s=surroundings.lease_s,
         )
+        self._volumes = HostVolumes(self._host_group, self.copies, self._plugger, self._requests)
+        self.services.serve(self._volumes)
         #: Digests of guest memory that left and that arrived, for checks from outside.
         self.memory_digests = MemoryDigests()
         #: Migrations out of the hosts of this process and to them; read-only.
@@ -304,6 +308,7 @@ class Agent:
             switches=self.switches,
             port_counters=self.networks.counters,
             disk_loads=disk_loads,
+            volumes=self._volumes if surroundings.arrays else None,
             endpoint=endpoint,
             interval_s=heartbeat_interval_s,
             first_heartbeat_s=first_heartbeat_s,
@@ -438,6 +443,13 @@ class Agent:
 
     def has_wrong_clock(self, host: str) -> bool:
         return self.clocks.ahead_s(host) != 0.0
+
+    def forget_limits(self, host: str) -> None:
+        """Let ``host`` forget the limits of all volumes, until the VRM restores them."""
+        self._volumes.forget_limits(host)
+
+    def has_limits(self, host: str) -> bool:
+        return self._volumes.has_limits(host)
 
     def _built_mhz(self, host: str) -> float:
         """Return what the processors of ``host`` have for VMs without faults."""

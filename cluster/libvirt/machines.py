@@ -60,6 +60,7 @@ class Disk:
     writes: int = 0
     written_bytes: int = 0
     volume: str = ""  # name of the volume, where it is not the end of the path
+    place: int = 0  # index of the volume in its VM
 
 
 @dataclass(slots=True)

@@ -138,13 +138,18 @@ class ArrayMetrics(Collector):
             ("capacity_bytes", "Space of the datastore", lambda use: use.capacity_bytes),
             (
                 "allocated_bytes",
-                "Space that thick volumes reserve and thin ones have written",
+                "Space that thick volumes and swap files reserve, and thin volumes have written",
                 lambda use: use.allocated_bytes,
             ),
             (
                 "provisioned_bytes",
                 "Sizes of all volumes; above the capacity, the datastore is overcommitted",
                 lambda use: use.provisioned_bytes,
+            ),
+            (
+                "swap_bytes",
+                "Part of the allocated space that swap files of VMs take",
+                lambda use: use.swap_bytes,
             ),
             ("volumes", "Volumes on the datastore", lambda use: use.volumes),
         )

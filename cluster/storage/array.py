@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple
 
 import grpc
@@ -18,6 +18,7 @@ from cluster.metrics.storage import ArrayMetrics, ArrayView, OperationCounts
 from cluster.network import Network, Plane
 from cluster.role import Endpoint
 from cluster.rpc.services import add_services
+from cluster.storage.audit_service import AuditService
 from cluster.storage.black_boxes import ArrayBlackBoxes
 from cluster.storage.channels import Channels
 from cluster.storage.content_service import ContentService
@@ -32,6 +33,7 @@ from cluster.storage.service import StorageService
 from cluster.storage.shared_service import SharedService
 from cluster.storage.snapshot_service import SnapshotService
 from cluster.storage.store import ArrayStore
+from cluster.storage.swap_service import SwapService
 from cluster.storage.volume_controller import VolumeController
 from cluster.storage.volume_service import VolumeService
 from cluster.storage.vrm_generation import VrmGeneration
@@ -39,6 +41,7 @@ from cluster.stores import Stores
 from fusion.spec import ArraySpec
 from fusion.storage.growth import capacity_at, datastore_of
 from fusion.storage.queue import ServiceQueue
+from fusion.storage.swap_files import SwapFile
 
 log = structlog.get_logger()
 
@@ -91,6 +94,8 @@ class StorageArray:
         self._guest_loads: GuestLoads | None = None
         #: Content of the array, for checks in the same thread; ``None`` until the array serves.
         self.facts: ArrayInspection | None = None
+        #: Swap files by VM number, in the same way.
+        self.swap_files: Mapping[int, SwapFile] = {}
 
     def collectors(self, datacenter: str) -> list[Collector]:
         """Return the metrics of the array; any thread may use them."""
@@ -190,6 +195,8 @@ class StorageArray:
             up_s=up_s,
             clock=self._clock,
         )
+        swap = SwapService(controller.volumes, store)
+        self.swap_files = swap.swap_files.files
         self._controller, self._guest_loads = controller, guest_loads
         self.facts = ArrayInspection(controller, store, guest_loads.load)
         images = MemoryImageService(controller.images, channels, self._counts)
@@ -201,6 +208,7 @@ class StorageArray:
         moves = MoveService(controller, channels, self._counts, self._clock, lease_s=self._lease_s)
 
         def register(grpc_server: grpc.aio.Server) -> None:
+            add_services(grpc_server, swap, AuditService(controller, swap.swap_files))
             add_services(grpc_server, moves)
             add_services(grpc_server, black_boxes)
             add_services(grpc_server, layouts)

@@ -15,6 +15,7 @@ from cluster.storage.memory_image_store import (
     MemoryImageStore,
 )
 from cluster.storage.shared_store import SHARED_TABLES, SharedStore
+from cluster.storage.swap_store import SWAP_TABLES, SwapStore
 from cluster.storage.write_batch import WriteBatch
 from cluster.stores import Stores, opening
 from fusion.storage.volumes import Disk, Volume
@@ -41,6 +42,7 @@ _STEPS = (
     VOLUME_SNAPSHOT_TABLES,
     SHARED_TABLES,
     LAYOUT_TABLES,
+    SWAP_TABLES,
 )
 SCHEMA = len(_STEPS)
 
@@ -81,6 +83,7 @@ class ArrayStore:
         self._connection = connection
         self._connection.isolation_level = None
         self._transaction = self._make_batch(failed)
+        self.swap_files = SwapStore(connection, self._transaction)
         self.images = MemoryImageStore(connection, self._transaction)
         self.layout = LayoutStore(connection, self._transaction)
         self.layers = LayerStore(connection, self._transaction)

@@ -145,12 +145,7 @@ def add_use(messages: Iterable[vrm_pb2.Vm], use: Mapping[str, Sequence[float]]) 
 def vm_use(inventory: Inventory, vms: Sequence[Vm]) -> dict[str, list[float]]:
     """Return the present use of processors and disks by ``vms``, as columns of ``VmUse``."""
     usage, numbers = inventory.usage.vms, [vm.number for vm in vms]
-    disks = [
-        inventory.disk_use.of(vm.number)
-        if vm.spec.disk is not None and vm.state in ON_HOST
-        else NO_DISK_USE
-        for vm in vms
-    ]
+    disks = [inventory.disk_use.of(vm.number) if vm.state in ON_HOST else NO_DISK_USE for vm in vms]
     return {
         "cpu_demand_mhz": usage.cpu_demand_mhz[numbers].tolist(),
         "cpu_used_mhz": usage.cpu_used_mhz[numbers].tolist(),

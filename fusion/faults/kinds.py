@@ -507,6 +507,14 @@ class FaultKind(StrEnum):
             stops_target=True,
         ),
     )
+    LOST_LIMITS = (
+        "lost_limits",
+        FaultSpec(
+            sort=FaultSort.HOST,
+            effect="a host forgets the limits of all volumes, until the VRM restores them",
+            has_duration=False,
+        ),
+    )
 
 
 #: The kinds that datacenter files may have.

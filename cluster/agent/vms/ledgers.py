@@ -14,6 +14,7 @@ from cluster.agent.host.array_client import ArrayStubs
 from cluster.agent.host.background import Background
 from cluster.agent.host.host_group import HostGroup
 from cluster.agent.host.schedule import Signal
+from cluster.agent.vms.entry_limits import EntryLimits
 from cluster.agent.vms.ledger_memory import GuestSilent, LedgerMemory, volume_named
 from cluster.agent.vms.vm_copies import VmCopies
 from cluster.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
@@ -58,6 +59,11 @@ def order_at(now_s: float) -> int:
     return 1 + round(1e6 * now_s)
 
 
+def _hurries(memory: LedgerMemory, state: VmState | None) -> bool:
+    """Return whether a guest is about to lose its memory or a volume, and so cannot wait."""
+    return memory.closing or (state not in ANSWERING and not memory.full)
+
+
 #: Host, number of the VM, and index of the volume.
 _Key = tuple[str, int, int]
 
@@ -84,6 +90,7 @@ class Ledgers:
         self._time_limit_s = time_limit_s
         self._clock = clock
         self._background = background
+        self.limits = EntryLimits(clock)
         self._memories: dict[_Key, LedgerMemory] = {}
         # memories of answering guests by VM number, valid for one version of the copies
         self._answering: dict[int, LedgerMemory] = {}
@@ -101,7 +108,9 @@ class Ledgers:
         volume.
         """
         memory, state = self._memory(vm, volume)
-        if memory.complete and memory.copy.causes is NOT_FROZEN:  # the usual case
+        if self.limits.applies(memory):
+            await self._wait_for_backlog(memory)
+        elif memory.complete and memory.copy.causes is NOT_FROZEN:  # the usual case
             self._check_state(memory.copy, state)
             return memory
         await self.check_may_answer(memory)
@@ -109,6 +118,13 @@ class Ledgers:
             await self._complete(memory)
             await self.check_may_answer(memory)
         return memory
+
+    async def _wait_for_backlog(self, memory: LedgerMemory) -> None:
+        """Hold a client back while the limits of a volume cannot take what is in memory."""
+        while (behind_s := self.limits.backlog_s(memory) - FLUSH_S) > 0.0:
+            await self.check_may_answer(memory)
+            self._write_by(memory, self._clock.now())
+            await self._clock.sleep(min(max(behind_s, WRITE_CHECK_S), FLUSH_S))
 
     async def check_may_answer(self, memory: LedgerMemory) -> None:
         """Return if this guest may answer at this instant; otherwise raise ``GuestSilent``.
@@ -147,7 +163,9 @@ class Ledgers:
         ledger, pending, awaited = memory.ledger, memory.ledger.pending, entry[:2]
         memory.used_s = self._clock.now()
         if (
-            ledger.append(entry) and len(pending) == 1
+            ledger.append(entry)
+            and len(pending) == 1
+            and self.limits.free_s(memory) <= memory.used_s
         ):  # the usual case, without waking the writer's task
             memory.write_by_s = memory.used_s
             try:
@@ -245,6 +263,7 @@ class Ledgers:
         # volumes that their VM was created with.
         ready = ready and copy.gate is None and not memory.ledger.overwrites
         ready = ready and not memory.volume.attachment and not memory.index
+        ready = ready and not self.limits.applies(memory)
         return memory if ready and self._refreshed_s < copy.lease_until_s else None
 
     def flush(self, host: str, vm: int) -> None:
@@ -252,6 +271,7 @@ class Ledgers:
         for memory in self._of(host, vm):
             if memory.ledger.pending:
                 self._write_by(memory, self._clock.now())
+                memory.changed.set()  # it may wait for its limits
 
     def unwritten(self, host: str, vm: int) -> int:
         """Return the number of entries that a guest has in memory only."""
@@ -283,6 +303,7 @@ class Ledgers:
         if memory is None or self._state(memory) is None:
             return True
         memory.closing = True
+        memory.changed.set()  # it may wait for its limits
         while memory.ledger.pending or memory.writing:
             if self._clock.now() >= until_s:
                 memory.closing = False
@@ -294,9 +315,12 @@ class Ledgers:
         return True
 
     def resize(self, host: str, vm: int, index: int, volume: VolumeSpec) -> None:
-        """Let a guest see the new size of a volume."""
+        """Let a guest see the new size, limits and datastore of a volume."""
         memory = self._memories.get((host, vm, index))
         if memory is not None:
+            if memory.volume.qos != volume.qos:
+                self.limits.forget(memory)
+                memory.changed.set()
             memory.volume, memory.ledger.volume_bytes = volume, volume.size_bytes
 
     # Migration and hibernation
@@ -497,6 +521,8 @@ class Ledgers:
                 await memory.changed.wait_until(self._clock, now_s + self._time_limit_s)
             elif now_s < memory.write_by_s:
                 await memory.changed.wait_until(self._clock, memory.write_by_s)
+            elif now_s < (free_s := self.limits.free_s(memory)) and not _hurries(memory, state):
+                await memory.changed.wait_until(self._clock, free_s)
             elif not await self._write(memory):
                 await self._clock.sleep(RETRY_GAP * self._time_limit_s)
         memory.end()
@@ -507,6 +533,8 @@ class Ledgers:
         A standby has to know of the writes of a protected guest first.
         """
         copy, blocks = memory.copy, memory.ledger.next_blocks(BATCH)
+        if self.limits.applies(memory):
+            blocks = self.limits.admit(memory, blocks, all_=_hurries(memory, self._state(memory)))
         if copy.gate is not None:
             memory.writing = True
             try:
@@ -575,7 +603,7 @@ class Ledgers:
                 memory.settle_written(one.entry)
         memory.write_by_s = math.inf
         if memory.ledger.pending:
-            more = memory.waiters or len(blocks) == BATCH
+            more = memory.waiters or len(blocks) == BATCH or self.limits.applies(memory)
             memory.write_by_s = self._clock.now() + (0.0 if more else FLUSH_S)
         if copy.causes is not NOT_FROZEN and not any(
             each.full for each in self._of(copy.host, copy.vm)

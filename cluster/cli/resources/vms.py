@@ -57,6 +57,7 @@ from cluster.cli.terminal.options import (
 )
 from cluster.cli.terminal.rows import (
     Row,
+    has_disk_load,
     task_status,
     vm_row,
     vm_state,
@@ -573,7 +574,7 @@ def _facts(vm: vrm.Vm) -> dict[str, str]:
         **({"Disk device": spec.disk_device} if spec.disk_device else {}),
         "CPU used": _cpu_used(vm),
         "CPU ready": f"{format_duration(vm.cpu_ready_s)} (time spent waiting for a processor)",
-        **({"Disk": _disk(vm)} if spec.HasField("disk") else {}),
+        **({"Disk": _disk(vm)} if has_disk_load(vm) else {}),
         "Workload": _workload(workload_row(spec.workload)),
         "Boot, shutdown": f"{format_duration(spec.boot_s)}, {format_duration(spec.shutdown_s)}",
         "Networks": ", ".join(map(_network, spec.vnics)) or "none",

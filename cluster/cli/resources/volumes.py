@@ -6,6 +6,8 @@ from typing import Annotated
 
 import typer
 
+from cluster.cli.resources.volume_audit import audit_volumes
+from cluster.cli.resources.volume_limits import limit_volume, load_columns, load_fields, load_volume
 from cluster.cli.resources.volume_orders import Volume, submit_order
 from cluster.cli.resources.volume_reservations import show_reservation
 from cluster.cli.resources.volume_snapshots import snapshots
@@ -16,7 +18,6 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
-from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion.errors import InvalidInput
@@ -33,13 +34,14 @@ def list_volumes(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List volumes with their VMs, and the space in use."""
+    """List volumes with their VMs, the space in use, their loads and limits."""
 
     async def question(client: VrmClient) -> pb.ListVolumesAnswer:
         stub = VolumesStub(client.channel)
         return await client.call(stub.ListVolumes, pb.ListVolumesQuery(vm=vm))
 
-    rows = [_row(volume) for volume in ask(datacenter, question).volumes]
+    found = list(ask(datacenter, question).volumes)
+    rows = [_row(volume) for volume in found]
     if json:
         output.document({"volumes": rows})
         return
@@ -52,6 +54,7 @@ def list_volumes(
         Column("KIND", [_kind(row) for row in rows], dispensable=2),
         Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True),
         Column("USED", [_size(row["allocated_bytes"]) for row in rows], right=True),
+        *load_columns(found),
     ]
     tables.show(output.console(), columns, "There are no volumes.")
 
@@ -161,34 +164,9 @@ def resize_volume(
     submit_order(lambda stub: stub.ResizeVolume, volume, order, f"enlarged to {size}", options)
 
 
-@volumes.command("limit")
-@submits_tasks
-def limit_volume(
-    volume: Volume,
-    options: SubmitOptions,
-    *,
-    read_iops: Annotated[
-        float | None, typer.Option("--read-iops", metavar="N", min=1, help="Reads a second.")
-    ] = None,
-    write_iops: Annotated[
-        float | None, typer.Option("--write-iops", metavar="N", min=1, help="Writes a second.")
-    ] = None,
-    read_rate: Annotated[
-        str, typer.Option("--read-rate", metavar="RATE", help="For example 20MiB/s.")
-    ] = "",
-    write_rate: Annotated[
-        str, typer.Option("--write-rate", metavar="RATE", help="For example 20MiB/s.")
-    ] = "",
-) -> None:
-    """Replace the load limits of a volume, also while its VM runs; without options, it has none."""
-    qos = common_pb2.VolumeQos(
-        read_iops=read_iops or 0.0,
-        write_iops=write_iops or 0.0,
-        read_bytes_s=parsing.byte_rate(read_rate, "--read-rate") if read_rate else 0.0,
-        write_bytes_s=parsing.byte_rate(write_rate, "--write-rate") if write_rate else 0.0,
-    )
-    order = pb.LimitVolumeOrder(volume=volume, qos=qos)
-    submit_order(lambda stub: stub.LimitVolume, volume, order, "has other load limits", options)
+volumes.command("limit")(limit_volume)
+volumes.command("load")(load_volume)
+volumes.command("audit")(audit_volumes)
 
 
 @volumes.command("copy")
@@ -243,6 +221,7 @@ def _row(volume: pb.VolumeEntry) -> Row:
         "kind": "thick" if volume.thick else "thin",
         "size_bytes": volume.size_bytes,
         "allocated_bytes": volume.allocated_bytes if volume.HasField("allocated_bytes") else None,
+        **load_fields(volume),
     }
 
 

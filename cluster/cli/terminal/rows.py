@@ -118,10 +118,15 @@ def vm_row(vm: vrm.Vm) -> Row:
         "cpu_demand_mhz": vm.cpu_demand_mhz if reported else None,
         "cpu_used_mhz": vm.cpu_used_mhz if reported else None,
         "cpu_ready_s": vm.cpu_ready_s,
-        "disk_wanted_iops": vm.disk_wanted_iops if vm.spec.HasField("disk") else None,
-        "disk_served_iops": vm.disk_served_iops if vm.spec.HasField("disk") else None,
+        "disk_wanted_iops": vm.disk_wanted_iops if has_disk_load(vm) else None,
+        "disk_served_iops": vm.disk_served_iops if has_disk_load(vm) else None,
         "group": vm.group or None,
     }
+
+
+def has_disk_load(vm: vrm.Vm) -> bool:
+    """Return whether a VM has a load on any of its volumes."""
+    return vm.spec.HasField("disk") or any(each.HasField("disk") for each in vm.spec.volumes)
 
 
 def task_row(task: vrm.Task) -> Row:

@@ -62,6 +62,7 @@ def disks_of(number: int, volumes: Sequence[VolumeSpec], kind: str) -> list[Disk
             volume.size_bytes,
             0 if volume.thin else volume.size_bytes,  # only the array has the use of a thin one
             volume=volume.name,
+            place=index,
         )
         for place, (index, volume) in enumerate(indexed(volumes))
     ]

@@ -67,13 +67,12 @@ class Figures:
     def _count_disks(self, row: int, machines: Mapping[int, Machine]) -> None:
         totals = self._agent.disk_totals()
         here = np.flatnonzero(totals.host_row == row)
-        columns = np.array(totals[2:], np.int64)[:, here]
-        for number, counted in zip(
-            totals.vm_number[here].tolist(), columns.T.tolist(), strict=True
-        ):
-            if number in machines and machines[number].disks:
-                disk = machines[number].disks[0]
-                disk.reads, disk.read_bytes, disk.writes, disk.written_bytes = counted
+        columns = np.array(totals[2:6], np.int64)[:, here]
+        numbers, indexes = totals.vm_number[here].tolist(), totals.volume[here].tolist()
+        for number, index, counted in zip(numbers, indexes, columns.T.tolist(), strict=True):
+            for disk in machines[number].disks if number in machines else ():
+                if disk.place == index:
+                    disk.reads, disk.read_bytes, disk.writes, disk.written_bytes = counted
 
     def _count_traffic(self, machines: Mapping[int, Machine]) -> None:
         seen, self._seen = self._seen, None

@@ -120,6 +120,7 @@ def _keep_reported(message: registry_pb2.ReportRequest, kept: Sequence[int]) -> 
         message.incarnation,
         message.session,
         message.memory_used_bytes,
+        message.volume_digest,
     )
     for column in columns:
         _keep(column, kept)
@@ -152,6 +153,7 @@ def _keep_disks(
     if message.HasField("disks"):
         vms = _places(message.disks.vm_number, set(vm_numbers))
         _keep(message.disks.vm_number, vms)
+        _keep(message.disks.index, vms)
         message.disks.figures = _figures_kept(message.disks.figures, columns, vms)
 
 

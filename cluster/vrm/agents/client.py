@@ -109,8 +109,15 @@ class AgentClient:
     async def start(self, host: Host, operations: Sequence[VmOperation]) -> dict[int, Refusal]:
         """Start the VMs of ``operations`` on ``host``; return refusals by number of the VM.
 
-        Hosts of one process that are asked at the same instant get one message.
+        VMs without room for their swap files are refused here.
         """
+        lacking = await self.core.hooks.take_swap_files([each.vm for each in operations])
+        refusals = {number: Refusal(str(error)) for number, error in lacking.items()}
+        others = [each for each in operations if each.vm.number not in lacking]
+        return refusals | await self._start(host, others) if others else refusals
+
+    async def _start(self, host: Host, operations: Sequence[VmOperation]) -> dict[int, Refusal]:
+        """Send the request. Hosts of one process that are asked at one instant get one message."""
         vms = [operation.vm for operation in operations]
         request = agent_pb2.StartVmsRequest(
             command=self._command(host),

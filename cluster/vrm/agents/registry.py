@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
+from itertools import repeat
 
 import structlog
 
@@ -161,6 +162,9 @@ class Registry(registry_pb2_grpc.RegistryServicer):
             vms = self.reports.apply_vms(reporting, request.vms)
             self.notices.apply(reporting, request)
         self.reports.cache(reporting, vms, request)
+        for host, digest in zip(reporting, request.volume_digest or repeat(0), strict=False):
+            if host is not None:
+                self.core.hooks.volumes_reported(host, digest)
         for host in initialised:
             self.ready(host)
         return registry_pb2.ReportReply(

@@ -82,7 +82,9 @@ class Descriptions:
         catalog = self.volumes.arrays.catalog
         admitted = volume.datastore in catalog.admitting()
         datastore = volume.datastore if admitted else catalog.default()
-        return VolumeSpec(datastore, "", volume.size_bytes, volume.thin, volume.qos)
+        return VolumeSpec(
+            datastore, "", volume.size_bytes, volume.thin, volume.qos, disk=volume.disk
+        )
 
     def _cards(
         self, spec: VmSpec, before: Sequence[Vnic], places: pb.CopyPlaces, taken: set[str]

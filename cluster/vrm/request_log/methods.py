@@ -70,6 +70,7 @@ QUESTIONS = frozenset(
             "Traffic": "ReadTraffic",
             "VmSnapshots": "ListVmSnapshots ListRestores",
             "VmTransfers": "ExportVm",
+            "VolumeAudit": "AuditVolumes",
             "Volumes": "ListVolumes ListVolumeSnapshots",
             "Vrm": "GetStatus GetStates ListClusters ListHosts GetHostMemory GetHostProcessors "
             "GetHostNuma ListVms QueryVms PlanMigration ListMigrations Locate ListFailovers "

@@ -79,7 +79,12 @@ class Translation:
         datastores = _Names("datastore", "--datastore", order.datastores, self.datastores, problems)
         volumes = tuple(
             VolumeSpec(
-                datastores.here(volume.datastore), "", volume.size_bytes, volume.thin, volume.qos
+                datastores.here(volume.datastore),
+                "",
+                volume.size_bytes,
+                volume.thin,
+                volume.qos,
+                disk=volume.disk,
             )
             for volume in spec.volumes
         )

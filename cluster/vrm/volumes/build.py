@@ -12,6 +12,7 @@ from cluster.vrm.inventory.records import Host
 from cluster.vrm.snapshots.snapshot_log import SnapshotLog
 from cluster.vrm.snapshots.snapshots import VmSnapshots
 from cluster.vrm.vms.build import VmParts
+from cluster.vrm.volumes.audit_build import build_audit
 from cluster.vrm.volumes.checks import VolumeChecks
 from cluster.vrm.volumes.clients import VolumeArrays, VolumeHosts
 from cluster.vrm.volumes.copies import VolumeCopies
@@ -138,6 +139,7 @@ def build(
         snapshots,
         arrays,
     )
+    build_audit(core, datacenter, network, log)
     published = core.published
     published.serve(VolumesService(core, parts))
     text = "Volumes that are not attached to a VM, by state"

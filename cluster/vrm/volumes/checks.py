@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.holds import Hold
 from cluster.vrm.inventory.records import Host, Vm
@@ -135,12 +136,14 @@ class VolumeChecks:
     def check_vm(self, vm: Vm, *further: str) -> None:
         """Check that the volumes of ``vm`` can change now: it runs or is stopped, and is idle.
 
-        A running one needs its arrays, and ``further`` ones.
+        A running one needs its arrays, and ``further`` ones. One that is frozen only for want of
+        space counts as running.
         """
         self.check_unclaimed(vm)
         if vm.state is VmState.HIBERNATED:
             raise Refused(f"VM {vm.title} is hibernated with its present volumes; wake it first")
-        if vm.state is not VmState.RUNNING or vm.host is None:
+        lacks_space = vm.state is VmState.PAUSED and vm.held == HOLD_CAUSE_SPACE
+        if (vm.state is not VmState.RUNNING and not lacks_space) or vm.host is None:
             check_at_rest(vm, "its volumes change while it runs or is stopped")
         else:
             self.check_reaches(vm, vm.host, *further)

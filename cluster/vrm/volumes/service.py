@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Protocol, TypeVar
 
-from cluster.rpc.convert import qos_from_message, qos_to_message
+from cluster.rpc.convert import disk_from_message, disk_to_message, qos_from_message, qos_to_message
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1 import volumes_pb2_grpc, vrm_pb2
@@ -19,11 +19,12 @@ from cluster.vrm.core import Core
 from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.volumes import snapshots
 from cluster.vrm.volumes.copies import COPY
-from cluster.vrm.volumes.limits import LIMIT
+from cluster.vrm.volumes.limits import LIMIT, LOAD
 from cluster.vrm.volumes.moves import MIGRATE
 from cluster.vrm.volumes.parts import VolumeParts
 from cluster.vrm.volumes.procedure import ATTACH, CREATE, DETACH, REMOVE, RESIZE
 from cluster.vrm.volumes.volume_log import FoundVolume, VolumeState
+from fusion.attached_volumes import id_of
 from fusion.errors import FusionError, InvalidInput
 from fusion.spec import VolumeSpec
 from fusion.units import MAX_SIZE_BYTES
@@ -94,8 +95,14 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
 
     @unary
     async def LimitVolume(self, request: pb.LimitVolumeOrder) -> vrm_pb2.Task:
-        qos = qos_from_message(request.qos)
-        return self._once(LIMIT, request, partial(self.volumes.limits.change, request.volume, qos))
+        qos, keep = qos_from_message(request.qos), not request.qos.weight
+        change = partial(self.volumes.limits.change, request.volume, qos, keep_weight=keep)
+        return self._once(LIMIT, request, change)
+
+    @unary
+    async def LoadVolume(self, request: pb.LoadVolumeOrder) -> vrm_pb2.Task:
+        load = disk_from_message(request.disk) if request.HasField("disk") else None
+        return self._once(LOAD, request, partial(self.volumes.limits.load, request.volume, load))
 
     @unary
     async def CopyVolume(self, request: pb.CopyVolumeOrder) -> vrm_pb2.Task:
@@ -160,12 +167,27 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
             found = list(self.volumes.log.all())
         arrays = () if request.without_use else (volume.spec.array for volume in found)
         uses = await self._ask_each(arrays, self.volumes.arrays.allocated_bytes)
-        return pb.ListVolumesAnswer(
-            volumes=[
-                _entry(volume, uses.get(volume.spec.array, {}), self.volumes.labels.of(volume.id))
-                for volume in found
-            ]
-        )
+        entries = [
+            _entry(volume, uses.get(volume.spec.array, {}), self.volumes.labels.of(volume.id))
+            for volume in found
+        ]
+        for volume, entry in zip(found, entries, strict=True):
+            self._add_load(volume, entry)
+        return pb.ListVolumesAnswer(volumes=entries)
+
+    def _add_load(self, volume: FoundVolume, entry: pb.VolumeEntry) -> None:
+        """Add the load on a volume, and what the guests of all its VMs get of it."""
+        load = volume.spec.disk
+        for vm in volume.vms:
+            for index, its, its_load in vm.spec.disk_loads():
+                if id_of(vm.number, index, its) == volume.id:
+                    load = its_load
+                    use = self.core.inventory.disk_use.by_volume(vm.number).get(index)
+                    if use is not None and vm.host is not None:
+                        entry.wanted_iops += use.wanted_iops
+                        entry.served_iops += use.served_iops
+        if load is not None:
+            entry.disk.CopyFrom(disk_to_message(load))
 
     async def _ask_each(
         self, arrays: Iterable[str], question: Callable[[str], Awaitable[dict[Key, int]]]
