@@ -13,7 +13,6 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import storage_pb2, volumes_pb2_grpc
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.storage.channels import Channels
-from cluster.storage.snapshot_service import PIECE_BYTES
 from cluster.storage.store import StoredBlock
 from cluster.storage.volume_controller import VolumeController
 from fusion.storage.attachments import Attachment
@@ -28,6 +27,8 @@ _DONE = pb.ArrayVolumeReply()
 
 #: Blocks in one answer.
 BLOCKS_PER_READ = 1024
+#: Most bytes for which a move occupies a channel at a time; writes of guests may wait for that.
+PIECE_BYTES = 4 << 20
 
 
 class VolumeService(volumes_pb2_grpc.ArrayVolumesServicer):

@@ -197,11 +197,7 @@ class VolumeOrders:
             raise InvalidInput(
                 f"datastore: volume {found.title} is on {found.spec.datastore}; name another one"
             )
-        if target.array != found.spec.array:
-            self.checks.check_movable(found)
-        else:
-            self.checks.check_settled(found)
-            self.checks.check_changeable(found)
+        self.moves.checks.check(found, target.array)
         with self.core.store.transaction():
             task = self._open(MIGRATE, found, request_id)
             self.moves.begin(found, target, task)
