@@ -71,7 +71,7 @@ class ClusterDisk:
         volume, order = guest.volume(), self._next_order()
         request = storage_pb2.WriteRequest(
             vm_number=copy.vm,
-            index=volume.index,
+            index=guest.index,
             epoch=copy.epoch,
             attachment=volume.attachment,
             order=order,
@@ -93,7 +93,7 @@ class ClusterDisk:
         volume = guest.volume()
         request = pb.ReserveRequest(
             vm_number=copy.vm,
-            index=volume.index,
+            index=guest.index,
             epoch=copy.epoch,
             attachment=volume.attachment,
             order=self._next_order(),
@@ -108,7 +108,7 @@ class ClusterDisk:
         volume = guest.volume()
         request = pb.LookRequest(
             vm_number=copy.vm,
-            index=volume.index,
+            index=guest.index,
             epoch=copy.epoch,
             attachment=volume.attachment,
             from_offset=from_offset,

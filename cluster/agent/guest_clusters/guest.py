@@ -18,7 +18,7 @@ from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
 from fusion.errors import NotFound
 from fusion.guest_clusters.spec import GuestClusterSpec
-from fusion.spec import VolumeSpec
+from fusion.spec import VolumeSpec, indexed
 from fusion.vm import VmState
 
 
@@ -37,9 +37,12 @@ class MemberContext:
     time_limit_s: float
 
 
-def cluster_volume(copy: VmCopy, cluster: GuestClusterSpec) -> VolumeSpec | None:
-    """Return the volume of ``cluster``, if it is attached to ``copy``."""
-    return next((one for one in copy.volumes if one.shared and one.name == cluster.name), None)
+def cluster_volume(copy: VmCopy, cluster: GuestClusterSpec) -> tuple[int, VolumeSpec] | None:
+    """Return the volume of ``cluster``, with its index, if it is attached to ``copy``."""
+    for index, volume in indexed(copy.volumes):
+        if volume.shared and volume.name == cluster.name:
+            return index, volume
+    return None
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -50,14 +53,15 @@ class Guest:
     cluster: GuestClusterSpec
     copy: VmCopy
     boot: int
+    index: int
     attachment: int
 
     def volume(self) -> VolumeSpec:
         """Return the volume with its present size. Raises ``GuestSilent``."""
-        volume = cluster_volume(self.copy, self.cluster)
-        if volume is None or volume.attachment != self.attachment:
+        found = cluster_volume(self.copy, self.cluster)
+        if found is None or found[1].attachment != self.attachment:
             raise GuestSilent(f"{self.copy} no longer has the volume {self.cluster.name}")
-        return volume
+        return found[1]
 
     def state(self) -> VmState | None:
         """Return the state of its VM; ``None`` once this guest is gone."""

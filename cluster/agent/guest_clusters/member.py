@@ -32,6 +32,8 @@ ACTIVE, TAKEOVER, REFUSED = (
 RETRY_S = 0.1
 #: Time between two reads of new entries by a member that does not write, to keep takeovers short.
 FOLLOW_S = 10.0
+#: Time for which a member leaves a new volume to each one before it.
+HEAD_START_S = 2.0
 #: Time between two checks of a planned takeover.
 CHECK_S = 0.01
 #: Share of a time by which the sum of rounded intervals may fall short of it.
@@ -61,6 +63,7 @@ class Member:
         self._complete = False  # the log was read after this member became its only writer
         self._writing = asyncio.Lock()
         self._served = False  # it has reported that it is active, maybe on another host
+        self._unused_s = math.inf  # first look at a volume that nobody has used
         self._switches = 0  # requests to take over that wait
         self._look_s = self._sign_s = self._follow_s = -math.inf  # when each is due
 
@@ -196,8 +199,9 @@ class Member:
                 return
             self._waiting.refuse(self._not_active())
         elif verb is Verb.RESERVE:
-            await self._disk.send(ReservationCommand(Action.RESERVE, type=self._reservation_type))
-            return
+            if together or look.signs or self._has_waited_for_earlier_members(began_s):
+                await self._disk.send(ReservationCommand(Action.RESERVE, 0, self._reservation_type))
+                return
         elif verb is Verb.PREEMPT:
             await self._preempt(victim, look)
             return
@@ -217,6 +221,13 @@ class Member:
         silent = [vm for vm in self._others if self._silences.of(vm) >= limit_s]
         # Of two that do not reach each other, the one with clients is to stay.
         return [*silent, *self._turns.silent] if self._waiting else silent
+
+    def _has_waited_for_earlier_members(self, now_s: float) -> bool:
+        """Let the first member be the first active one, where all boot at about the same time."""
+        self._unused_s = min(self._unused_s, now_s)
+        return now_s >= self._unused_s + HEAD_START_S * self._cluster.vms.index(
+            self.guest.copy.name
+        )
 
     async def _may_join(self, silent: Collection[int]) -> bool:
         """Return whether all living members answer. Otherwise they would wait for this one, and

@@ -124,15 +124,16 @@ class Members(ClusterMembersServicer):
         if member is not None and member.guest.state() is not None:
             return member
         cluster = self._cluster_of.get(copy.name)
-        volume = None if cluster is None else cluster_volume(copy, cluster)
-        if cluster is None or volume is None:
+        found = None if cluster is None else cluster_volume(copy, cluster)
+        if cluster is None or found is None:
             return None
         context = self._context
         try:
             _, boot = context.host_group.guest(copy.host, copy.vm)
         except NotFound:
             return None
-        guest = Guest(context, cluster, copy, boot, volume.attachment)
+        index, volume = found
+        guest = Guest(context, cluster, copy, boot, index, volume.attachment)
         if guest.state() is None:
             return None
         member = self._members[copy] = Member(guest)
