@@ -65,14 +65,16 @@ class Volumes(Invariant):
         facts = gateway.facts if gateway is not None else None
         if facts is None or facts.position == self._position:
             return
-        overwriting = {client.name for client in scene.datacenter.clients if client.overwrites}
+        others = {client.name for client in scene.datacenter.clients if client.overwrites}
         clients = {client.name for client in scene.datacenter.clients if client.volume}
-        clients -= overwriting
+        # guest_clusters.py checks their entries: one member may acknowledge what another one wrote.
+        others |= {client.name for client in facts.clients if client.members}
+        clients -= others
         since, self._position = self._position, facts.position
         for one in facts.acknowledged_durable(since) if clients or self._written else ():
             data = encoded(one.client, one.number)
             volume = self._written.get((one.vm_number, data))
-            if volume is not None and one.client not in overwriting:
+            if volume is not None and one.client not in others:
                 self._kept[volume, data] = one
             elif one.client in clients:
                 self._report_missing(one, report)

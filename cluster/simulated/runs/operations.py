@@ -21,6 +21,7 @@ from cluster.simulated.runs.clone_orders import CloneOrders
 from cluster.simulated.runs.datastore_orders import DatastoreOrders
 from cluster.simulated.runs.disk_load_orders import LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
+from cluster.simulated.runs.guest_cluster_orders import SWITCHES, GuestClusterOrders
 from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
 from cluster.simulated.runs.hot_plug_orders import MEMORY, HotPlugOrders
 from cluster.simulated.runs.move_orders import MoveOrders
@@ -80,6 +81,7 @@ PARTS: tuple[type[OrdersPart], ...] = (
     DiskLoadOrders,
     FaultToleranceOrders,
     HotPlugOrders,
+    GuestClusterOrders,
     DatastoreOrders,
 )
 
@@ -359,6 +361,7 @@ def _kinds(datacenter: Datacenter) -> Mapping[str, int]:
     kinds = KINDS | MIGRATIONS | snapshot_orders.PLAIN if datacenter.arrays else KINDS
     kinds = kinds | NETWORKS if datacenter.network is not None else kinds
     kinds = kinds | vrm_pair_orders.KINDS if datacenter.standby_vrm else kinds
+    kinds = kinds | SWITCHES if datacenter.guest_clusters else kinds
     return kinds | balancing_orders.kinds_for(datacenter)
 
 
