@@ -10,6 +10,8 @@ import shutil
 import signal
 import subprocess
 import sys
+from contextlib import suppress
+from dataclasses import replace
 from enum import IntEnum
 from pathlib import Path
 
@@ -17,7 +19,8 @@ from cluster.live.run.ending import request_end
 from cluster.live.run.process_table import alive, gone, identify, listed, look_up, myself, stop
 from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
-from cluster.live.run.run_state import RecordedProcess, RunState, read
+from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
+from cluster.run_credentials import remove_credentials
 from fusion.errors import FusionError
 
 __all__ = [
@@ -85,7 +88,7 @@ def _session_of(state: RunState) -> int:
 
 
 def remove_leftovers(state: RunState) -> None:
-    """End all processes of a run but its launcher, then remove Ray's folder and the run state.
+    """End all processes of a run but its launcher, then remove Ray's folder, secrets and state.
 
     Raises ``FusionError`` with the processes that could not be ended.
     """
@@ -98,8 +101,19 @@ def remove_leftovers(state: RunState) -> None:
         shutil.rmtree(folder, ignore_errors=True)
     if state.libvirt is not None:
         state.libvirt.remove()
+    _close_folder(state)
     if state.file.exists() and read(state.file).launcher == state.launcher:
         state.remove()
+
+
+def _close_folder(state: RunState) -> None:
+    """Leave the folder of a run without secrets, and with its last state."""
+    folder = Path(state.folder)
+    if folder.is_absolute() and folder.is_dir():
+        remove_credentials(folder)
+        with suppress(OSError):  # a full disk must not prevent the end
+            last = replace(state, console_url=state.console_url.partition("?")[0], origin=None)
+            last.save(folder / LAST_STATE)
 
 
 def shut_down(state: RunState, grace_s: float = 30.0) -> None:
