@@ -5,17 +5,23 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
+import grpc
+
 from cluster.network import Plane
 from cluster.parties import VRM
 from cluster.rpc.v1 import snapshots_pb2, snapshots_pb2_grpc, storage_pb2, volumes_pb2, vrm_pb2
+from cluster.rpc.v1.shared_volumes_pb2 import GetReservationQuery, ReservationEntry
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
-from cluster.simulated.network.direct import DirectChannel, Replaced, at_once
+from cluster.simulated.network.direct import DirectChannel, Replaced, at_once, failure
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.storage.inspection import ArrayInspection
 from cluster.vrm import messages
 from cluster.vrm.agents.datastore_log import DatastoreLog
+from cluster.vrm.volumes.reservations import ReservationService
+from fusion.errors import FusionError
 from fusion.storage.catalog import Catalog
+from fusion.storage.reservations import Reservation
 
 Request = TypeVar("Request")
 Reply = TypeVar("Reply")
@@ -34,6 +40,7 @@ class ArrayAnswers:
     def methods(self) -> Replaced:
         return {
             "/fusion.v1.Vrm/ListDatastores": self._list_datastores,
+            "/fusion.v1.Reservations/GetReservation": self._get_reservation,
             "/fusion.v1.Volumes/ListVolumes": self._list_volumes,
             "/fusion.v1.Volumes/ListVolumeSnapshots": self._list_volume_snapshots,
             "/fusion.v1.VmSnapshots/ListVmSnapshots": self._list_snapshots,
@@ -67,6 +74,20 @@ class ArrayAnswers:
                     )
             answer.datastores.extend(messages.datastore_answers(spec, reply, catalog.closed))
         return answer
+
+    def _get_reservation(self, request: GetReservationQuery) -> ReservationEntry:
+        vrm = self._world.vrm_facts
+        assert vrm is not None
+        service = vrm.part(ReservationService)
+        try:
+            found = service.volumes.find(request.volume)
+        except FusionError as error:
+            raise failure(grpc.StatusCode.NOT_FOUND, str(error)) from None
+        facts = dict(self._answering()).get(found.spec.array)
+        if facts is None:
+            raise failure(grpc.StatusCode.UNAVAILABLE, f"array {found.spec.array} does not answer")
+        shared = facts.shared().get(found.id)
+        return service.entry(found, Reservation() if shared is None else shared.reservation)
 
     def _list_volumes(self, request: volumes_pb2.ListVolumesQuery) -> volumes_pb2.ListVolumesAnswer:
         query = volumes_pb2.ListVolumesQuery()
