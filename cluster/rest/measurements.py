@@ -248,10 +248,14 @@ def latest_use(
 
 def _disk(vm: vrm_pb2.Vm) -> dict[str, float]:
     """Return reads (out) and writes (in) of the disks, in requests and KB per second."""
-    works: common_pb2.DiskRate = vm.spec.disk.works
-    reads = vm.disk_served_iops * works.read_share
+    loads = [each.disk.works for each in vm.spec.volumes if each.HasField("disk")]
+    if not (vm.spec.volumes and vm.spec.volumes[0].HasField("disk")):
+        loads.append(vm.spec.disk.works)
+    iops = sum(each.iops for each in loads)
+    read_share = sum(each.iops * each.read_share for each in loads) / iops if iops else 0.0
+    reads = vm.disk_served_iops * (read_share if iops else loads[0].read_share)
     writes = vm.disk_served_iops - reads
-    size_kb = works.bytes_s / works.iops / _KIB if works.iops else 0.0
+    size_kb = sum(each.bytes_s for each in loads) / iops / _KIB if iops else 0.0
     return {
         "disk_io_in": writes * size_kb,
         "disk_io_out": reads * size_kb,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.datacenter_file.expansion.disk_expansion import qos
+from cluster.datacenter_file.expansion.disk_expansion import disk_load, qos
 from cluster.datacenter_file.expansion.plan import VmPlan
 from cluster.datacenter_file.schema import schema
 from cluster.datacenter_file.schema import storage_schema as shape
@@ -81,6 +81,7 @@ def volumes(
             size_bytes=entry.size,
             thin=entry.thin,
             qos=qos(entry.qos),
+            disk=disk_load(entry.disk),
         )
         for entry in entries
     )

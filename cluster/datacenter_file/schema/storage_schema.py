@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from cluster.datacenter_file.schema.disk_schema import Qos
+from cluster.datacenter_file.schema.disk_schema import DiskLoadOrProfile, Qos
 from cluster.datacenter_file.schema.entry import Entry
 from cluster.datacenter_file.schema.mistakes import shown
 from cluster.datacenter_file.schema.readers import Before, ChosenBy, Limits
@@ -69,6 +69,7 @@ class Volume(Entry):
     datastore: Name | None = None
     thin: bool = True
     qos: Qos = Qos()
+    disk: DiskLoadOrProfile | None = None
 
 
 class SlotAdmission(Entry):
