@@ -15,7 +15,7 @@ from cluster.rest.images import Disks, disk_for
 from cluster.rest.views.volumes import volume_view
 from cluster.rest.vm_config import datastore_of, size_of
 from cluster.rest.vm_queries import ended, find_vm, volumes_of
-from cluster.rest.volume_labels import given_volume_labels
+from cluster.rest.volume_labels import given_volume_labels, wants_shared
 from cluster.rest.volume_queries import create_named_volume, every_volume, find_volume
 from cluster.rpc.v1 import common_pb2, snapshots_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
@@ -39,7 +39,7 @@ class WantedDisk:
 
 
 async def wanted_disks(call: Call, image: Disks) -> list[WantedDisk]:
-    """Return the disks in the body in their order, if not all of them are new and empty."""
+    """Return the disks in the body in their order, unless all are new, empty and not shared."""
     given, disks = call.body.fields("vmConfig").objects("disks"), []
     for number, there in image.items() if not given else ():
         copy = volumes_pb2.CreateVolumeOrder(source=f"volume:{there.id}")
@@ -47,9 +47,12 @@ async def wanted_disks(call: Call, image: Disks) -> list[WantedDisk]:
     for position, fields in enumerate(given):
         number = fields.integer("sequenceNum") or position + 1
         disks.append(await _wanted_disk(call, fields, number, disk_for(number, image)))
-    if all(disk.volume is None and disk.image is None for disk in disks):
+    disks.sort(key=lambda disk: disk.number)
+    for first in disks[:1]:
+        first.order.shared = False  # it decides on its VM alone
+    if all(disk.volume is None and disk.image is None and not disk.order.shared for disk in disks):
         return []
-    return sorted(disks, key=lambda disk: disk.number)
+    return disks
 
 
 async def _wanted_disk(
@@ -65,7 +68,7 @@ async def _wanted_disk(
     """
     if (urn := fields.text("volumeUrn")) is not None:
         volume = await find_volume(call, call.urns.identity(urn, "volumes"))
-        if volume.vm_id:
+        if volume.vm_id and not volume.shared:
             raise refused(f"volume {volume.id} is attached to VM {volume.vm}; detach it first")
         return WantedDisk(number, volume, volumes_pb2.CreateVolumeOrder(), {}, content)
     given = size_of(fields) if "quantityGB" in fields or not usual_bytes else usual_bytes
@@ -74,6 +77,7 @@ async def _wanted_disk(
         size_bytes=max(given, content.size_bytes if content is not None else 0),
         thick=fields.boolean("isThin") is False,
         source=f"volume:{content.id}" if content is not None else "",
+        shared=wants_shared(fields),
     )
     labels = given_volume_labels(fields) | {"uuid": fields.text("volumeUuid") or ""}
     return WantedDisk(number, None, order, labels, content)
@@ -238,5 +242,7 @@ async def release_disks(call: Call, vm: vrm_pb2.Vm) -> None:
         )
         await ended(call, await call.ask(stub.DeleteSnapshot, order))
     for volume in reversed(volumes_of(vm)):  # the first one decides on the VM until the end
-        detach = volumes_pb2.DetachVolumeOrder(request_id=call.request_id(), volume=volume)
+        detach = volumes_pb2.DetachVolumeOrder(
+            request_id=call.request_id(), volume=volume, vm=vm.id
+        )
         await ended(call, await call.ask(call.stub(VolumesStub).DetachVolume, detach))

@@ -10,6 +10,9 @@ from cluster.rpc.v1.volumes_pb2 import VolumeEntry
 #: Values in the body of a request that become labels of the same name.
 TEXTS = ("uuid", "type", "indepDisk", "persistentDisk", "pvscsiSupport")
 
+#: Type of volumes that several VMs can have.
+SHARE = "share"
+
 #: Beginning of labels with custom properties.
 CUSTOM = "custom."
 
@@ -27,6 +30,10 @@ def labels_of_volume(volume: VolumeEntry) -> dict[str, str]:
 def is_hidden(volume: VolumeEntry) -> bool:
     """Return whether clients see no volume in this one."""
     return any(label.name in (UNMANAGED, IMAGE) for label in volume.labels)
+
+
+def wants_shared(body: Fields) -> bool:
+    return (body.text("type") or "").lower() == SHARE
 
 
 def given_volume_labels(body: Fields) -> dict[str, str]:

@@ -17,13 +17,12 @@ _RESOURCE = f"{SITE}/storageresources/{{resource}}"
 
 _CHANGES = "GET", "PUT", "DELETE"
 
-_ARRAYS = "storage besides that of its datacenter file"
+_ARRAYS = "arrays besides those of its datacenter file"
 _SECURITY = "security groups of clients; fusion net security-group adds and removes them"
 _ADVICE = "recommendations for clients; fusion drs shows and applies them"
 _SWITCHES = "switches of clients; fusion net switch adds and removes them"
 #: Methods and paths with the reason that clients receive. Routes of other files take precedence.
 LACKING = (
-    ("POST", f"{SITE}/storageresources", _ARRAYS),
     *((method, _RESOURCE, _ARRAYS) for method in ("PUT", "DELETE")),
     *(("POST", f"{_RESOURCE}/action/{action}", _ARRAYS) for action in ("connect", "disconnect")),
     *((method, f"{SITE}/backupresources", "backup servers") for method in ("GET", "POST")),
@@ -44,8 +43,8 @@ LACKING = (
     ("POST", f"{_SWITCH}/action/delvxlanpool", "VXLANs"),
     ("POST", f"{SITE}/securitygroups", _SECURITY),
     ("DELETE", f"{SITE}/securitygroups/{{group}}", _SECURITY),
-    ("PUT", f"{SITE}/datastores/{{datastore}}", _ARRAYS),
-    ("POST", f"{SITE}/datastores/{{datastore}}/action/expand", _ARRAYS),
+    ("PUT", f"{SITE}/datastores/{{datastore}}", "settings of datastores"),
+    ("DELETE", f"{SITE}/datastores/{{datastore}}/disconnect", "datastores of single hosts"),
     *(("GET", f"{_CLUSTER}/{name}", _ADVICE) for name in ("drsBalance", "drsrecommendations")),
     ("POST", f"{_CLUSTER}/drsBalance/action/refresh", _ADVICE),
     ("POST", f"{_CLUSTER}/drsrecommendations/action/apply", _ADVICE),

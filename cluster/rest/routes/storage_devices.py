@@ -1,29 +1,25 @@
-"""Storage resources and units, both of which are the arrays of the datacenter file."""
+"""Storage resources and units, which are arrays and their devices."""
 
 from __future__ import annotations
 
 from cluster.rest.call import Call, Json
-from cluster.rest.errors import not_found
+from cluster.rest.errors import RestError, not_found, unsupported
 from cluster.rest.joint_tasks import joint
 from cluster.rest.rights import Right
 from cluster.rest.routes.hosts import list_hosts
 from cluster.rest.routing import SITE, Routes
+from cluster.rest.storage_queries import all_units, datastores, layouts
 from cluster.rest.views.storage_devices import resource_view, unit_view
-from cluster.rpc.v1 import vrm_pb2
 
 routes = Routes()
 
 RESOURCES, UNITS = f"{SITE}/storageresources", f"{SITE}/storageunits"
 
+#: Code by which clients see that they need not add a storage resource.
+EXISTS = "10410021"
 
-async def _arrays(call: Call) -> dict[str, list[vrm_pb2.Datastore]]:
-    """Return the datastores of each array, in the order of the datacenter file."""
-    arrays: dict[str, list[vrm_pb2.Datastore]] = {}
-    for store in (
-        await call.ask(call.vrm.ListDatastores, vrm_pb2.ListDatastoresQuery())
-    ).datastores:
-        arrays.setdefault(store.array, []).append(store)
-    return arrays
+#: Values of ``useState`` by whether a unit has a datastore; others select all.
+_IN_USE = {"used": True, "true": True, "unused": False, "false": False, "free": False}
 
 
 def _selected(call: Call, views: list[Json]) -> list[Json]:
@@ -39,19 +35,24 @@ def _selected(call: Call, views: list[Json]) -> list[Json]:
 @routes.get(RESOURCES)
 @routes.get(f"{RESOURCES}/queryallstorageresource")
 async def list_resources(call: Call) -> Json:
-    arrays = await _arrays(call)
-    views = [
-        resource_view(call.urns, number, array, stores)
-        for number, (array, stores) in enumerate(arrays.items(), 1)
-    ]
+    arrays, stores = await layouts(call), await datastores(call)
+    views = [resource_view(call.urns, *each, stores) for each in enumerate(arrays, 1)]
     return call.page("storeResInfoList", _selected(call, views), dict)
+
+
+@routes.post(RESOURCES, Right.MANAGE_STORAGE)
+async def add_resource(call: Call) -> Json:
+    name = call.body.text("name")
+    if any(array.array == name for array in await layouts(call)):
+        raise RestError(409, EXISTS, f"there is a storage resource {name} already")
+    raise unsupported("the emulator does not have arrays besides those of its datacenter file")
 
 
 @routes.get(f"{RESOURCES}/{{resource}}/querystorageresourcehosts")
 async def list_hosts_of_resource(call: Call) -> Json | bytes:
     """Return all hosts, since each reaches every array."""
     number = call.path["resource"]
-    if number not in map(str, range(1, len(await _arrays(call)) + 1)):
+    if number not in map(str, range(1, len(await layouts(call)) + 1)):
         raise not_found(f"there is no storage resource {number}")
     return await list_hosts(call)
 
@@ -59,7 +60,10 @@ async def list_hosts_of_resource(call: Call) -> Json | bytes:
 @routes.get(UNITS)
 @routes.get(f"{UNITS}/queryallstorageunit")
 async def list_units(call: Call) -> Json:
-    views = [unit_view(call.urns, *each) for each in (await _arrays(call)).items()]
+    units, stores = await all_units(call), await datastores(call)
+    if (used := _IN_USE.get((call.query.text("useState") or "").lower())) is not None:
+        units = [unit for unit in units if bool(unit.parts) == used]
+    views = [unit_view(call.urns, unit, stores) for unit in units]
     return call.page("suList", _selected(call, views), dict)
 
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 import grpc
 
 from cluster.rest.call import Call, Json
-from cluster.rest.errors import invalid
+from cluster.rest.errors import RestError, invalid
 from cluster.rest.fields import Fields
 from cluster.rest.images import exported_image, store_image
 from cluster.rest.joint_tasks import joint
@@ -16,7 +18,7 @@ from cluster.rest.views.clusters import MIB
 from cluster.rest.vm_config import datastore_of, size_of
 from cluster.rest.vm_disks import attach_as, move_volume
 from cluster.rest.vm_queries import ended, find_template, find_vm, volumes_of
-from cluster.rest.volume_labels import given_volume_labels
+from cluster.rest.volume_labels import given_volume_labels, wants_shared
 from cluster.rest.volume_queries import create_named_volume
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
@@ -43,14 +45,15 @@ async def attach_volume(call: Call) -> Json:
 
 @routes.post(f"{VM}/action/createattachvol", Right.MANAGE_VMS)
 async def create_attached_volume(call: Call) -> Json:
-    """Create a volume and attach it to the VM. If that is refused, the volume is deleted again."""
-    vm = await find_vm(call)
+    """Create a volume and attach it to the VM. If that fails, the volume is deleted again."""
+    vm, number = await find_vm(call), call.body.integer("sequenceNum")
     volume = (await ended(call, await create_described_volume(call))).entity
     try:
-        task = await attach_as(call, vm, volume, call.body.integer("sequenceNum"))
-    except grpc.aio.AioRpcError:
+        task = await ended(call, await attach_as(call, vm, volume, number))
+    except (grpc.aio.AioRpcError, RestError):
         order = volumes_pb2.VolumeOrder(request_id=call.request_id(), volume=volume)
-        await call.ask(call.stub(VolumesStub).DeleteVolume, order)
+        with suppress(grpc.aio.AioRpcError, RestError):  # the client needs the first reason
+            await ended(call, await call.ask(call.stub(VolumesStub).DeleteVolume, order))
         raise
     return call.started(task, "volumes", volume)
 
@@ -62,29 +65,31 @@ async def create_described_volume(call: Call) -> vrm_pb2.Task:
         datastore=datastore_of(call, body),
         size_bytes=size_of(body),
         thick=body.boolean("isThin") is False,
+        shared=wants_shared(body),
     )
     return await create_named_volume(call, body.name() or "", order, given_volume_labels(body))
 
 
 @routes.post(f"{VM}/action/detachvol", Right.MANAGE_VMS)
 async def detach_volume(call: Call) -> Json:
-    volume = await _attached(call)
-    order = volumes_pb2.DetachVolumeOrder(request_id=call.request_id(), volume=volume)
+    vm, volume = await _attached(call)
+    order = volumes_pb2.DetachVolumeOrder(request_id=call.request_id(), volume=volume, vm=vm)
     return call.started(await call.ask(call.stub(VolumesStub).DetachVolume, order))
 
 
 @routes.post(f"{VM}/action/expandvol", Right.MANAGE_VMS)
 async def expand_volume(call: Call) -> Json:
     """Enlarge a volume of the VM to ``size`` MB."""
-    return await resize_volume(call, await _attached(call))
+    _, volume = await _attached(call)
+    return await resize_volume(call, volume)
 
 
-async def _attached(call: Call) -> str:
-    """Return the volume in the body. Raises ``RestError`` unless the VM in the path has it."""
+async def _attached(call: Call) -> tuple[str, str]:
+    """Return the VM in the path and the volume in the body. Raises ``RestError`` if it lacks it."""
     vm, volume = await find_vm(call), _volume(call)
     if volume not in volumes_of(vm):
         raise invalid(f"volUrn: volume {volume} is not attached to VM {vm.spec.name}")
-    return volume
+    return vm.id, volume
 
 
 async def resize_volume(call: Call, volume: str) -> Json:

@@ -14,7 +14,7 @@ from cluster.rest.routes.vm_volumes import create_described_volume, resize_volum
 from cluster.rest.routing import SITE, Routes
 from cluster.rest.urns import last_part
 from cluster.rest.views.vms import BUS, GIB
-from cluster.rest.views.volumes import LIMITS, volume_uuid, volume_view
+from cluster.rest.views.volumes import LIMITS, vms_of, volume_uuid, volume_view
 from cluster.rest.vm_config import datastore_of
 from cluster.rest.vm_disks import move_volume
 from cluster.rest.vm_lists import all_vms
@@ -82,7 +82,7 @@ async def list_volumes(call: Call) -> Json:
 
 
 async def _page(call: Call, found: Sequence[volumes_pb2.VolumeEntry]) -> Json:
-    names = (await all_vms(call)).names if any(volume.vm_id for volume in found) else {}
+    names = (await all_vms(call)).names if any(map(vms_of, found)) else {}
     return call.page("volumes", found, lambda volume: volume_view(call.urns, volume, names))
 
 
@@ -96,9 +96,9 @@ def _is_attached_as(volume: volumes_pb2.VolumeEntry, state: int) -> bool:
 
     0 selects all, 1 those that a VM can get, 2 those without a VM, 3 those of VMs.
     """
-    if state == 1 and labels_of_volume(volume).get("type") == "share":
+    if state == 1 and volume.shared:
         return True
-    return state == 0 or bool(volume.vm_id) == (state == 3)
+    return state == 0 or bool(vms_of(volume)) == (state == 3)
 
 
 def _is_in(volume: volumes_pb2.VolumeEntry, scope: Sequence[str]) -> bool:
@@ -108,7 +108,9 @@ def _is_in(volume: volumes_pb2.VolumeEntry, scope: Sequence[str]) -> bool:
         return True
     if kind not in ("datastores", "vms", "volumes"):
         raise invalid("scope: give the URN of a cluster, host, datastore, VM or volume")
-    return identity == {"datastores": volume.datastore, "vms": volume.vm_id}.get(kind, volume.id)
+    if kind == "vms":
+        return identity in vms_of(volume)
+    return identity == (volume.datastore if kind == "datastores" else volume.id)
 
 
 @routes.get(f"{SITE}/volumes/querydatastorevolumes")
@@ -162,7 +164,8 @@ async def _named(call: Call, fields: Fields) -> volumes_pb2.VolumeEntry:
 @routes.get(VOLUME)
 async def get_volume(call: Call) -> Json:
     volume = await find_volume(call, use=True)
-    names = await name_of_vm(call, volume.vm_id) if volume.vm_id else {}
+    first = next(iter(vms_of(volume)), "")
+    names = await name_of_vm(call, first) if first else {}
     return volume_view(call.urns, volume, names)
 
 
@@ -311,5 +314,7 @@ async def can_migrate_volumes(call: Call) -> Json:
         fits = store is not None and store.reachable
         if store is not None and volume.thick:
             fits = volume.size_bytes <= store.capacity_bytes - store.allocated_bytes
+        if store is not None and store.closed and store.name != volume.datastore:
+            fits = False
         results.append({"result": fits, "volumeId": written, "dstDs": target})
     return {"migrateResult": all(each["result"] for each in results), "volumes": results}

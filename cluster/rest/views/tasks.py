@@ -89,6 +89,8 @@ def entity_urn(urns: Urns, task: vrm_pb2.Task, template_ids: Mapping[str, str]) 
     """Return the URN of the object that ``task`` changes; that of the site for groups of VMs."""
     if task.kind.startswith("host."):
         return urns.of("hosts", task.entity)
+    if task.kind.startswith("datastore."):
+        return urns.of("datastores", task.entity)
     if task.kind.startswith("template."):
         return urns.of("vms", _template_id(task, template_ids))
     if task.entity.startswith("i-"):

@@ -278,7 +278,7 @@ def disk_view(urns: Urns, vm: str, position: int, volume: common_pb2.Volume) -> 
         "systemVolume": position == 0,
         "pciType": BUS,
         "volType": 1 if volume.thin else 0,
-        "type": "normal",
+        "type": "share" if volume.shared else "normal",
         "storageType": STORAGE_TYPE,
         "volumeFormat": VOLUME_FORMAT,
         "maxReadBytes": round(qos.read_bytes_s) >> 10,

@@ -10,7 +10,7 @@ from cluster.rest.labels import uuid_of
 from cluster.rest.urns import Urns
 from cluster.rest.views.clusters import MIB
 from cluster.rest.views.vms import BUS, GIB, STORAGE_TYPE, VOLUME_FORMAT, whole_gb
-from cluster.rest.volume_labels import custom_properties, labels_of_volume
+from cluster.rest.volume_labels import SHARE, custom_properties, labels_of_volume
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 
 NO_NAMES: Mapping[str, str] = MappingProxyType({})
@@ -38,11 +38,18 @@ def volume_uuid(urns: Urns, volume: volumes_pb2.VolumeEntry) -> str:
     return uuid_of(urns.of("volumes", volume.id), labels_of_volume(volume))
 
 
+def vms_of(volume: volumes_pb2.VolumeEntry) -> dict[str, str]:
+    """Return the names of the VMs that have a volume, by identity."""
+    own = {volume.vm_id: volume.vm} if volume.vm_id else {}
+    return own | {member.vm_id: member.vm for member in volume.members}
+
+
 def volume_view(
     urns: Urns, volume: volumes_pb2.VolumeEntry, names: Mapping[str, str] = NO_NAMES
 ) -> dict[str, Any]:
     """Return a volume; ``names`` has those that clients gave VMs, by identity."""
-    labels = labels_of_volume(volume)
+    labels, vms = labels_of_volume(volume), vms_of(volume)
+    first = next(iter(vms), "")
     return {
         **urns.both("volumes", volume.id),
         "uuid": volume_uuid(urns, volume),
@@ -52,7 +59,7 @@ def volume_view(
         "storageType": STORAGE_TYPE,
         "volumeFormat": VOLUME_FORMAT,
         "isThin": not volume.thick,
-        "type": labels.get("type", "normal"),
+        "type": labels.get("type", SHARE if volume.shared else "normal"),
         "datastoreUrn": urns.of("datastores", volume.datastore),
         "datastoreName": volume.datastore,
         "indepDisk": labels.get("indepDisk", "").lower() == "true",
@@ -66,9 +73,9 @@ def volume_view(
             name: round(getattr(volume.qos, field) / unit) for name, (field, unit) in LIMITS.items()
         },
         "pciType": BUS,
-        "bindToVm": 3 if volume.vm_id else 2,
-        "vmUrn": urns.of("vms", volume.vm_id) if volume.vm_id else None,
-        "vmName": names.get(volume.vm_id, volume.vm) or None,
+        "bindToVm": 3 if vms else 2,
+        "vmUrn": urns.of("vms", first) if vms else None,
+        "vmName": names.get(first, vms[first]) if vms else None,
         "occupiedVolume": False,
         "pvscsiSupport": 1 if labels.get("pvscsiSupport") == "1" else 0,
         "linkCloneParent": None,
@@ -108,6 +115,7 @@ def datastore_view(
         "hosts": [urns.of("hosts", host.spec.name) for host in hosts],
         "suUrn": urns.of("storageunits", store.array),
         "suName": store.array,
+        "expandCount": store.expansions,
         "refreshTime": None,
         "version": None,
         "siocFlag": 0,

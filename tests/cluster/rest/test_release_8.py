@@ -75,8 +75,7 @@ def test_backup_tools_find_the_arrays():
         for method, refused in (
             ("POST", "/storageresources"),
             ("POST", f"{path}/action/connect"),
-            ("POST", "/datastores"),
-            ("DELETE", "/datastores/ds-1"),
+            ("DELETE", "/datastores/ds-1/disconnect"),
             ("POST", "/vms/i-00000001/action/uploadAndExecVmScript"),
             ("POST", "/dvswitchs"),
         ):

@@ -143,7 +143,7 @@ def test_impossible_requests_name_their_mistake_and_change_nothing():
             ("/vms/i-00000099/action/start", {}, 404),
             ("/vms/i-FFFFFFFF/action/clone", {"name": "y"}, 404),
             ("/volumes", {"name": "v"}, 400),
-            ("/datastores", {"name": "v"}, 501),
+            ("/datastores", {"name": "v"}, 400),
         ):
             assert (await client.post(path, body, status=status))["errorDes"], path
         missing = await client.get(f"{uri}/snapshots/7", status=404)
