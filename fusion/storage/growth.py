@@ -8,7 +8,7 @@ from enum import StrEnum
 from fusion import plausible
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec, DatastoreSpec, DeviceSpec, Expansion
-from fusion.units import distinct_sizes
+from fusion.units import MAX_SIZE_BYTES, distinct_sizes
 
 #: Limits that keep layouts small, which travel as a whole.
 MAX_DATASTORES = 1_024  # of an array
@@ -126,6 +126,8 @@ def _free_bytes(array: ArraySpec, devices: tuple[str, ...]) -> int:
 
 
 def _plausible(size_bytes: int) -> int:
+    if size_bytes > MAX_SIZE_BYTES:
+        raise InvalidInput("size: this is too much for any array; write for example 3TiB")
     try:
         plausible.DATASTORE.check(size_bytes)
     except InvalidInput as problem:

@@ -15,8 +15,7 @@ from cluster.datacenter_file.expansion.storage_expansion import (
 from cluster.datacenter_file.schema import storage_schema as shape
 from cluster.datacenter_file.schema.mistakes import did_you_mean
 from cluster.datacenter_file.schema.schema import DatacenterFile, Heartbeat
-from fusion import plausible, spec
-from fusion.errors import InvalidInput
+from fusion import spec
 from fusion.policy.availability.failover_times import (
     LEAST_RENEWALS,
     timeout_s,
@@ -112,16 +111,17 @@ def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
                 sentence = f"{name} belongs to datastore {users[name]} already; choose a free one"
                 mistakes.add(f"{spot}[{index}]", sentence)
             users.setdefault(name, datastore.name)
-        try:
-            plausible.DATASTORE.check(datastore.capacity_bytes)
-        except InvalidInput as problem:
-            mistakes.add(spot, str(problem))
+        if datastore.capacity_bytes > MAX_SIZE_BYTES:
+            mistakes.add(spot, "together they are too much for any array; make them smaller")
 
 
 def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> None:
     capacity = _capacities(storage)
     for index, volume in enumerate(plan.group.volumes or []):
         place = f"{plan.place}.volumes[{index}]"
+        if not index and volume.disk is not None and plan.group.disk is not None:
+            both = "the disk of the VM is the load on its first volume already; leave one out"
+            mistakes.add(f"{place}.disk", both)
         datastore = volume.datastore or next(iter(capacity))
         if datastore not in capacity:
             hint = did_you_mean(datastore, list(capacity), "there is")
