@@ -34,6 +34,7 @@ class LedgerMemory:
     ended: bool = False  # it is no longer written
     closing: bool = False  # the volume is about to be detached
     full: bool = False  # the last write found no room
+    io_error: str = ""  # with which it has ended
     used_s: float = -math.inf  # instant of the last new entry
     write_by_s: float = math.inf  # when the pending entries are written
     late: int = 0  # writes in a row that exceeded their time limit
