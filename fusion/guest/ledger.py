@@ -254,6 +254,9 @@ class Ledger:
 #: Key of the ledgers of further volumes, in the state of the first one.
 _FURTHER = "volumes"
 
+#: Separates packed ledgers, which are text, from the memory of a member of a guest cluster.
+MEMBER_MARK = b"\0member\0"
+
 
 def pack(ledgers: Mapping[int, Ledger]) -> bytes:
     """Return the state of the ledgers of a guest, by the indexes of their volumes.
@@ -269,6 +272,7 @@ def pack(ledgers: Mapping[int, Ledger]) -> bytes:
 
 def unpack(data: bytes, volume_bytes: Mapping[int, int]) -> dict[int, Ledger]:
     """Return the ledgers that were ``pack``-ed. Raises ``InvalidInput`` if the data is damaged."""
+    data = data.partition(MEMBER_MARK)[0]
     if not data:
         return {}
     if f'"{_FURTHER}"'.encode() not in data:  # the usual case
