@@ -23,7 +23,7 @@ from cluster.hooks import Event, Question
 from cluster.rpc.errors import TOO_LATE
 from cluster.rpc.v1 import storage_pb2
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.guest.ledger import Ledger, LedgerBlock, LedgerEntry, pack, unpack
+from fusion.guest.ledger import MEMBER_MARK, Ledger, LedgerBlock, LedgerEntry, pack, unpack
 from fusion.spec import VolumeSpec, indexed
 from fusion.vm import EXECUTING, VmState, vm_id
 
@@ -47,8 +47,6 @@ WRITE_CHECK_S = 0.01
 #: doubles while answers are late.
 RETRY_GAP = 0.125
 DOUBLINGS = 3
-#: Separates the memory of a member from packed ledgers, which are text.
-_MEMBER = b"\0member\0"
 
 
 def order_at(now_s: float) -> int:
@@ -347,7 +345,7 @@ class Ledgers:
         if copy is None or FreezeCause.HAND_OVER not in copy.causes:
             raise Refused(f"VM {vm_id(vm)} is not handed over; its guest may still write")
         ledgers, member = self.pack_ledgers(host, vm), self.pack_member(copy)
-        return ledgers + _MEMBER + member if member else ledgers
+        return ledgers + MEMBER_MARK + member if member else ledgers
 
     def pack_ledgers(self, host: str, vm: int) -> bytes:
         """Return the ledgers of a guest as they are at this instant, for ``import_ledger``."""
@@ -368,7 +366,7 @@ class Ledgers:
         copy = self._copies.get(host, vm)
         if copy is None:
             raise NotFound(f"host {host} has no VM {vm_id(vm)}, whose ledger arrived")
-        data, _, member = data.partition(_MEMBER)
+        _, _, member = data.partition(MEMBER_MARK)
         if member:
             self.member_arrived(copy, member)
         volumes = dict(indexed(copy.volumes))
