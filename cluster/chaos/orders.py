@@ -11,6 +11,7 @@ from functools import partial
 import grpc
 
 from cluster.chaos.datastore_orders import order_datastore
+from cluster.chaos.move_orders import order_move
 from cluster.chaos.retries import retry_until_answered
 from cluster.clock import Clock
 from cluster.network import Network
@@ -121,6 +122,15 @@ class Orders:
             if request.datastore:
                 vrm = self._network.channel(VRM)
                 return await order_datastore(vrm, order, request.datastore, request_id, limit_s)
+            if order.to:
+                return await order_move(
+                    self._network.channel(VRM),
+                    target,
+                    index=order.volume,
+                    datastore=order.to[0],
+                    request_id=request_id,
+                    limit_s=limit_s,
+                )
             return await self._call(request.action, target, request_id, limit_s)
 
         try:
