@@ -46,7 +46,10 @@ class VolumeChecks:
         elif volume.members:
             self.check_settled(volume)
             for vm in volume.members:
-                self.check_vm(vm)
+                if vm.state is VmState.HIBERNATED:  # it wakes with the volume as it is then
+                    self.check_unclaimed(vm)
+                else:
+                    self.check_vm(vm)
         else:
             self.check_free(volume)
 
