@@ -56,7 +56,7 @@ class ReservationService(ReservationsServicer):
     @unary
     async def GetReservation(self, request: pb.GetReservationQuery) -> pb.ReservationEntry:
         found = self.volumes.find(request.volume)
-        return self._entry(found, await self.volumes.reservation(request.volume))
+        return self.entry(found, await self.volumes.reservation(request.volume))
 
     @unary
     async def ChangeReservation(self, request: pb.ChangeReservationOrder) -> pb.ReservationEntry:
@@ -70,7 +70,7 @@ class ReservationService(ReservationsServicer):
         with self.core.store.transaction():
             text = f"VM {vm.title} sent the command {command.action} for volume {found.title}"
             self.core.events.emit_about(vm, Severity.INFO, CHANGED, text)
-        return self._entry(found, state)
+        return self.entry(found, state)
 
     async def _completed(self, request: pb.ChangeReservationOrder, vm: Vm) -> ReservationCommand:
         """Return the command of a request, with the defaults for what that leaves out."""
@@ -95,7 +95,7 @@ class ReservationService(ReservationsServicer):
             raise Refused(f"VM {other.title} is not registered, so there is nothing to preempt")
         return state.holder_key if other is None else state.keys[other.number]
 
-    def _entry(self, found: FoundVolume, state: Reservation) -> pb.ReservationEntry:
+    def entry(self, found: FoundVolume, state: Reservation) -> pb.ReservationEntry:
         holder = self.core.inventory.vms.get(state.holder)
         gone = vm_id(state.holder) if state.holder else ""
         return pb.ReservationEntry(
