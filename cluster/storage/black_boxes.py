@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from weakref import WeakValueDictionary
 
 from cluster.black_boxes.journal import INCARNATIONS, Source, copies_in, end_of
 from cluster.rpc.errors import unary
@@ -12,11 +13,22 @@ from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
 from fusion.errors import InvalidInput
 
 
+@dataclass(slots=True, weakref_slot=True, eq=False)
+class _Base:
+    """Part that many journals of a process share."""
+
+    older: bytes
+
+
+_NO_BASE = _Base(b"")
+
+
 @dataclass(slots=True, eq=False)
 class _Copy:
     """Newest journal of a series of equal renewals, which all have the same ``reply``."""
 
     reply: RenewReply
+    base: _Base
     journal: bytes
     until_s: float
 
@@ -31,16 +43,18 @@ class ArrayBlackBoxes(BlackBoxesServicer):
         self._array = array
         self._series: dict[str, _Copy] = {}  # by the first host of its renewals
         self._copies: dict[str, dict[int, _Copy]] = {}  # by host and incarnation
+        self._bases = WeakValueDictionary[int, _Base]()  # by checksum, while copies need them
 
     @staticmethod
-    def take_from(request: RenewRequest) -> bytes:
-        """Remove the journal from a renewal, which then usually equals the last one."""
-        journal = request.black_box
-        request.ClearField("black_box")
-        return journal
+    def take_from(request: RenewRequest) -> tuple[bytes, bytes]:
+        """Remove the parts of a journal from a renewal, which then usually equals the last one."""
+        parts = request.black_box, request.black_box_older
+        request.black_box = request.black_box_older = b""
+        return parts
 
-    def keep(self, journal: bytes, request: RenewRequest, reply: RenewReply) -> None:
-        """Keep ``journal`` for the hosts that ``request`` names, unless it has been overtaken."""
+    def keep(self, parts: tuple[bytes, bytes], request: RenewRequest, reply: RenewReply) -> None:
+        """Keep a journal for the hosts that ``request`` names, unless it has been overtaken."""
+        journal, older = parts
         if not journal or not request.host:
             return
         until_s, series = end_of(journal), self._series.get(request.host[0])
@@ -48,7 +62,14 @@ class ArrayBlackBoxes(BlackBoxesServicer):
             if until_s >= series.until_s:
                 series.journal, series.until_s = journal, until_s
             return
-        copy = _Copy(reply, journal, until_s)
+        base = self._bases.get(request.black_box_base) if request.black_box_base else _NO_BASE
+        if base is None:
+            if not older:  # this array has restarted: the next renewal has it
+                reply.black_box_base = 0
+                return
+            base = self._bases[request.black_box_base] = _Base(older)
+        reply.black_box_base = request.black_box_base
+        copy = _Copy(reply, base, journal, until_s)
         newest = True
         for host, incarnation in zip(request.host, request.incarnation, strict=True):
             self._series.pop(host, None)
@@ -73,7 +94,7 @@ class ArrayBlackBoxes(BlackBoxesServicer):
         for copy, its in wanted.items():
             hosts = {host for host, _ in its}
             try:
-                found = copies_in(copy.journal, hosts, Source.ARRAY, self._array)
+                found = copies_in(copy.journal + copy.base.older, hosts, Source.ARRAY, self._array)
             except InvalidInput as error:
                 reply.missing.append(f"array {self._array}, host {min(hosts)}: {error}")
             else:

@@ -6,12 +6,13 @@ import math
 import zlib
 from collections import deque
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 import numpy as np
 
 from cluster.agent.host.view_diff import changed_vms
 from cluster.agent.vms.vm_copies import VmCopies
-from cluster.black_boxes.journal import NEVER, Journal
+from cluster.black_boxes.journal import FILE_S, NEVER, Journal
 from fusion.fleet.view import FleetView
 
 #: Share of the hosts whose entries may be out of a window before all are compressed again.
@@ -31,7 +32,8 @@ def changed_hosts(before: FleetView, after: FleetView) -> Iterable[int]:
     )
     moved = new.first_vm - old.first_vm
     changed |= moved[1:] != moved[:-1]
-    changed[after.vms.host_row[changed_vms(before, after)]] = True
+    if after.vms.names:
+        changed[after.vms.host_row[changed_vms(before, after)]] = True
     return np.flatnonzero(changed).tolist()  # type: ignore[no-any-return]
 
 
@@ -60,18 +62,26 @@ def describe(
         )
 
 
+class Encoded(NamedTuple):
+    """Entries as two parts of a journal; ``base`` is a checksum of ``older``, and is never 0."""
+
+    older: bytes
+    base: int
+    recent: bytes
+
+
 class HostEntries:
     """Encoded entries within a window, after the last earlier one of each host.
 
-    The earlier ones are compressed, since each renewal carries them.
+    The earlier ones are compressed, and stay the same for as long as possible.
     """
 
     def __init__(self, hosts: int) -> None:
         self._slack = int(_OUTDATED * hosts)
         self._recent: deque[tuple[float, int, bytes]] = deque()
         self._older: dict[int, bytes] = {}  # by row
-        self._compressed: bytes | None = None
-        self._encoded = b""
+        self._older_changed = False
+        self._encoded = Encoded(b"", 1, b"")
         self._valid_until_s = -math.inf  # for windows that begin no later
 
     def add(self, entries: Iterable[tuple[float, int, bytes]], from_s: float) -> None:
@@ -79,23 +89,29 @@ class HostEntries:
         self._recent.extend(entries)
         self._move_on(from_s)
 
-    def encoded(self, from_s: float) -> bytes:
-        """Return the part of a journal that begins at ``from_s``."""
+    def encoded(self, from_s: float) -> Encoded:
+        """Return the entries of a journal that begins at ``from_s``."""
         if from_s > self._valid_until_s:
             self._move_on(from_s)
-            if self._compressed is None:
-                older = zlib.compress(b"".join(self._older.values()), 1) if self._older else b""
-                self._compressed = Journal(older_hosts=older).SerializeToString()
-            self._encoded = b"".join([self._compressed, *(entry for _, _, entry in self._recent)])
+            older, base, _ = self._encoded
+            if self._older_changed:
+                compressed = zlib.compress(b"".join(self._older.values()), 1)
+                older = Journal(older_hosts=compressed).SerializeToString()
+                base, self._older_changed = zlib.crc32(older) or 1, False
+            self._encoded = Encoded(older, base, b"".join(entry for _, _, entry in self._recent))
             self._valid_until_s = self._outdated_s()
         return self._encoded
 
     def _move_on(self, from_s: float) -> None:
         self._valid_until_s = -math.inf
         if from_s > self._outdated_s():
-            self._compressed = None
+            self._older_changed = True
             while self._recent and self._recent[0][0] < from_s:
                 _, row, self._older[row] = self._recent.popleft()
 
     def _outdated_s(self) -> float:
-        return self._recent[self._slack][0] if len(self._recent) > self._slack else math.inf
+        """Return the beginning of a window from which on too many entries are before it."""
+        recent = self._recent
+        if not recent:
+            return math.inf
+        return recent[self._slack][0] if len(recent) > self._slack else recent[-1][0] + FILE_S

@@ -1,6 +1,6 @@
 """Recorder of the hosts of a process.
 
-It sets no timer, and at a tick it only keeps columns that exist anyway: a journal is encoded
+It sets no timer, and at a tick it only keeps two columns of loads: a journal is encoded
 when a renewal or a file needs it.
 """
 
@@ -9,11 +9,10 @@ from __future__ import annotations
 import traceback
 from collections import deque
 from collections.abc import Iterable, Sequence
-from operator import attrgetter
 
 import numpy as np
 
-from cluster.agent.black_box.host_entries import HostEntries, changed_hosts, describe
+from cluster.agent.black_box.host_entries import Encoded, HostEntries, changed_hosts, describe
 from cluster.agent.black_box.pauses import Pauses
 from cluster.agent.black_box.trail import Trail
 from cluster.agent.host.host_group import HostGroup
@@ -23,7 +22,7 @@ from cluster.box_files import BoxFiles
 from cluster.clock import Clock
 from cluster.rpc.v1.registry_pb2 import Notice
 from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
-from fusion.fleet.view import FleetView, HostColumns
+from fusion.fleet.view import FleetView
 
 #: Limits of the time between two rows, which otherwise is a tick.
 SHORTEST_STEP_S, LONGEST_STEP_S = 0.1, 1.0
@@ -34,8 +33,10 @@ EVENTS, MESSAGE_LENGTH, TRACEBACK_LENGTH = 4096, 1000, 8000
 #: A larger journal stays out of a renewal, which must never be too large for its array.
 MOST_RENEWAL_BYTES = 2 << 20
 
+#: Older entries of this size are sent only until the array has them.
+LEAST_BASE_BYTES = 2048
+
 _FIGURE = np.dtype("<f4")
-_DEMAND, _USED = attrgetter("cpu_demand_mhz"), attrgetter("cpu_used_mhz")
 
 
 class Recorder:
@@ -60,12 +61,14 @@ class Recorder:
         self._constant = Journal(step_s=step_s, arrays=arrays).SerializeToString()
         self._view = view = host_group.view  # as of the last entries
         self._row_of = {host: row for row, host in enumerate(view.hosts.names)}
-        self._loads: Trail[HostColumns] = Trail(step_s)
+        self._loads: Trail[tuple[bytes, bytes]] = Trail(step_s)  # demand and use
+        self._loaded: FleetView | None = None  # view of the last loads
         self._vrm: Trail[None] = Trail(step_s)
         self._peers: Trail[str] = Trail(step_s)
         self._answers: dict[str, Trail[float]] = {array: Trail(step_s) for array in arrays}
         # By array and row: the last answers to hosts that the newest one left out.
         self._left_out: dict[str, dict[int, float]] = {array: {} for array in arrays}
+        self._bases = dict.fromkeys(arrays, 0)  # older entries that each array has
         self._entries = {span_s: HostEntries(len(self._row_of)) for span_s in (FILE_S, RENEWAL_S)}
         self._entered_s = dict.fromkeys(self._row_of.values(), NEVER)
         self._last_entered_s = NEVER
@@ -78,7 +81,7 @@ class Recorder:
 
     def note_views(self, before: FleetView, view: FleetView) -> float:
         """Note a new view; return the end of its step, until which other loads do not matter."""
-        self._loads.add(before.now_s, before.hosts)
+        self._add_loads(before)
         (now_s, hosts, vms), entered = view, self._view
         if (
             vms.state is not entered.vms.state
@@ -89,6 +92,12 @@ class Recorder:
             self._enter(changed_hosts(entered, view), self._now())
         return now_s + -now_s % self._step_s
 
+    def _add_loads(self, view: FleetView) -> None:
+        if view is not self._loaded:
+            self._loaded, hosts = view, view.hosts
+            demand, used = hosts.cpu_demand_mhz.astype(_FIGURE), hosts.cpu_used_mhz.astype(_FIGURE)
+            self._loads.add(view.now_s, (demand.tobytes(), used.tobytes()))
+
     def note_vrm_answer(self, at_s: float) -> None:
         self._vrm.add(at_s, None)
 
@@ -98,7 +107,7 @@ class Recorder:
     def note_renewed(self, array: str, reply: RenewReply, sent_s: float) -> None:
         """Note an answer that has been applied. Hosts to which it does not apply get an entry."""
         now_s, answers = self._now(), self._answers[array]
-        until_s = sent_s + reply.lease_s
+        until_s, self._bases[array] = sent_s + reply.lease_s, reply.black_box_base
         unusual: list[int] = []
         if self._left_out[array] or len(reply.host) != len(self._powered):
             unusual += self._leave_out(array, reply.host)
@@ -192,31 +201,39 @@ class Recorder:
 
     # Journals
 
-    def add_to_renewal(self, request: RenewRequest) -> None:
+    def add_to_renewal(self, request: RenewRequest, array: str) -> None:
         """Replace the black box in a renewal."""
-        journal = self.journal(self._now(), RENEWAL_S)
-        request.black_box = journal if len(journal) <= MOST_RENEWAL_BYTES else b""
+        journal, (older, base, recent) = self._parts(self._now(), RENEWAL_S)
+        if len(journal) + len(older) + len(recent) > MOST_RENEWAL_BYTES:
+            journal = older = recent = b""
+        if len(older) < LEAST_BASE_BYTES:
+            recent, older, base = older + recent, b"", 0
+        request.black_box, request.black_box_base = journal + recent, base
+        request.black_box_older = b"" if base == self._bases[array] else older
 
-    def journal(self, until_s: float, span_s: float = FILE_S) -> bytes:
-        """Return the encoded journal of the time for which the process ran before ``until_s``."""
+    def journal(self, until_s: float) -> bytes:
+        """Return the encoded journal of the last minute for which the process ran."""
+        journal, (older, _, recent) = self._parts(until_s, FILE_S)
+        return b"".join((journal, older, recent))
+
+    def _parts(self, until_s: float, span_s: float) -> tuple[bytes, Encoded]:
+        """Return a journal without the entries of hosts, and these."""
         if self._copies.revised:
             self._enter((), until_s)
         self._files.find_pause()
         from_s, pauses = self._pauses.window(until_s, span_s)
-        view = self._host_group.view
-        self._loads.add(view.now_s, view.hosts)
-        load_s, hosts = self._loads.since(from_s)
-        demands, uses = b"".join(map(_DEMAND, hosts)), b"".join(map(_USED, hosts))
+        self._add_loads(self._host_group.view)
+        load_s, loads = self._loads.since(from_s)
+        demands, uses = zip(*loads, strict=True)
         journal = Journal(
             until_s=until_s,
             from_s=from_s,
             load_s=load_s,
-            used_mhz=np.frombuffer(uses).astype(_FIGURE).tobytes(),
-            demand_mhz=None
-            if demands == uses
-            else np.frombuffer(demands).astype(_FIGURE).tobytes(),
+            used_mhz=b"".join(uses),
             vrm_answer_s=self._vrm.since(from_s)[0],
         )
+        if demands != uses:
+            journal.demand_mhz = b"".join(demands)
         for answers in self._answers.values():
             at_s, lease_until_s = answers.since(from_s)
             journal.answers.add(at_s=at_s, lease_until_s=lease_until_s)
@@ -224,10 +241,10 @@ class Recorder:
             journal.peer_answer_s[:], journal.peer[:] = self._peers.since(from_s)
         for begin_s, end_s in pauses:
             journal.pauses.add(from_s=begin_s, until_s=end_s)
-        parts = [journal.SerializeToString(), self._constant, self._entries[span_s].encoded(from_s)]
+        encoded = journal.SerializeToString() + self._constant
         if self._events and self._events[-1][0] >= from_s:
-            parts += [event for at_s, event in self._events if at_s >= from_s]
-        return b"".join(parts)
+            encoded += b"".join(event for at_s, event in self._events if at_s >= from_s)
+        return encoded, self._entries[span_s].encoded(from_s)
 
 
 def _encodable(text: str) -> str:
