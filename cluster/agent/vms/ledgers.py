@@ -62,6 +62,17 @@ def _hurries(memory: LedgerMemory, state: VmState | None) -> bool:
     return memory.closing or (state not in ANSWERING and not memory.full)
 
 
+def ledger_end(volume: VolumeSpec) -> int:
+    """Return the end of the part of a volume that has the ledger of one guest."""
+    return volume.partition_offset + volume.partition_bytes if volume.shared else volume.size_bytes
+
+
+def _check_no_error(memory: LedgerMemory) -> None:
+    if memory.io_error:
+        what = f"an I/O error on its volume {memory.index}"
+        raise GuestSilent(f"{memory.copy} had {what}: {memory.io_error}")
+
+
 #: Host, number of the VM, and index of the volume.
 _Key = tuple[str, int, int]
 
@@ -133,6 +144,7 @@ class Ledgers:
         copy = memory.copy
         if copy.causes is not NOT_FROZEN:
             await self._copies.wait_until_decided(copy)
+        _check_no_error(memory)
         try:
             state, boot = self._host_group.guest(copy.host, copy.vm)
         except NotFound:
@@ -179,6 +191,7 @@ class Ledgers:
             self._write_by(memory, self._clock.now())
             if await written:
                 return
+        _check_no_error(memory)
         raise GuestSilent(f"{memory.copy} lost its memory before the entry was on its volume")
 
     async def append_together(
@@ -319,7 +332,7 @@ class Ledgers:
             if memory.volume.qos != volume.qos:
                 self.limits.forget(memory)
                 memory.changed.set()
-            memory.volume, memory.ledger.volume_bytes = volume, volume.size_bytes
+            memory.volume, memory.ledger.volume_bytes = volume, ledger_end(volume)
 
     # Migration and hibernation
 
@@ -370,7 +383,7 @@ class Ledgers:
         if member:
             self.member_arrived(copy, member)
         volumes = dict(indexed(copy.volumes))
-        sizes = {index: volume.size_bytes for index, volume in volumes.items()}
+        sizes = {index: ledger_end(volume) for index, volume in volumes.items()}
         for index, ledger in unpack(data, sizes).items():
             _, boot = self._host_group.guest(host, vm)
             self._wake_writers([self._memories.get((host, vm, index))])
@@ -428,7 +441,8 @@ class Ledgers:
             [before, *(one for key, one in self._memories.items() if key not in kept)]
         )
         self._memories = kept
-        ledger = Ledger(volume.size_bytes, floor)
+        ledger = Ledger(ledger_end(volume), max(floor, volume.partition_offset))
+        ledger.read_to = volume.partition_offset
         return self._add_memory(LedgerMemory(copy, boot, ledger, volume, index))
 
     def _add_memory(self, memory: LedgerMemory) -> LedgerMemory:
@@ -467,6 +481,7 @@ class Ledgers:
         if not await asyncio.shield(reading):
             if memory.reading is reading:
                 memory.reading = None
+            _check_no_error(memory)
             raise GuestSilent(f"{memory.copy} cannot read its ledger back")
 
     async def _read_back(self, memory: LedgerMemory) -> bool:
@@ -481,9 +496,14 @@ class Ledgers:
         )
         array = memory.volume.array
         try:
-            async for reply in self._arrays[array].Read(request, timeout=READ_LIMIT_S):
-                for block in reply.blocks:
+            call = self._arrays[array].Read(request, timeout=READ_LIMIT_S)
+            async for reply in call:
+                own = [block for block in reply.blocks if block.offset < ledger.volume_bytes]
+                for block in own:
                     ledger.restore(block.offset, block.size_bytes, block.data)
+                if len(own) < len(reply.blocks):  # the partitions of other VMs follow
+                    call.cancel()
+                    break
         except grpc.aio.AioRpcError as failure:
             self._handle_refusal(memory, "read", request.epoch, failure)
             return False
@@ -526,7 +546,7 @@ class Ledgers:
         memory.end()
 
     async def _write(self, memory: LedgerMemory) -> bool:
-        """Write one batch; return whether it is on the volume, or waits for room.
+        """Write one batch; return False if it is to be repeated after a pause.
 
         A standby has to know of the writes of a protected guest first.
         """
@@ -603,6 +623,19 @@ class Ledgers:
         if memory.ledger.pending:
             more = memory.waiters or len(blocks) == BATCH or self.limits.applies(memory)
             memory.write_by_s = self._clock.now() + (0.0 if more else FLUSH_S)
+        self._unfreeze_unless_full(copy)
+
+    def _drop_unwritten(self, memory: LedgerMemory, error: str) -> None:
+        """Give a guest an I/O error. It runs on, and reads the volume again for its next client."""
+        copy = memory.copy
+        log.warning("I/O error", vm=vm_id(copy.vm), volume=memory.index, reason=error)
+        memory.io_error, memory.full = error, False
+        memory.ledger = Ledger(memory.ledger.volume_bytes, memory.ledger.next_offset)
+        memory.end()
+        self._wake_writers([memory])
+        self._unfreeze_unless_full(copy)
+
+    def _unfreeze_unless_full(self, copy: VmCopy) -> None:
         if copy.causes is not NOT_FROZEN and not any(
             each.full for each in self._of(copy.host, copy.vm)
         ):
@@ -612,7 +645,7 @@ class Ledgers:
     def _handle_refusal(
         self, memory: LedgerMemory, what: str, epoch: int, failure: grpc.aio.AioRpcError
     ) -> bool:
-        """Handle the refusal of an array; return whether the write waits for room.
+        """Handle the refusal of an array; return whether the write waits for room, or is dropped.
 
         The array may refuse ``epoch`` because of a hand-over, or because the VM got another one on
         this host: that voids no copy.
@@ -625,6 +658,9 @@ class Ledgers:
                 why = f"array {volume.array} refused to {what} for it: {failure.details()}"
                 self._copies.discard([copy], why)
                 return False
+            case grpc.StatusCode.PERMISSION_DENIED:
+                self._drop_unwritten(memory, f"reservation conflict: {failure.details()}")
+                return True
             case grpc.StatusCode.RESOURCE_EXHAUSTED:
                 memory.full = True
                 why = f"datastore {volume.datastore} on array {volume.array} is full"
