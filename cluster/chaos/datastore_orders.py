@@ -26,6 +26,6 @@ async def order_datastore(
         )
         task = await DatastoresStub(vrm).ExpandDatastore(growth, timeout=limit_s)
     else:
-        emptying = EvacuateDatastoreOrder(request_id=request_id, datastore=datastore)
+        emptying = EvacuateDatastoreOrder(request_id=request_id, datastore=datastore, to=step.to)
         task = await EvacuationsStub(vrm).EvacuateDatastore(emptying, timeout=limit_s)
     return task
