@@ -19,7 +19,7 @@ from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, v
 from cluster.simulated.runs import balancing_orders, snapshot_orders, vrm_pair_orders
 from cluster.simulated.runs.clone_orders import CloneOrders
 from cluster.simulated.runs.datastore_orders import DatastoreOrders
-from cluster.simulated.runs.disk_load_orders import LOADS, DiskLoadOrders
+from cluster.simulated.runs.disk_load_orders import LIMITING, LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
 from cluster.simulated.runs.guest_cluster_orders import SWITCHES, GuestClusterOrders
 from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
@@ -106,6 +106,7 @@ IMAGES = {
 MIXES: Mapping[str, Mapping[str, int]] = {
     "images": IMAGES,
     "loads": LOADS,
+    "limits": LOADS | LIMITING,
     "pairs": PAIRS,
     "memory": MEMORY,
 }
