@@ -1,5 +1,5 @@
 """Capacity that a datacenter has as a whole for VMs that start: that which admission control leaves
-of its clusters, and the space for thick volumes.
+of its clusters, and the space for thick volumes and swap files.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping
 
 from fusion.policy.availability.admission import AdmissionVerdict, ClusterLoad, Member, judge
 from fusion.spec import AdmissionKind, ClusterSpec, Datacenter, VmSpec
+from fusion.storage.swap_files import swap_file
 from fusion.units import distinct_sizes, format_size
 
 
@@ -24,6 +25,8 @@ class Reserves:
         self, datacenter: Datacenter, left_out: Collection[str] = (), storage: float = 1.0
     ) -> None:
         self._hosts = [(host, Member.of(host)) for host in datacenter.hosts]
+        self._clusters = {cluster.name: cluster for cluster in datacenter.clusters}
+        self._swapping: set[str] = set()  # datastores with swap files
         self._loads: dict[str, list[ClusterLoad]] = {}
         self._stores: dict[str, set[str]] = {}
         self._free_bytes = {
@@ -38,6 +41,10 @@ class Reserves:
             if planned.at_launch and planned.spec.name not in left_out:
                 load = ClusterLoad.of(planned.spec)
                 self._loads.setdefault(planned.spec.cluster, []).append(load)
+                for name, size_bytes in self._swap(planned.spec).items():
+                    self._free_bytes[name] -= size_bytes
+                    self._stores.setdefault(planned.spec.cluster, set()).add(name)
+                    self._swapping.add(name)
             if not planned.created_s:  # also VMs that are not to start have volumes
                 for name, size_bytes in _thick(planned.spec).items():
                     self._free_bytes[name] -= size_bytes
@@ -114,20 +121,28 @@ class Reserves:
             if self._free_bytes[name] < 0
         }
         stores = [f"{format_size(bytes_)} on {name}" for name, bytes_ in lacking.items()]
-        return f"thick volumes lack {', '.join(stores)}" if stores else ""
+        swap = " and swap files" if self._swapping & lacking.keys() else ""
+        return f"thick volumes{swap} lack {', '.join(stores)}" if stores else ""
 
     def stored(self, vm: VmSpec, most: int) -> tuple[int, str]:
         """Return for how many more VMs like ``vm``, up to ``most``, datastores have room, and the
         reason why not for another.
         """
-        why = ""
-        for name, size_bytes in _thick(vm).items():
+        why, thick, swap = "", _thick(vm), self._swap(vm)
+        for name, size_bytes in (thick + swap).items():
             free_bytes = max(self._free_bytes[name], 0)
             if free_bytes // size_bytes < most:
                 most = free_bytes // size_bytes
                 left, wanted = distinct_sizes(free_bytes - most * size_bytes, size_bytes)
-                why = f"datastore {name} has {left} free, and its thick volumes need {wanted}"
+                needs = "thick volumes and swap file need" if thick[name] else "swap file needs"
+                needs = needs if swap[name] else "thick volumes need"
+                why = f"datastore {name} has {left} free, and its {needs} {wanted}"
         return most, why
+
+    def _swap(self, vm: VmSpec) -> Counter[str]:
+        """Return the space that the swap file of a VM takes, by its datastore."""
+        file = swap_file(vm, self._clusters[vm.cluster])
+        return Counter() if file is None else Counter({file.datastore: file.size_bytes})
 
 
 def _thick(vm: VmSpec) -> Counter[str]:

@@ -20,6 +20,10 @@ class HostControl(Protocol):
 
     def has_wrong_clock(self, host: str) -> bool: ...
 
+    def forget_limits(self, host: str) -> None: ...
+
+    def has_limits(self, host: str) -> bool: ...
+
 
 class HostEffect(NamedTuple):
     """Effect of a kind of fault.
@@ -44,11 +48,21 @@ HOST_EFFECTS = {
         lambda hosts, host: hosts.has_wrong_clock(host),
         lost_with_power=False,
     ),
+    FaultKind.LOST_LIMITS: HostEffect(
+        lambda hosts, host, faults: hosts.forget_limits(host) if faults else None,
+        lambda hosts, host: not hosts.has_limits(host),
+        lost_with_power=True,
+    ),
 }
 
 
 def total(kind: FaultKind, host: str, faults: Iterable[Fault]) -> float:
-    """Return how strong the ``faults`` of a kind are together on ``host``."""
+    """Return how strong the ``faults`` of a kind are together on ``host``.
+
+    Without a parameter, that is their number.
+    """
+    found = [fault for fault in faults if fault.kind is kind and host in fault.targets]
+    if not kind.spec.keys:
+        return float(len(found))
     (key,) = kind.spec.keys
-    found = (fault for fault in faults if fault.kind is kind and host in fault.targets)
     return sum((getattr(fault.parameters, key.field) for fault in found), 0.0)

@@ -30,6 +30,7 @@ from fusion.policy.placement import (
 from fusion.policy.rules import RuleIndex, sentence
 from fusion.policy.snapshot import broken_rule, companions
 from fusion.policy.standby_places import StandbyPlaces
+from fusion.policy.swap_room import SwapRoom
 from fusion.policy.together import Unit, common_hosts, keep_room, must_share, units
 from fusion.policy.vcpu_limits import most_vcpus
 from fusion.spec import Datacenter, HostSpec, PlannedVm, VmSpec
@@ -88,6 +89,7 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
     if any(rule.kind is RuleKind.TOGETHER for rule in rules):
         awaited = {vm.spec.name: request_of(vm.spec) for vm in datacenter.vms if vm.at_launch}
     placed, without, asked = dict[str, int](), dict[str, str](), dict[str, PlacementRequest]()
+    swap_room = SwapRoom(datacenter)
     for vms in _turns(datacenter):
         if awaited:
             now = replace(now, companions=companions(awaited.values(), rules))
@@ -98,10 +100,12 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
             requests = [request_of(vm.spec) for vm in members]
             policy = policies.get(cluster.name) or of_cluster[cluster.name]
             decisions = place_initially(requests, [vm.initial_host for vm in members], now, policy)
-            for request, decision in zip(requests, decisions, strict=True):
+            for vm, request, decision in zip(members, requests, decisions, strict=True):
                 asked[request.vm] = request
                 if decision.host is None:
                     without[request.vm] = decision.why
+                elif why := swap_room.take(vm.spec):
+                    without[request.vm] = why
                 else:
                     placed[request.vm] = row_of[decision.host]
                     now.commit(placed[request.vm], request)

@@ -75,9 +75,9 @@ def test_a_required_option_that_is_missing_has_an_example() -> None:
 def test_effects_on_hosts_are_stated_for_all_kinds_and_add_up() -> None:
     assert set(HOST_EFFECTS) == {kind for kind in FaultKind if kind.spec.sort is FaultSort.HOST}
     for kind in HOST_EFFECTS:
-        (key,) = kind.spec.keys
+        examples = {key.name: key.example for key in kind.spec.keys}
         one, two = (
-            Fault(kind, 0.0, 1.0, hosts, parameters(kind, {key.name: key.example}))
+            Fault(kind, 0.0, 1.0, hosts, parameters(kind, examples) if examples else None)
             for hosts in (("a",), ("a", "b"))
         )
         single = total(kind, "b", [one, two])

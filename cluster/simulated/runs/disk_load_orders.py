@@ -1,4 +1,4 @@
-"""Random changes of the disk loads of VMs."""
+"""Random changes of the disk loads of VMs, and of the loads and limits of volumes."""
 
 from __future__ import annotations
 
@@ -10,10 +10,11 @@ from google.protobuf.field_mask_pb2 import FieldMask
 from cluster.network import Network
 from cluster.parties import VRM
 from cluster.rpc.convert import disk_to_message
-from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
+from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.simulated.runs.operator_action import OperatorAction
-from fusion.storage.load_spec import DISK_PROFILES
+from fusion.storage.load_spec import DISK_PROFILES, LIMITS, OPERATION_BYTES, DiskLoad, DiskRate
 
 #: Share of the changes that remove a load.
 REMOVED_SHARE = 0.1
@@ -34,15 +35,22 @@ LOADS = {
 }
 
 
-class DiskLoadOrders:
-    """Gives stopped VMs one of the packaged loads; others refuse."""
+#: Kinds about single volumes, with their weights in runs that ask for them.
+LIMITING = {"limit-volume": 16, "load-volume": 10}
 
-    KINDS: ClassVar[Mapping[str, int]] = {"set-disk": 0}  # only in runs that ask for it
+
+class DiskLoadOrders:
+    """Gives stopped VMs one of the packaged loads, and volumes of any VM loads and limits."""
+
+    KINDS: ClassVar[Mapping[str, int]] = dict.fromkeys(("set-disk", *LIMITING), 0)
 
     def __init__(self, network: Network) -> None:
         self._network = network
 
     async def perform(self, action: OperatorAction, vm: str, limit_s: float) -> Iterable[str]:
+        if action.kind in LIMITING:
+            await self._change_volume(action, vm, limit_s)
+            return ()
         values, profiles = common_pb2.VmSpec(), list(DISK_PROFILES.values())
         if action.weight > REMOVED_SHARE:
             load = profiles[int(action.amount * len(profiles))].load
@@ -52,3 +60,24 @@ class DiskLoadOrders:
         )
         await VrmStub(self._network.channel(VRM)).ReconfigureVm(order, timeout=limit_s)
         return ()
+
+    async def _change_volume(self, action: OperatorAction, vm: str, limit_s: float) -> None:
+        stub = VolumesStub(self._network.channel(VRM))
+        query = volumes_pb2.ListVolumesQuery(vm=vm, without_use=True)
+        found = (await stub.ListVolumes(query, timeout=limit_s)).volumes
+        if not found:
+            return
+        volume, iops = found[int(action.amount * len(found))].id, 16.0 + 100.0 * action.weight
+        removes = action.weight < REMOVED_SHARE
+        if action.kind == "load-volume":
+            load = None if removes else disk_to_message(DiskLoad(DiskRate.of(iops, action.amount)))
+            loading = volumes_pb2.LoadVolumeOrder(
+                request_id=action.request_id, volume=volume, disk=load
+            )
+            await stub.LoadVolume(loading, timeout=limit_s)
+            return
+        order = volumes_pb2.LimitVolumeOrder(request_id=action.request_id, volume=volume)
+        if not removes:
+            name = LIMITS[int(1000 * action.amount) % len(LIMITS)]
+            setattr(order.qos, name, iops * (1 if name.endswith("iops") else OPERATION_BYTES))
+        await stub.LimitVolume(order, timeout=limit_s)

@@ -17,7 +17,7 @@ from fusion.errors import FusionError, InvalidInput
 from fusion.spec import VolumeSpec
 from fusion.storage.load_spec import DiskLoad, VolumeQos
 from fusion.storage.volume_audit import limits_text, load_text
-from fusion.vm_rules import qos_violations
+from fusion.vm_rules import load_violations, qos_violations
 
 #: Kinds of tasks. Their mode is the identity of the volume.
 LIMIT, LOAD = "volume.limit", "volume.load"
@@ -54,6 +54,8 @@ class VolumeLimits:
     def load(self, name: str, load: DiskLoad | None, request_id: str) -> Task:
         """Give a volume another disk load."""
         found = self.log.find(name)
+        for violation in load_violations(load, "disk"):
+            raise InvalidInput(str(violation))
         return self._store(LOAD, found, replace(found.spec, disk=load), request_id)
 
     def _store(self, kind: str, found: FoundVolume, spec: VolumeSpec, request_id: str) -> Task:
