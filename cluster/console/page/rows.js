@@ -22,9 +22,13 @@
  *   broken: { [rule: string]: string }, blocking: { [rule: string]: string }, result: string, planned: number | null,
  *   next: number | null }} Balance
  *
- * @typedef {{ name: string, array: string, capacity: number, limit: number }} Datastore
+ * @typedef {{ name: string, array: string, capacity: number, limit: number, created?: number | null }} Datastore
  * @typedef {{ began: number, ended: number | null, store: string, used: number, promised: number, reachable: boolean,
- *   parts: { [service: string]: number } }} Space
+ *   parts: { [service: string]: number }, array?: string, capacity?: number, closed?: string, swap?: number }} Space
+ * @typedef {{ began: number, ended: number | null, array: string, devices: [name: string, size: number, store: string][] }} Devices
+ * @typedef {{ began: number, ended: number | null, volume: string, name: string, store: string, vms: string[] }} Access
+ * @typedef {Access & { holders: string[] | null }} Share
+ * @typedef {Access & { limits: { [kind: string]: number } }} Limited
  * @typedef {[at: number, store: string, vm: string, size: number, used: number]} VolumeState
  * @typedef {{ name: string, thick: boolean, began: number, ended: number | null, course: VolumeState[] }} Volume
  * @typedef {{ vm: string, volume: string, name: string, state: string, taken: number, memory: boolean, size: number | null,
