@@ -113,7 +113,9 @@ FAIL_OVER = "fail_over"
 FAIL_BACK = "fail_back"
 GROUP_ACTIONS = (FAIL_OVER, FAIL_BACK)
 EXPAND = "expand"
-DATASTORE_ACTIONS = (EXPAND, "evacuate")
+EVACUATE = "evacuate"
+DATASTORE_ACTIONS = (EXPAND, EVACUATE)
+MOVE_VOLUME = "move_volume"
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,6 +135,8 @@ class ExperimentStep:
     datastores: Selector | None = None  # with one of ``DATASTORE_ACTIONS``
     devices: tuple[str, ...] = ()  # by which they expand
     size_bytes: int = 0  # to which they expand
+    to: tuple[str, ...] = ()  # datastores that get volumes
+    volume: int = 0  # index of the one that moves
 
     @property
     def targets(self) -> Selector:

@@ -17,6 +17,7 @@ from fusion.experiment.spec import (
     DATASTORE_ACTIONS,
     GROUP_ACTIONS,
     HIBERNATE,
+    MOVE_VOLUME,
     START,
     WAKE,
     Comparison,
@@ -67,6 +68,11 @@ def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) ->
         for name in (name for name in order.devices if name not in known):
             sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
             mistakes.add(f"orders[{index}].device", sentence)
+        for name in (name for name in order.to if name not in parties.array_of):
+            there = ", ".join(parties.array_of) or "none"
+            mistakes.add(
+                f"orders[{index}].to", f"there is no datastore {name!r}; there are: {there}"
+            )
         if order.at_s >= experiment.duration_s:
             mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
     check_contradictions(experiment.faults, parties, mistakes)
@@ -187,7 +193,8 @@ class _Conditions:
         self._arrays = bool(datacenter.arrays)
         self._planned = any(cluster.planned for cluster in datacenter.clusters)
         self._migrates = self._planned or any(
-            order.action not in (START, HIBERNATE, WAKE, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
+            order.action
+            not in (START, HIBERNATE, WAKE, MOVE_VOLUME, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
             for order in experiment.orders
         )
         self._copied = bool(datacenter.site_groups)

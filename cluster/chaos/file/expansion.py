@@ -12,9 +12,11 @@ from fusion.errors import InvalidInput
 from fusion.experiment.formatting import format_condition
 from fusion.experiment.spec import (
     DATASTORE_ACTIONS,
+    EVACUATE,
     EXPAND,
     GROUP_ACTIONS,
     HOST_ACTIONS,
+    MOVE_VOLUME,
     VM_ACTIONS,
     Condition,
     Experiment,
@@ -87,7 +89,7 @@ def selector(entry: SelectorEntry) -> Selector:
 
 
 def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep | None:
-    known = (*VM_ACTIONS, *HOST_ACTIONS, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
+    known = (*VM_ACTIONS, MOVE_VOLUME, *HOST_ACTIONS, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
     wanted = {
         action: selector(selected)
         for action in known
@@ -107,6 +109,15 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
             f"orders[{index}]", sentence if action == EXPAND else "only expand has a device or size"
         )
         return None
+    to = tuple(entry.to or ())
+    if sentence := _misplaced_target(action, to, entry.volume):
+        mistakes.add(f"orders[{index}]", sentence)
+        return None
+    if action == MOVE_VOLUME:
+        volume, may_fail = entry.volume or 0, entry.may_fail
+        return ExperimentStep(
+            entry.at, action, vms=selected_parties, to=to, volume=volume, may_fail=may_fail
+        )
     if action in DATASTORE_ACTIONS:
         return ExperimentStep(
             entry.at,
@@ -114,6 +125,7 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
             datastores=selected_parties,
             devices=tuple(entry.device or ()),
             size_bytes=entry.size or 0,
+            to=to,
             may_fail=entry.may_fail,
         )
     if action in VM_ACTIONS:
@@ -121,6 +133,15 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
     if action in GROUP_ACTIONS:
         return ExperimentStep(entry.at, action, groups=selected_parties, may_fail=entry.may_fail)
     return ExperimentStep(entry.at, action, hosts=selected_parties, may_fail=entry.may_fail)
+
+
+def _misplaced_target(action: str, to: tuple[str, ...], volume: int | None) -> str:
+    """Return the mistake in the keys of an order that belong to moves of volumes, if any."""
+    if action == MOVE_VOLUME:
+        return "" if len(to) == 1 else "write one datastore, for example to: silver"
+    if volume is not None:
+        return "only move_volume has a volume"
+    return "only move_volume and evacuate have 'to'" if to and action != EVACUATE else ""
 
 
 def _name_of(condition: Condition) -> str:

@@ -89,6 +89,9 @@ class OrderEntry(Entry):
     # For ``expand``, one of:
     device: Annotated[list[Name], Before(listed), Limits(1)] | None = None
     size: Capacity | None = None
+    move_volume: Selected | None = None
+    volume: Annotated[Whole, Limits(0)] | None = None
+    to: Annotated[list[Name], Before(listed), Limits(1)] | None = None  # also for ``evacuate``
 
 
 def _hypothesis(value: object) -> object:
