@@ -38,8 +38,7 @@ def test_a_volume_moves_with_its_snapshots_while_its_guest_writes() -> None:
         ):
             assert said in volumes.refusal("Migrate", volume=DATA, datastore=datastore)
         snapshots.done("Delete", "s1")
-        said = "its volumes move to another array while it is stopped"
-        assert said in volumes.refusal("Migrate", volume=DATA, datastore="ds-1")
+        volumes.done("Migrate", volume=DATA, datastore="ds-1")
         check(there)
 
 

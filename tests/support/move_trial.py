@@ -1,0 +1,53 @@
+"""Trials of volumes that move between arrays while their VMs run, under faults of all parties."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+
+from cluster.simulated.runs.move_orders import MOVES
+from fusion.spec import GIB, Datacenter, DatastoreSpec
+from tests.support.array_pairs import with_standby_arrays
+from tests.support.trial import STORED_PLAN, Trial, run_trial
+from tests.support.volume_trial import moving_datacenter
+
+#: Operator actions: mostly moves, with others that disturb them.
+KINDS = MOVES | {
+    "start": 10,
+    "force-stop": 2,
+    "migrate": 6,
+    "hibernate": 1,
+    "wake": 4,
+    "create": 1,
+    "delete": 1,
+    "create-volume": 1,
+    "attach": 2,
+    "detach": 1,
+    "snapshot": 1,
+    "drop-snapshot": 3,
+    "evacuate": 1,
+    "bring-back": 3,
+}
+
+
+def move_datacenter(seed: int) -> Datacenter:
+    """Return VMs on two arrays with three datastores; seeds differ in standbys and clients."""
+    plain = moving_datacenter()
+    first, second = plain.arrays
+    first = replace(first, datastores=(*first.datastores, DatastoreSpec("ds-3", 100 * GIB)))
+    clients = [
+        replace(each, overwrites=seed % 3 == 2 and not each.volume) for each in plain.clients
+    ]
+    datacenter = replace(
+        plain, arrays=(first, second), clients=tuple(clients), standby_vrm=seed % 4 == 3
+    )
+    return with_standby_arrays(datacenter) if seed % 5 == 4 else datacenter
+
+
+def run_move_trial(
+    seed: int, bug: Callable[[], AbstractContextManager[None]] = nullcontext
+) -> Trial:
+    """Run moves and evacuations from ``seed``."""
+    datacenter = move_datacenter(seed)
+    return run_trial(seed, datacenter, plan=STORED_PLAN, gap_s=0.5, kinds=KINDS, bug=bug)
