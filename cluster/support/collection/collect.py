@@ -6,7 +6,6 @@ import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
 from cluster.parties import PARTIES
 from cluster.run_credentials import fingerprints_of, secrets_of
@@ -14,7 +13,7 @@ from cluster.support.collection.black_boxes import read_black_boxes, write_black
 from cluster.support.collection.datacenter import (
     NAME,
     read_datacenter,
-    webhooks_in,
+    urls_in,
     write_datacenter,
 )
 from cluster.support.collection.environment import environment_of
@@ -53,7 +52,7 @@ def collect(
     datacenter, absence = read_datacenter(run.folder)
     period = period_of(run, datacenter, last_s)
     with packed(target) as path:
-        folder = Folder(path, _redaction(run, datacenter), parts)
+        folder = Folder(path, _redaction(run), parts)
         if run.damage:
             folder.miss("all parties", f"their addresses are not known: {run.damage}")
         if absence:
@@ -87,9 +86,9 @@ def collect(
     return Collection(target, archive_of(target), [*dict.fromkeys(missing)], [*answers.silent])
 
 
-def _redaction(run: Run, datacenter: dict[str, Any]) -> Redaction:
+def _redaction(run: Run) -> Redaction:
     secrets = {*secrets_of(run.folder), *secrets_in_variables(os.environ)}
-    for url in webhooks_in(datacenter):
+    for url in urls_in(run.folder):
         secrets |= secrets_in_url(url)
     return Redaction(secrets, fingerprints_of(run.folder))
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +18,8 @@ NAME = "datacenter.yaml"
 
 #: Form of files that ``fusion sim`` and ``fusion up`` read as they are.
 _RESOLVED = '{"resolved": {}}'
+
+_URL = re.compile(r'https?://[^"\0-\x1f\ufffd]+', re.IGNORECASE)
 
 
 def read_datacenter(run: Path) -> tuple[dict[str, Any], str]:
@@ -34,12 +38,12 @@ def read_datacenter(run: Path) -> tuple[dict[str, Any], str]:
         return {}, f"{file_of(run).name} cannot be read ({type(error).__name__}: {error})"
 
 
-def webhooks_in(tree: Any) -> Iterator[str]:
-    """Yield the webhooks of a datacenter and of its second site."""
-    if isinstance(tree, dict):
-        yield from map(str, tree.get("webhooks") or ())
-        for key in ("alarms", "second_site", "datacenter"):
-            yield from webhooks_in(tree.get(key))
+def urls_in(run: Path) -> Iterator[str]:
+    """Yield the URLs in the saved datacenter, of any version and even if it is damaged."""
+    for file in filter(Path.is_file, run.glob("datacenter.*")):
+        with suppress(OSError):
+            # Other versions follow a text with a byte that is no part of UTF-8.
+            yield from _URL.findall(file.read_bytes().decode(errors="replace"))
 
 
 def write_datacenter(tree: dict[str, Any], folder: Folder) -> None:
@@ -62,11 +66,11 @@ def _field(name: str, value: Any, unknown: set[str]) -> Any:
     if isinstance(value, dict):
         if name == "datacenter":
             return _datacenter(value, unknown)
-        if name in included.LEFT_OUT_TEXTS:
+        if name == "labels":  # their names are texts of users, too
             return {}
         return {key: _field(key, item, unknown) for key, item in value.items()}
     if isinstance(value, list):
-        if name in included.LEFT_OUT_TEXTS and name != "webhooks":
+        if name == "labels":
             return []
         return [_field(name, item, unknown) for item in value]
     if not isinstance(value, str) or name in included.TEXTS or value in ("", "infinite"):

@@ -22,6 +22,8 @@ LOGS, BLACK_BOXES, STATE = PARTS = ("logs", "black-boxes", "state")
 
 _ROWS_AT_ONCE = 5000
 
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode
+
 
 class Folder:
     """Files of a collection. Those of other ``parts`` than the given ones are dropped."""
@@ -49,7 +51,7 @@ class Folder:
         """Write ``value`` as JSON, in place of the braces in ``form``."""
         if self._is_wanted(name):
             (clean,) = self.redaction.documents([value])
-            self._append(name, form.replace("{}", _json(clean, indent=1)) + "\n")
+            self._append(name, form.replace("{}", _in_lines(clean)) + "\n")
 
     def write_rows(self, name: str, rows: Iterable[Any]) -> None:
         """Write one JSON document a line; without rows, there is no file."""
@@ -70,11 +72,22 @@ class Folder:
                 opened.write(text)
 
 
-def _json(value: Any, indent: int | None = None) -> str:
+def _json(value: Any) -> str:
     try:
-        return json.dumps(value, ensure_ascii=False, indent=indent, allow_nan=False)
+        return _encode(value)
     except ValueError:  # JSON has no infinite numbers
-        return json.dumps(_finite(value), ensure_ascii=False, indent=indent)
+        return _encode(_finite(value))
+
+
+def _in_lines(value: Any, margin: str = "\n") -> str:
+    """Return JSON with a line for each key, and for each object in a list."""
+    inner = f"{margin}  "
+    if value and isinstance(value, dict):
+        lines = (f"{_json(key)}: {_in_lines(item, inner)}" for key, item in value.items())
+        return f"{{{inner}{f',{inner}'.join(lines)}{margin}}}"
+    if value and isinstance(value, list) and isinstance(value[0], dict):
+        return f"[{inner}{f',{inner}'.join(map(_json, value))}{margin}]"
+    return _json(value)
 
 
 def _finite(value: Any) -> Any:

@@ -106,6 +106,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "generations": "party number",
         "layout": "one reply:ChangeLayoutReply",
         "shared_attachments": "number position vm volume attachment ended",
+        "swap_files": "vm datastore size_bytes",
         "reservations": "number position keys type holder holder_key",
     },
     "gateway": {
@@ -136,7 +137,7 @@ DATACENTER_FIELDS = _words(
     """
     name clusters hosts vms seed speed tick_s heartbeat_interval_s heartbeat_misses hosts_per_actor
     first_port faults detector arrays lease_s renewal_s clients sample starts_at network traffic
-    services failure_rates notes study alarms standby_vrm second_site site_groups
+    services failure_rates notes study alarms standby_vrm second_site site_groups guest_clusters
     """
 )
 
@@ -144,18 +145,19 @@ DATACENTER_FIELDS = _words(
 #: entry in messages.
 TEXTS = _words(
     """
-    across action address addresses admission array at_s automation binding bonding broken by
-    cluster compression cpu_baseline cpu_generation criterion currency datacenter datastore
-    destination direction directions disk_device disk_error durability ends entity entity_name exact
-    exported gateway gpu group guest guest_system here high holder host hosts id ids initial_host
-    isolation_response key kind last_host levels low mac meaning metrics_url mode model name network
-    networks nic no_convergence notes object on_guest_fault order outcome over overload paths
-    peer_group peer_network peers percents physical pinned_to placement planes policy port
-    port_group port_groups ports problem profile protocol rack reason receiver request_id reserved
-    restart_priority rights role router security_groups selection sender service site snapshot
-    source sources spare_hosts starts_at state stopped storage_fault strength subnet switch syslog
-    target task template text there to to_address to_port together traffic uplinks vlans vm vm_name
-    vms volume vrm_address vrm_metrics_url why world
+    across action address addresses admission array at_s automation between binding bonding broken
+    by cluster compression cpu_baseline cpu_generation criterion currency datacenter datastore
+    destination devices direction directions disk_device disk_error durability ends entity
+    entity_name exact exported gateway gpu group guest guest_system here high holder host hosts id
+    ids initial_host isolation_response key kind last_host levels low mac meaning members
+    metrics_url mode model name network networks nic no_convergence notes object on_guest_fault
+    order outcome over overload paths peer_group peer_network peers percents physical pinned_to
+    placement planes policy port port_group port_groups ports problem profile protocol rack reason
+    receiver refusal request_id reserved restart_priority rights role router security_groups
+    selection sender service site snapshot source sources spare_hosts starts_at state stopped
+    storage_fault strength subnet switch syslog target task template text there to to_address
+    to_port together traffic uplinks victim vlans vm vm_name vms volume vrm_address vrm_metrics_url
+    wake_on_request why world
     """
 )
 

@@ -15,7 +15,7 @@ from cluster.support.collection import included
 from cluster.support.collection.entries import Entry, Topic
 from cluster.support.collection.folder import LOGS, Folder
 from cluster.support.collection.period import Period
-from cluster.support.collection.redaction import REMOVED
+from cluster.support.collection.redaction import REMOVED, without_secret_keys
 from cluster.support.runs import Run
 from fusion.units import format_count, format_size
 
@@ -106,7 +106,7 @@ def _parsed(text: str, period: Period) -> tuple[list[tuple[float, Line]], int]:
     at_s, damaged, broken = 0.0, 0, False
     for written in filter(None, text.split("\n")):
         try:
-            line = json.loads(written)
+            line = without_secret_keys(json.loads(written))
             at_s = period.instant_s(datetime.fromisoformat(line["timestamp"]).timestamp())
             lines.append((at_s, line))
             broken = False

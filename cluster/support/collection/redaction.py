@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from functools import cache
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
@@ -16,6 +17,9 @@ REMOVED = "[removed]"
 
 #: Shorter secrets are replaced only where they are a whole word.
 _LONG = 8
+
+#: Texts that are ruled out together.
+_TEXTS_AT_ONCE = 50
 
 _WORDS = r"passw(?:or)?d|passphrase|pwd|secret|token|credentials?|authorization|cookie"
 _SECRET_NAME = rf"(?:{_WORDS}|(?:api|auth|access|private)[-_]?key)"
@@ -47,7 +51,7 @@ _PATTERNS = tuple(
             rf"""({_SECRET_NAME}[\w-]{{0,40}}\\?["']? ?[:=] ?)(?:{_QUOTED}|[^\s,;&]+)""",
             rf"\1{REMOVED}",
         ),
-        (("b'", 'b"'), rf"(?-i:(?<![\w'\"./-])b(?=[\"'][^\"']{{8}})){_QUOTED}", REMOVED),
+        (("b'", 'b"'), rf"(?-i:(?<![\w'\"./-])b(?=[\"'](?!s )[^\"']{{8}})){_QUOTED}", REMOVED),
     )
 )
 
@@ -84,14 +88,34 @@ class Redaction:
         return text
 
     def documents(self, values: list[Any]) -> list[Any]:
-        """Return values of JSON without secrets in their texts, and under keys that name one."""
+        """Return values of JSON without secrets in their texts."""
         texts: dict[str, None] = {}
-        keys: set[str] = set()
-        _gather(values, texts, keys)
+        _gather(values, texts, set())
         self.learn("\n".join(texts).encode(errors="replace"))
-        changed = {text: new for text in texts if (new := self.text(text)) != text}
-        hidden = {key for key in keys if key in _WITH_CONTENT or _IS_SECRET.search(key)}
-        return _replaced(values, changed, hidden) if changed or hidden else values
+        every, changed = [*texts], {}
+        for first in range(0, len(every), _TEXTS_AT_ONCE):
+            if self._is_suspect("\n".join(some := every[first : first + _TEXTS_AT_ONCE])):
+                changed |= {text: new for text in some if (new := self.text(text)) != text}
+        return _replaced(values, changed) if changed else values
+
+    def _is_suspect(self, text: str) -> bool:
+        lowered = text.lower()
+        hinted = any(hint in lowered for hints, *_ in _PATTERNS for hint in hints)
+        return hinted or any(secret in text for secret in self._known)
+
+
+def without_secret_keys(value: Any) -> Any:
+    """Return a value of JSON without what is under keys such as ``token`` and ``data``."""
+    if isinstance(value, list):
+        return list(map(without_secret_keys, value))
+    if not isinstance(value, dict):
+        return value
+    return {key: REMOVED if _hides(key) else without_secret_keys(it) for key, it in value.items()}
+
+
+@cache
+def _hides(key: str) -> bool:
+    return key in _WITH_CONTENT or _IS_SECRET.search(key) is not None
 
 
 def _gather(value: Any, texts: dict[str, None], keys: set[str]) -> None:
@@ -112,17 +136,15 @@ def _is_field(key: str) -> bool:
     return key.isidentifier() and key.islower()
 
 
-def _replaced(value: Any, changed: Mapping[str, str], hidden: set[str]) -> Any:
+def _replaced(value: Any, changed: Mapping[str, str]) -> Any:
     if isinstance(value, str):
         return changed.get(value, value)
     if isinstance(value, list):
-        return [_replaced(item, changed, hidden) for item in value]
+        return [_replaced(item, changed) for item in value]
     if not isinstance(value, dict):
         return value
     return {
-        key if _is_field(key) else changed.get(key, key): REMOVED
-        if key in hidden
-        else _replaced(item, changed, hidden)
+        key if _is_field(key) else changed.get(key, key): _replaced(item, changed)
         for key, item in value.items()
     }
 
