@@ -453,7 +453,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         (
             {"orders": [{"at": "1s"}]},
             "orders[0]: nothing is requested; write one of migrate, start, hibernate, wake, "
-            "power_on, power_off, enter_maintenance, exit_maintenance, fail_over or fail_back",
+            "power_on, power_off, enter_maintenance, exit_maintenance, fail_over, fail_back, "
+            "expand or evacuate",
         ),
         (
             {"orders": [{"migrate": "web-01", "power_off": "cna-01"}]},

@@ -261,6 +261,10 @@ def test_datastores(served: Served, fusion: Fusion) -> None:
         "allocated_bytes": 250 * GIB,
         "provisioned_bytes": 1300 * GIB,
         "volumes": 40,
+        "swap_bytes": 0,
+        "devices": [],
+        "expansions": 0,
+        "admits_volumes": True,
     }
     assert fusion("datastore", "list").out.splitlines()[1].split()[-4:] == ["25", "%", "130", "%"]
 
