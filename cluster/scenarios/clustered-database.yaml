@@ -1,5 +1,10 @@
-# Two clustered databases on shared volumes: one with an active and a standby VM, and one whose three
-# VMs all write. Try 'fusion guest-cluster list', and 'fusion host power-off' for an active one's host.
+# For guest clusters on shared volumes: a database with an active and a standby VM, and one whose
+# three VMs all write.
+#
+#   fusion up clustered-database --detach
+#   fusion guest-cluster list
+#   fusion guest-cluster switch orders
+#   fusion client list --verify
 datacenter: clustered-database
 
 hosts:

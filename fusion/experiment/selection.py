@@ -37,6 +37,7 @@ class Parties:
     array_of: Mapping[str, str] = field(default_factory=dict)  # of datastores
     host_of: Mapping[str, str] = field(default_factory=dict)  # of uplinks
     other_node: Mapping[str, str] = field(default_factory=dict)  # of nodes of arrays
+    guest_clusters: tuple[str, ...] = ()  # which stand for their active member in ``host_of``
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
@@ -69,6 +70,7 @@ class Parties:
                 for array in datacenter.arrays
                 for node, other in zip(array.nodes, reversed(array.nodes), strict=True)
             },
+            tuple(each.name for each in datacenter.guest_clusters),
         )
 
     @property
@@ -152,11 +154,13 @@ def size_of(selector: Selector, found: int) -> int:
 def _hosting(
     vm: str, found: tuple[str, ...], parties: Parties, host_of: Mapping[str, str] | None
 ) -> tuple[str, ...]:
-    if vm not in parties.names[PartyRole.VM]:
+    if vm not in (*parties.names[PartyRole.VM], *parties.guest_clusters):
         raise NotFound(f"{vm!r} is the name of no VM; {_existing(parties.names[PartyRole.VM])}")
     if host_of is None:
         hosts = parties.names[PartyRole.HOST]
         return tuple(name for name in found if name in hosts or name in parties.host_of)
+    if not host_of.get(vm) and vm in parties.guest_clusters:
+        raise NotFound(f"the guest cluster {vm} has no active member")
     if not host_of.get(vm):
         raise NotFound(f"the VM {vm} is on no host")
     return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])

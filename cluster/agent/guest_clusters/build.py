@@ -25,6 +25,7 @@ def build(
         arrays=parts.arrays,
         shared=Stubs(network, ArraySharedVolumesStub, Plane.STORAGE),
         hosts=Stubs(network, ClusterMembersStub, Plane.SERVICE),
+        limits=parts.ledgers.limits,
         notices=notices,
         background=parts.background,
         clock=parts.clock,

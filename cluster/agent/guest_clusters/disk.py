@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Awaitable, Sequence
 from typing import TypeVar
 
 import grpc
 
 from cluster.agent.guest_clusters.guest import Guest
-from cluster.agent.vms.ledger_memory import GuestSilent
+from cluster.agent.vms.ledger_memory import GuestSilent, LedgerMemory
 from cluster.agent.vms.ledgers import order_at
 from cluster.rpc.reservations import command_to_message, reservation_from_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
@@ -85,6 +86,20 @@ class ClusterDisk:
         array = self._context.arrays[volume.array]
         await _answer(array.Write(request, timeout=self._context.time_limit_s))
         self.settled = True
+
+    def free_s(self, log: Ledger) -> float:
+        """Return the instant from which the limits of the volume admit the next entry."""
+        memory, limits = self._memory(log), self._context.limits
+        return limits.free_s(memory) if limits.applies(memory) else -math.inf
+
+    def admit(self, log: Ledger, blocks: Sequence[LedgerBlock]) -> Sequence[LedgerBlock]:
+        """Return the first of ``blocks`` that the limits admit now. Signs of life do not count."""
+        memory, limits = self._memory(log), self._context.limits
+        return limits.admit(memory, blocks, all_=False) if limits.applies(memory) else blocks
+
+    def _memory(self, log: Ledger) -> LedgerMemory:
+        guest = self._guest
+        return LedgerMemory(guest.copy, guest.boot, log, guest.volume(), guest.index)
 
     async def send(self, command: ReservationCommand) -> None:
         """Change the registrations or the reservation."""

@@ -8,6 +8,7 @@ from cluster.agent.host.array_client import ArrayStubs
 from cluster.agent.host.background import Background
 from cluster.agent.host.host_group import HostGroup
 from cluster.agent.host.notices import DatedNotices
+from cluster.agent.vms.entry_limits import EntryLimits
 from cluster.agent.vms.ledger_memory import GuestSilent
 from cluster.agent.vms.ledgers import ANSWERING
 from cluster.agent.vms.vm_copies import VmCopies
@@ -31,6 +32,7 @@ class MemberContext:
     arrays: ArrayStubs
     shared: Stubs[ArraySharedVolumesStub]
     hosts: Stubs[ClusterMembersStub]
+    limits: EntryLimits
     notices: DatedNotices
     background: Background
     clock: Clock

@@ -163,6 +163,7 @@ class Member:
         look_s = self._look_s if together or not active else math.inf
         sign_s = self._sign_s if active else math.inf
         follow_s = math.inf if self._complete else self._follow_s
+        free_s = self._disk.free_s(self.log) if active and self._waiting else math.inf
         if not self._waiting:
             self._turns.note_served()
         if now_s >= look_s:
@@ -170,14 +171,15 @@ class Member:
         elif active and (now_s >= sign_s or not self._disk.settled):
             async with self._writing:
                 await self._write()
-        elif active and self._waiting and self._has_turn():
+        elif now_s >= free_s and self._has_turn():
             async with self._writing:
                 await self._serve()
         elif now_s >= follow_s:
             if await self._disk.read_more(self.log) is not None:
                 self._follow_s = now_s + FOLLOW_S
         else:
-            await self.changed.wait_until(self._clock, min(look_s, sign_s, follow_s))
+            due_s = min(look_s, sign_s, follow_s, free_s if free_s > now_s else math.inf)
+            await self.changed.wait_until(self._clock, due_s)
             if self._turns.missed and self._waiting:  # the other may have moved
                 self._turns.missed, self._look_s = False, -math.inf
 
@@ -298,7 +300,7 @@ class Member:
             self._complete = True
         blocks = self._waiting.next_blocks(self.log, self.guest.volume().size_bytes)
         if blocks:
-            await self._write(blocks)
+            await self._write(self._disk.admit(self.log, blocks))
         self._waiting.acknowledge(self.log)
         self._turns.note_served()
 

@@ -112,7 +112,7 @@ def _one_line(value: str) -> str:
 
 #: Keys of the datacenter file that experiments can have, in place of those of their datacenter.
 REPLACING = (
-    *("clients", "clusters", "heartbeat", "hosts", "vms"),
+    *("clients", "clusters", "guest_clusters", "heartbeat", "hosts", "vms"),
     *("networks", "security_groups", "services", "traffic"),
 )
 
@@ -127,6 +127,7 @@ class ExperimentFile(Entry):
     datasets: str | None = None
     clients: Any = None
     clusters: Any = None
+    guest_clusters: Any = None
     heartbeat: Any = None
     hosts: Any = None
     vms: Any = None

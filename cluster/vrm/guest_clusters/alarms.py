@@ -28,7 +28,7 @@ class ClusterAlarms:
             for state, kind in KINDS.items()
             for name in active_objects(core.store, kind)
         }
-        self._since: dict[str, tuple[State, float]] = {}
+        self._since: dict[str, tuple[State, float, float]] = {}  # its beginning, end of redundancy
         self._forming_until_s: dict[str, float] = {}
 
     async def keep_watch(self) -> None:
@@ -65,10 +65,13 @@ class ClusterAlarms:
             self._raised[name] = state
 
     def _lasted_s(self, name: str, state: State) -> float:
+        """Return the age of ``state``. A takeover does not interrupt the lack of a standby."""
         now_s = self._core.clock.now()
-        if name not in self._since or self._since[name][0] is not state:
-            self._since[name] = state, now_s
-        return now_s - self._since[name][1]
+        before, since_s, redundant_s = self._since.get(name, (state, now_s, now_s))
+        since_s = since_s if before is state else now_s
+        redundant_s = now_s if State.REDUNDANT in (before, state) else redundant_s
+        self._since[name] = state, since_s, redundant_s
+        return now_s - (redundant_s if state is State.NO_STANDBY else since_s)
 
     def _forms(self, condition: Condition) -> bool:
         """Return whether the members may still be booting for the first time."""
