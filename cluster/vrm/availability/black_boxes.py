@@ -14,8 +14,8 @@ from cluster.rpc.v1 import black_boxes_pb2 as pb
 from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesServicer, BlackBoxesStub
 from cluster.vrm.availability.black_box_log import BlackBoxLog, StoredBox
 from cluster.vrm.core import Core
-from cluster.vrm.inventory.failover_log import Cause
-from cluster.vrm.inventory.records import Host, Vm
+from cluster.vrm.inventory.failover_log import Cause, Failover
+from cluster.vrm.inventory.records import Host
 from fusion.spec import Datacenter
 
 #: Times that a silent array is asked, with pauses that double.
@@ -43,7 +43,6 @@ class LostBlackBoxes(BlackBoxesServicer):
         #: Stored copies; read-only.
         self.log = BlackBoxLog(core.store)
         core.hooks.host_dead.follow(self._note_dead)
-        core.hooks.vm_taken.follow(self._note_failover)
         core.hooks.host_ready.follow(self._note_return)
         core.hooks.serving.follow(self._resume)
         core.published.serve(self)
@@ -63,9 +62,9 @@ class LostBlackBoxes(BlackBoxesServicer):
         ):
             self._add(host, host.incarnation, Cause.DEAD)
 
-    def _note_failover(self, vm: Vm) -> None:
-        failover = self._core.failovers.open_for(vm)
-        if failover is None or failover.attempts or failover.cause is Cause.GUEST_FAULT:
+    def note_failover(self, failover: Failover) -> None:
+        """Name a new failover in the record of its loss."""
+        if failover.cause is Cause.GUEST_FAULT:
             return
         host, incarnation, cause = failover.from_host, failover.incarnation, failover.cause
         box = self._last(host, incarnation)
@@ -77,7 +76,7 @@ class LostBlackBoxes(BlackBoxesServicer):
         )
         if is_new and incarnation:
             box = self._add(host, incarnation, cause)
-        if box is not None and failover.number not in box.copy.loss.failovers:
+        if box is not None:
             box.copy.loss.failovers.append(failover.number)
             self.log.save(box)
 

@@ -109,7 +109,7 @@ def build(
     timeout_s = max(RETURN_INTERVALS * core.interval_s, lease_s + 2 * renewal_s)
     resolver = VmStateResolver(core, host_power=host_power, timeout_s=timeout_s)
     room = RestartRoom(core, placer=placer, pending=pending, restarts=restarts)
-    LostBlackBoxes(core, datacenter, network)
+    failover.on_start.follow(LostBlackBoxes(core, datacenter, network).note_failover)
     core.published.gauge(
         "fusion_vrm_restarts_waiting",
         "VMs that are fenced and wait for a restart or for capacity",

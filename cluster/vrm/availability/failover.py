@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.hooks import Event
 from cluster.vrm.agents.stale_copies import StaleCopies
 from cluster.vrm.availability.fencing import Fencing
 from cluster.vrm.availability.pending_losses import why_not_restarted
@@ -42,6 +43,8 @@ class HighAvailability:
 
     def __post_init__(self) -> None:
         self.core.kinds.register(KIND, self._resume)
+        #: Called with each new failover, within its transaction.
+        self.on_start = Event[[Failover]]()
 
     # Start of a failover
 
@@ -93,6 +96,7 @@ class HighAvailability:
         if failover is None:
             incarnation = _lost_incarnation(host, cause)
             failover = self.core.failovers.start(vm, host, cause, last_seen_s, incarnation)
+            self.on_start(failover)
         else:
             self._emit(
                 failover,
@@ -169,7 +173,9 @@ class HighAvailability:
                 self.core.failovers.start_attempt(failover)
                 return failover
             self._succeed(failover, running_s, "ran")
-            return self.core.failovers.start(vm, host, cause, lost_s, incarnation)
+            failover = self.core.failovers.start(vm, host, cause, lost_s, incarnation)
+            self.on_start(failover)
+            return failover
 
     async def _correct_last_seen(self, failover: Failover) -> None:
         """Have the outage begin at the instant at which the host lost its power, if on record.
