@@ -119,7 +119,8 @@ class RunFaults:
             fault = self._with_targets(planned, host_of)
             episode.targets = fault.targets
             hosts = {self._parties.host_of.get(target, target) for target in fault.targets}
-            episode.vms = tuple(vm for vm, host in host_of.items() if host in hosts)
+            there = (vm for vm, host in host_of.items() if host in hosts)
+            episode.vms = tuple(vm for vm in there if vm not in self._parties.guest_clusters)
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
             episode.handle = await self._injector.inject(fault)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
+from cluster.chaos.active_members import ActiveMembers
 from cluster.chaos.collection import collect_run
 from cluster.chaos.faults import RunFaults, all_planned_faults
 from cluster.chaos.injector import Health, Injector
@@ -157,9 +158,12 @@ class _ExperimentRun:
         self._measuring: asyncio.Task[None] | None = None  # the last measurement
         self._planned = all_planned_faults(experiment, context.datacenter) if disturbed else ()
         self._abort_reason = ""
+        self._active = ActiveMembers(experiment, context.datacenter, context.network)
         self._orders = Orders(experiment, context.datacenter, context.network, context.clock)
 
     async def run(self) -> Run:
+        if self._active.needed:
+            await self._active.refresh()
         await retry_until_answered(self._observer.begin, self._clock)
         try:
             async with asyncio.TaskGroup() as under_way:
@@ -184,15 +188,18 @@ class _ExperimentRun:
         now_s = self._observer.now_s
         match step:
             case Step(kind=StepKind.MEASURE):
+                if self._active.needed:
+                    under_way.create_task(self._active.refresh())
                 await self._start_measurement(under_way)
             case Step(kind=StepKind.INJECT, fault=PlannedFault() as fault):
                 if not self._was_steady():
                     return False
-                under_way.create_task(self._faults.start(fault, self._observer.host_of, now_s))
+                host_of = self._observer.host_of | self._active.hosts
+                under_way.create_task(self._faults.start(fault, host_of, now_s))
             case Step(kind=StepKind.HEAL, fault=PlannedFault() as fault):
                 under_way.create_task(self._faults.heal(fault, now_s))
             case Step(order=ExperimentStep() as order):
-                host_of = self._observer.host_of
+                host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._orders.send(order, step.number, host_of, now_s()))
         return not self._abort_reason
 

@@ -30,7 +30,8 @@ def percents(datacenter: Datacenter) -> np.ndarray:
 
 def test_every_scenario_starts_with_what_it_is_for() -> None:
     assert scenarios() == [
-        *("balancing", "boot-storm", "consolidation", "demo", "desktops", "growth"),
+        *("balancing", "boot-storm", "clustered-database"),
+        *("consolidation", "demo", "desktops", "growth"),
         *("ha", "hosting"),
         *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
         *("seeds", "thousand", "two-sites", "two-vrms", "virtual-desktops", "vrm-seeds"),

@@ -153,6 +153,24 @@ _SERVICES = PanelRow(
     ),
 )
 
+_GUEST_CLUSTERS = PanelRow(
+    "Guest clusters",
+    (
+        Lines(
+            "Members of guest clusters",
+            "Members by role. A guest cluster needs an active one, and another one to take over.",
+            (Query(f"fusion_guest_cluster_members{{{HERE}}} > 0", "{{guest_cluster}}: {{role}}"),),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Takeovers in guest clusters",
+            "Takeovers since the launch, also planned ones; where all members write, evictions.",
+            (Query(f"fusion_guest_cluster_takeovers_total{{{HERE}}}", "{{guest_cluster}}"),),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
 _PLATFORM = PanelRow(
     "Recovery",
     (
@@ -349,6 +367,6 @@ AVAILABILITY = Dashboard(
     "Availability and chaos",
     "Failures, recovery, and the effect on clients.",
     WITH_HOSTS,
-    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS, _SITES),
+    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS, _GUEST_CLUSTERS, _SITES),
     (*FAULTS, _RESTARTS),
 )
