@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import groupby
 
@@ -10,6 +10,7 @@ import numpy as np
 
 from cluster.studies.loads import load_of, source_of
 from fusion.arrays import Floats, Ints
+from fusion.policy.swap_room import scarce_bytes, swap_needs, volumes_at_launch
 from fusion.spec import Datacenter, HostSpec, Trace, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
@@ -30,7 +31,9 @@ def estate_of(datacenter: Datacenter) -> Estate:
     kind_row = {kind: row for row, kind in enumerate(kinds)}
     host_row = {host.name: row for row, host in enumerate(datacenter.hosts)}
     vms = [planned for planned in datacenter.vms if planned.start]
-    groups, vm_group = grouped([each.spec for each in vms])
+    needs = swap_needs(((1, each.spec) for each in vms), datacenter.clusters)
+    scarce = scarce_bytes(volumes_at_launch(datacenter), needs) if needs else {}
+    groups, vm_group = grouped([each.spec for each in vms], scarce)
     full_mhz = np.array([vm.cpu_mhz for vm in groups], dtype=np.float64)[vm_group]
     return Estate(
         name=datacenter.name,
@@ -57,22 +60,31 @@ def estate_of(datacenter: Datacenter) -> Estate:
         notes=_notes(datacenter),
         settings=datacenter.study,
         has_protected=any(each.spec.fault_tolerance for each in vms),
+        scarce_bytes=scarce,
+        swap_bytes=needs,
     )
 
 
-def grouped(vms: Sequence[VmSpec]) -> tuple[Sequence[VmSpec], Ints]:
+def grouped(vms: Sequence[VmSpec], scarce: Collection[str] = ()) -> tuple[Sequence[VmSpec], Ints]:
     """Return the first of ``vms`` of each kind, and the place of its kind for each of them.
 
-    VMs are of one kind if they differ in nothing but their names, loads and disks.
+    VMs are of one kind if they differ in nothing but their names, loads and disks, unless their
+    swap files are on different datastores of which one is ``scarce``.
     """
     first: dict[object, int] = {}
     kinds = [
-        (replace(vm, name="", workload=_NO_LOAD, volumes=(), labels=()), bool(vm.volumes))
+        (replace(vm, name="", workload=_NO_LOAD, volumes=(), labels=()), _home(vm, scarce))
         for vm in vms
     ]
     which = _ints([first.setdefault(kind, place) for place, kind in enumerate(kinds)])
     places, numbers = np.unique(which, return_inverse=True)
     return [vms[place] for place in places.tolist()], numbers.astype(np.int64)
+
+
+def _home(vm: VmSpec, scarce: Collection[str]) -> str | bool:
+    """Return the datastore of the first volume if it is ``scarce``, or whether there is one."""
+    first = vm.volumes[0].datastore if vm.volumes else ""
+    return first if first in scarce else bool(vm.volumes)
 
 
 def _load(full_mhz: Floats, vms: Sequence[VmSpec], datacenter: Datacenter) -> Load:

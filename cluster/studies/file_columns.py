@@ -25,9 +25,11 @@ from cluster.datacenter_file.expansion.study_expansion import study_settings
 from cluster.datacenter_file.loader import CheckedFile
 from cluster.datacenter_file.schema.schema import ConstantLoad
 from cluster.studies.columns import grouped, left_out_of
+from cluster.studies.file_datastores import volumes_of_file
 from cluster.studies.loads import Source, load_of, source_of
 from fusion.arrays import Floats, Ints
 from fusion.blocks import block_of
+from fusion.policy.swap_room import scarce_bytes, swap_needs
 from fusion.spec import AdmissionKind, Bursts, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
@@ -53,7 +55,10 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
     host_sizes, vm_sizes = [len(plan.names) for plan in hosts], [len(plan.names) for plan in vms]
     kinds, host_kind = _joined([_host_kinds(plan, checked) for plan in hosts])
     sizes, size_of = _joined([_vm_groups(plan, checked, made) for plan in vms])
-    groups, group_of = grouped(sizes)
+    counts = np.bincount(size_of, minlength=len(sizes)).tolist()
+    needs = swap_needs(zip(counts, sizes, strict=True), clusters)
+    scarce = scarce_bytes(volumes_of_file(checked), needs) if needs else {}
+    groups, group_of = grouped(sizes, scarce)
     vm_group = group_of[size_of]
     sources, which = _joined([_sources(plan) for plan in vms])
     full_mhz = np.array([vm.cpu_mhz for vm in groups], dtype=np.float64)[vm_group]
@@ -94,6 +99,8 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         ),
         settings=study_settings(file.study),
         has_protected=protected > 0,
+        scarce_bytes=scarce,
+        swap_bytes=needs,
     )
 
 

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from math import isfinite
 from typing import Any
 
-from cluster.datacenter_file.expansion.storage_expansion import array, volumes
 from cluster.datacenter_file.loader import CheckedFile
-from fusion.spec import VolumeSpec
-from fusion.storage.datastores import DatastoreUse, planned_use
+from cluster.studies.file_datastores import volumes_of_file
+from fusion.policy.swap_room import with_swap_files
+from fusion.storage.datastores import DatastoreUse
 from fusion.studies.estate import Estate
 from fusion.studies.filling import Share
 from fusion.studies.overview import ClusterOverview, overview
@@ -33,24 +33,8 @@ class Overview:
 
 def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overview:
     """Return the overview of a file, whose ``estate`` this is, right after its launch."""
-    return Overview(overview(estate, until_s), _datastores(checked))
-
-
-def _datastores(checked: CheckedFile) -> Sequence[DatastoreUse]:
-    """Return the use of datastores by the volumes of all VMs, also of those that do not start."""
-    storage = checked.file.storage
-    stores = [store for entry in storage.arrays for store in array(entry, storage).datastores]
-    return planned_use(stores, _volumes(checked))
-
-
-def _volumes(checked: CheckedFile) -> Iterator[tuple[int, VolumeSpec]]:
-    """Yield the volumes of each group of VMs, with the number of its VMs."""
-    for plan in checked.vms:
-        vms = sum(not created_s for created_s in plan.created_s)
-        if len(plan.created_s) == 1:  # the same time for all
-            vms *= len(plan.names)
-        for disk in volumes(plan.group.volumes, checked.file.storage):
-            yield vms, disk
+    datastores = with_swap_files(volumes_of_file(checked), estate.swap_bytes)
+    return Overview(overview(estate, until_s), datastores)
 
 
 def _cluster(found: ClusterOverview) -> dict[str, Any]:

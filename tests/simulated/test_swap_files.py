@@ -9,9 +9,13 @@ from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.studies.columns import estate_of
 from cluster.vrm.volumes.swap_files import VmSwapFiles
+from fusion.capacity.reserves import Reserves
 from fusion.policy.launch import place_launch
 from fusion.spec import GIB, ArraySpec, ClusterSpec, Datacenter, DatastoreSpec
+from fusion.studies.initial import InitialPlacement
+from fusion.studies.launched import launched
 from tests.simulated.bugs.replacing import replaced
 from tests.support.ha_world import SAN_2, disk_vm, stored
 from tests.support.limited_volumes import Operator
@@ -141,3 +145,15 @@ def test_the_invariant_detects_a_start_without_room() -> None:
         there.wait(10.0)
         assert [each.invariant for each in there.found] == ["3 (swap files)"]
         assert [each.kind for each in there.events()].count("vm.swap-file") == 1
+
+
+def test_a_study_leaves_out_the_same_vms() -> None:
+    datacenter = swapping(4)
+    foreseen, estate = place_launch(datacenter, {}).why_none, estate_of(datacenter)
+    placement = InitialPlacement(estate)
+    state = launched(estate, placement)
+    without = [vm for vm, host in enumerate(state.vm_host.tolist()) if host < 0]
+    assert {estate.vm_names[vm]: placement.why_none(state, vm) for vm in without} == foreseen
+    assert list(foreseen) == ["v-3", "v-4"]
+    more, why = Reserves(swapping(1)).stored(datacenter.vms[0].spec, 10)
+    assert (more, why) == (1, "datastore ds-1 has 1 GiB free, and its swap file needs 2 GiB")

@@ -87,6 +87,12 @@ def _datastores(found: Sequence[DatastoreUse]) -> Iterator[str]:
         Column("DATASTORE", [each.name for each in found], shortest=SHORTEST_NAME),
         Column("SIZE", [format_size(each.capacity_bytes) for each in found], right=True),
         Column("PROVISIONED", [format_filling(each.overcommit) for each in found], right=True),
-        Column("THICK", [format_filling(each.allocated) for each in found], right=True),
+        Column("THICK", [format_filling(one.allocated - _swap(one)) for one in found], right=True),
     ]
+    if any(each.swap_bytes for each in found):
+        table.append(Column("SWAP", [format_filling(_swap(each)) for each in found], right=True))
     return columns.lines(table, table_width())
+
+
+def _swap(use: DatastoreUse) -> float:
+    return use.swap_bytes / use.capacity_bytes if use.capacity_bytes else 0.0

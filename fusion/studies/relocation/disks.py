@@ -8,8 +8,9 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.capacity.reserves import Reserves
+from fusion.policy.swap_room import swap_needs, volumes_at_launch, with_swap_files
 from fusion.spec import Datacenter, VolumeSpec
-from fusion.storage.datastores import DatastoreUse, planned_use
+from fusion.storage.datastores import DatastoreUse
 from fusion.units import distinct_sizes
 
 
@@ -33,18 +34,24 @@ class DiskSpace:
             for volume in () if planned.created_s else planned.spec.volumes:
                 self._provisioned[self._row_of[volume.datastore]] += volume.size_bytes
 
-    def place(self, volumes: Sequence[VolumeSpec]) -> tuple[VolumeSpec, ...] | str:
-        """Return the ``volumes`` of a VM on datastores here, or the reason why there is no room."""
+    def place(
+        self, volumes: Sequence[VolumeSpec], swap_bytes: int = 0
+    ) -> tuple[VolumeSpec, ...] | str:
+        """Return the ``volumes`` of a VM on datastores here, or the reason why there is no room.
+
+        Its swap file of ``swap_bytes`` is beside the first of them.
+        """
         before, placed = (self._free.copy(), self._provisioned.copy()), []
         for volume in volumes:
-            needed = 0 if volume.thin else volume.size_bytes
+            swap = 0 if placed else swap_bytes
+            needed = swap + (0 if volume.thin else volume.size_bytes)
             row = self._choose(volume, needed)
             if row is None:
                 most, wanted = distinct_sizes(max(int(self._free.max()), 0), needed)
                 self._free, self._provisioned = before
-                return (
-                    f"no datastore has room for its thick volume (at most {most}, {wanted} wanted)"
-                )
+                what = [*["thick volume"] * (not volume.thin), *["swap file"] * bool(swap)]
+                sizes = f"at most {most}, {wanted} wanted"
+                return f"no datastore has room for its {' and '.join(what)} ({sizes})"
             self._free[row] -= needed
             self._provisioned[row] += volume.size_bytes
             placed.append(replace(volume, datastore=self._names[row], array=self._arrays[row]))
@@ -62,10 +69,6 @@ class DiskSpace:
 
 
 def datastores(datacenter: Datacenter) -> tuple[DatastoreUse, ...]:
-    """Return the use of all datastores by the volumes of VMs, the fullest first."""
-    volumes = (
-        (1, volume) for vm in datacenter.vms if not vm.created_s for volume in vm.spec.volumes
-    )
-    return planned_use(
-        (store for array in datacenter.arrays for store in array.datastores), volumes
-    )
+    """Return the use of all datastores by the volumes and swap files of VMs, the fullest first."""
+    needs = swap_needs(((1, vm.spec) for vm in datacenter.vms if vm.at_launch), datacenter.clusters)
+    return tuple(with_swap_files(volumes_at_launch(datacenter), needs))

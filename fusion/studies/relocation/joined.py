@@ -12,6 +12,7 @@ from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.bounds import attached
 from fusion.policy.rules import RuleIndex
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, Vnic
+from fusion.storage.swap_files import swap_bytes
 from fusion.studies.relocation.disks import DiskSpace
 from fusion.studies.relocation.waves import MovePlan
 
@@ -55,10 +56,11 @@ def join(there: Datacenter, estate: Datacenter, plan: MovePlan, storage: float =
     names = _free_names([vm.spec.name for vm in moving], {vm.spec.name for vm in there.vms})
     networks = _Networks(there.hosts)
     space, without = DiskSpace(there, storage), dict[str, str]()
+    settings = {each.name: each for each in there.clusters}
     vms, missing = [], Counter[str]()
     for planned in moving:
         vm, cluster = planned.spec, cluster_of[planned.spec.cluster]
-        volumes = space.place(vm.volumes)
+        volumes = space.place(vm.volumes, swap_bytes(vm, settings[cluster]) * planned.at_launch)
         if isinstance(volumes, str):
             without[vm.name] = volumes
             continue
