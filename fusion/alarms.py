@@ -354,6 +354,7 @@ for _kind, _meaning, *_others in (
     ("volume.detach", "a volume could not be detached from its VM", "volume.remove"),
     ("volume.resize", "a volume could not be enlarged", "volume.remove"),
     ("volume.limit", "a volume did not get other load limits", "volume.remove"),
+    ("volume.load", "a volume did not get another disk load", "volume.remove"),
     ("volume.copy", "a volume did not get the content of another one", "volume.remove"),
     ("volume.migrate", "a volume could not be moved to another datastore", "volume.remove"),
     ("datastore.evacuate", "a datastore could not be emptied"),

@@ -52,6 +52,18 @@ _SPACE = PanelRow(
             Unit.BYTES,
         ),
         Lines(
+            "Swap files",
+            "Part of the allocated space that VMs of overcommitted clusters take while they run.",
+            (Query(f"fusion_datastore_swap_bytes{{{HERE}}}", _OF_DATASTORE),),
+            Unit.BYTES,
+        ),
+        Lines(
+            "VMs without a swap file",
+            "Running VMs whose swap files find no room beside their first volumes.",
+            (Query(f"fusion_vrm_vms_without_swap_file{{{HERE}}}", "VMs"),),
+            Unit.NUMBER,
+        ),
+        Lines(
             "Images",
             "Volumes frozen by snapshots, memory images of VMs, and volumes of linked clones that "
             "read images.",
@@ -99,6 +111,23 @@ _GUESTS = PanelRow(
             "Mean time that an operation waits for a channel (emulated seconds).",
             (Query(f"fusion_array_guest_wait_seconds{{{HERE}}}", "{{array}}"),),
             Unit.SECONDS,
+        ),
+        Lines(
+            "Busiest volumes",
+            "Operations per second that the ten busiest volumes get, within their limits.",
+            (
+                Query(
+                    f"topk(10, fusion_vm_volume_served_iops{{{HERE}}})",
+                    "{{vm_name}} volume {{volume}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Corrections",
+            "Attachments, sizes, limits and loads that the VRM restored on hosts in five minutes.",
+            (Query(f"increase(fusion_vrm_volume_corrections_total{{{HERE}}}[5m])", "{{aspect}}"),),
+            Unit.NUMBER,
         ),
         Bars(
             "VMs that wait most for their disk",
