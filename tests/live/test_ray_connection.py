@@ -7,7 +7,7 @@ from cluster.live.launch.ray_connection import error_summary, last_ray_error
 
 def test_the_last_error_in_rays_logs_is_told(tmp_path: Path) -> None:
     assert last_ray_error(tmp_path) == ""
-    logs = tmp_path / "session_latest" / "logs"
+    logs = tmp_path / "r" / "session_latest" / "logs"
     logs.mkdir(parents=True)
     (logs / "gcs_server.out").write_text(
         "[2026-01-31 12:00:02,000 E 17 17] (gcs_server) gcs_actor.cc:1: no node fits\n"
