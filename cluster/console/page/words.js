@@ -43,6 +43,9 @@ const WORDS = {
   "service.down": { what: "service", one: "is down", many: "are down", good: "answers all users again", level: "error" },
   "service.degraded": { what: "service", one: "is degraded", many: "are degraded", good: "is not degraded any more", level: "warn" },
   "datastore.space": { what: "datastore", one: "is nearly full", many: "are nearly full", good: "has room again", level: "warn" },
+  "datastore.create": { what: "datastore", one: "was created", many: "were created", bad: "could not be created" },
+  "datastore.expand": { what: "datastore", one: "has grown", many: "have grown", bad: "could not grow" },
+  "datastore.delete": { what: "datastore", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
   "vrm.restarted": { what: "manager", one: "started again", many: "started again", level: "warn" },
 };
 
