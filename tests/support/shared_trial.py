@@ -5,26 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from cluster.simulated.runs.shared_orders import NAMES, SHARING
+from cluster.simulated.runs.shared_orders import NAMES, WITH_SHARING
 from fusion.spec import Datacenter
 from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
-
-#: Operator actions: mostly about shared volumes, with others that disturb them.
-KINDS = SHARING | {
-    "resize-volume": 3,
-    "snapshot-volume": 2,
-    "move-volume": 3,
-    "delete-volume": 1,
-    "snapshot": 1,
-    "start": 12,
-    "stop": 2,
-    "force-stop": 2,
-    "migrate": 8,
-    "hibernate": 2,
-    "wake": 5,
-    "create": 1,
-    "delete": 2,
-}
 
 
 def sharing_datacenter() -> Datacenter:
@@ -35,4 +18,4 @@ def sharing_datacenter() -> Datacenter:
 
 def run_shared_trial(seed: int, datacenter: Datacenter | None = None, **settings: Any) -> Trial:
     datacenter = datacenter or sharing_datacenter()
-    return run_trial(seed, datacenter, plan=STORED_PLAN, gap_s=0.3, kinds=KINDS, **settings)
+    return run_trial(seed, datacenter, plan=STORED_PLAN, gap_s=0.3, kinds=WITH_SHARING, **settings)

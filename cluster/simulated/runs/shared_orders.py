@@ -19,6 +19,23 @@ from fusion.storage.reservations import Action, ReservationCommand, ReservationT
 #: Kinds for runs that ask for them, with their weights there.
 SHARING = {"share": 14, "unshare": 6, "reservation": 40}
 
+#: The same, with others that disturb them.
+WITH_SHARING = SHARING | {
+    "resize-volume": 3,
+    "snapshot-volume": 2,
+    "move-volume": 3,
+    "delete-volume": 1,
+    "snapshot": 1,
+    "start": 12,
+    "stop": 2,
+    "force-stop": 2,
+    "migrate": 8,
+    "hibernate": 2,
+    "wake": 5,
+    "create": 1,
+    "delete": 2,
+}
+
 #: Volumes that the actions create and use; those of guest clusters are left alone.
 NAMES = ("shared-1", "shared-2")
 
