@@ -8,6 +8,7 @@ from tests.models.fault_tolerance import FaultTolerance
 from tests.models.hibernation import Hibernation
 from tests.models.layers import Layers
 from tests.models.moves import Moves
+from tests.models.shared_volumes import SharedVolumes
 from tests.models.sites import Sites
 from tests.models.snapshots import Snapshots
 from tests.models.volumes import Volumes
@@ -21,6 +22,7 @@ PROTOCOLS: dict[str, type[Model]] = {
     "clones": Clones,
     "volumes": Volumes,
     "moves": Moves,
+    "shared-volumes": SharedVolumes,
     "vrm-pair": VrmPair,
     "sites": Sites,
 }

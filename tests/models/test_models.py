@@ -30,6 +30,7 @@ SHORT = {
     "clones": ("clone",),
     "volumes": ("move", "hibernate", "delete"),
     "moves": ("move",),
+    "shared-volumes": ("late-messages", "planned-switch", "migration", "detached", "evicted"),
     "vrm-pair": ("small", "link-cut", "witness-away"),
     "sites": ("planned", "there-and-back", "doubts", "forced", "forced-copies"),
 }
@@ -38,6 +39,7 @@ LONG = {
     "hibernation": ("stop", "delete", "migrate", "elsewhere", "overlap"),
     "snapshots": ("basic", "delete", "all"),
     "moves": ("twice",),
+    "shared-volumes": ("array-restarts", "guest-boots", "evicted-migration"),
     "vrm-pair": ("launch", "crashes", "doubts", "commands", "machine", "planned", "reboots"),
     "sites": ("both-forced", "restarts"),
 }
@@ -46,6 +48,7 @@ LONG = {
 HARD = {
     "fault-tolerance": ("replay-all", "ha-lease", "repeat-grant", "own-change"),
     "hibernation": ("epochs-first", "command-epoch", "wake-by-array", "open-all"),
+    "shared-volumes": ("lease", "vm-keys", "durable", "evict", "look"),
     "vrm-pair": (
         "read-first",
         "repeat-grant",

@@ -214,6 +214,13 @@ _LEASES = PanelRow(
             (Query(f"fusion_array_refused_total{{{HERE}}}", "{{array}}"),),
             Unit.NUMBER,
         ),
+        Lines(
+            "Reservation conflicts",
+            "Writes, reads and commands that reservations of shared volumes excluded since the "
+            "arrays started: each was an I/O error for a guest.",
+            (Query(f"fusion_array_reservation_conflicts_total{{{HERE}}}", "{{array}}"),),
+            Unit.NUMBER,
+        ),
     ),
 )
 

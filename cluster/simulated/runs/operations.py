@@ -26,7 +26,7 @@ from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
 from cluster.simulated.runs.hot_plug_orders import MEMORY, HotPlugOrders
 from cluster.simulated.runs.move_orders import MoveOrders
 from cluster.simulated.runs.operator_action import OperatorAction, OrdersPart
-from cluster.simulated.runs.shared_orders import SharedOrders
+from cluster.simulated.runs.shared_orders import WITH_SHARING, SharedOrders
 from cluster.simulated.runs.snapshot_orders import SnapshotOrders
 from cluster.simulated.runs.transfer_orders import TransferOrders
 from cluster.simulated.runs.volume_orders import VolumeOrders
@@ -108,6 +108,7 @@ MIXES: Mapping[str, Mapping[str, int]] = {
     "loads": LOADS,
     "limits": LOADS | LIMITING,
     "pairs": PAIRS,
+    "sharing": WITH_SHARING,
     "memory": MEMORY,
 }
 
