@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from dataclasses import replace
 
 import pytest
 
 from cluster.console.faults import FaultDesk
+from cluster.datacenter_file import load
 from cluster.pictures.sections.section import Patch
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import FusionError
@@ -30,10 +32,24 @@ def faults_of(world: SimulatedWorld) -> FaultDesk:
     return desk_of(world)[1]
 
 
-def test_every_kind_can_be_started_with_its_examples(world: SimulatedWorld) -> None:
-    faults = faults_of(world)
+@pytest.fixture
+def doubled(tmp_path) -> Iterator[SimulatedWorld]:
+    """Return the same with standbys and a second site, so that every kind has a target."""
+    halle(tmp_path)
+    more = {"vrm": {"standby": True}, "second_site": {"name": "other"}}
+    datacenter = load(str(tmp_path / "halle.yaml"), replaced=more)
+    arrays = tuple(replace(array, standby=True) for array in datacenter.arrays)
+    with SimulatedWorld(replace(datacenter, arrays=arrays), seed=1) as world:
+        world.launch()
+        world.run_until(20)
+        yield world
+
+
+def test_every_kind_can_be_started_with_its_examples(doubled: SimulatedWorld) -> None:
+    faults = faults_of(doubled)
     target = {"host": "cna-01", "vm": "web-01", "array": "san-1", "datastore": "gold"}
     target |= {"uplink": "cna-01.eth0", "vrm": "vrm", "gateway": "gateway"}
+    target |= {"vrm_node": "vrm-2", "array_node": "san-2-b", "site": "other"}
 
     async def started() -> None:
         offer = await faults.kinds({})
