@@ -90,6 +90,7 @@ EVERYTHING = FaultPlan(
         FaultKind.HOST_CRASH: Recurrence(after=OFTEN, lasts=SHORT, rack_share=0.3),
         FaultKind.HOST_HANG: Recurrence(after=OFTEN, lasts=SHORT),
         FaultKind.REBOOT: Recurrence(after=OFTEN),
+        FaultKind.LOST_LIMITS: Recurrence(after=OFTEN),
         FaultKind.SLOW_HOST: Recurrence(after=OFTEN, lasts=SHORT, parameters=StolenCpu(percent=50)),
         FaultKind.CLOCK_OFFSET: Recurrence(
             after=OFTEN, lasts=SHORT, parameters=ClockOffset(offset_s=30.0)
