@@ -167,7 +167,7 @@ def trial_datacenter(**keys: object) -> Datacenter:
     ]
     shared = {"volume": {"size": "1GiB", "datastore": "ds-2"}, "takeover": "1s"}
     tree = {
-        "storage": {"lease": "6s", "arrays": arrays, "standby": keys.pop("standby_arrays", False)},
+        "storage": {"arrays": arrays, "standby": keys.pop("standby_arrays", False)},
         "vms": [{"name": "db-{}", "count": 3, **VM}, {"name": "rac-{}", "count": 3, **VM}],
         "guest_clusters": [
             {"name": "orders", "vms": "db-{}", **shared},

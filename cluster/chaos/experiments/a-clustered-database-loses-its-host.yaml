@@ -1,5 +1,5 @@
 # The host of the active VM dies. The standby takes over long before HA has restarted that VM, which
-# then is the standby. Later the host of the new active VM hangs, and its late write is refused.
+# then is the standby. Later the host of the new active VM hangs, until it is too late to write.
 experiment: a-clustered-database-loses-its-host
 question: How long do clients of a clustered database wait when its active host fails?
 scenario: clustered-database

@@ -10,6 +10,13 @@ from fusion.guest_clusters.condition import State
 #: Kinds of events, each with an alarm of its name.
 KINDS = {State.NO_ACTIVE: "guest-cluster.no-active", State.NO_STANDBY: "guest-cluster.no-standby"}
 
+_ENDS = {
+    (State.NO_ACTIVE, State.REDUNDANT): "has an active member again",
+    (State.NO_ACTIVE, State.NO_STANDBY): "has an active member again",
+    (State.NO_STANDBY, State.REDUNDANT): "has a standby again",
+    (State.NO_STANDBY, State.NO_ACTIVE): "lacks more than a standby",
+}
+
 #: Heartbeat intervals between two looks at the members.
 EVERY = 2.0
 #: Time that members have after their boot to form a guest cluster for the first time.
@@ -56,7 +63,7 @@ class ClusterAlarms:
         with self._core.store.transaction():
             if before in KINDS:
                 del self._raised[name]
-                self._emit(Severity.INFO, before, name, f"has changed: {roles}")
+                self._emit(Severity.INFO, before, name, f"{_ENDS[before, state]}: {roles}")
             if state is State.NO_ACTIVE:
                 self._emit(Severity.ERROR, state, name, f"has no active member: {roles}")
             elif state is State.NO_STANDBY:
