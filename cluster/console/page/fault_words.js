@@ -7,6 +7,7 @@ const WORDS = {
   partition: ["Is cut off", "runs, but nobody reaches it", "cut off"],
   slow_host: ["Runs slower", "its VMs share what is left", "slowed down"],
   clock_offset: ["Has a wrong clock", "ahead, or behind", "has a wrong clock"],
+  lost_limits: ["Forgets the limits of volumes", "until the VRM restores them", "lost its limits"],
   node_loss: ["Loses its machine", "with all hosts that run there", "lost its machine"],
   slow_link: ["Has slow links", "every message takes longer", "has slow links"],
   lossy_link: ["Loses messages", "or gets them twice", "loses messages"],
