@@ -15,6 +15,8 @@ from cluster.rpc.layouts import change_to_message
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.datastores_pb2 import DatastoreOrder
 from cluster.rpc.v1.datastores_pb2_grpc import ArrayLayoutsStub, DatastoresStub
+from cluster.rpc.v1.volume_moves_pb2 import EvacuateDatastoreOrder
+from cluster.rpc.v1.volume_moves_pb2_grpc import EvacuationsStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.simulated.chaos import FaultRunner
 from cluster.storage.layout_service import LayoutService
@@ -277,3 +279,35 @@ def test_random_changes_under_faults(seed):
 def test_random_changes_with_standbys(seed):
     trial = datastore_trial(seed, standbys=True)
     assert trial.found == "", "\n".join(trial.history)
+
+
+@pytest.mark.parametrize("target", ["new", "ds-2"])
+def test_a_move_to_a_datastore_that_is_deleted_first_fails(target):
+    with site(replace(QUIET, clients=(ClientSpec("orders", "db", every_s=1.0),))) as there:
+        do(there, "Create", "new", devices=["lun-2"])
+        volumes = VolumesStub(there.channel)
+        (volume,) = there.ask(lambda: volumes.ListVolumes(volumes_pb2.ListVolumesQuery())).volumes
+        order = volumes_pb2.MigrateVolumeOrder(volume=volume.id, datastore=target)
+        array = listed(there)[target].array
+        there.world.kill_array(array)
+        move = there.ask(lambda: volumes.MigrateVolume(order))
+        there.wait(0.5)
+        there.world.run(there.world.start_array(array))
+        do(there, "Delete", target)
+        assert target in there.end(move).reason
+        assert listed(there)["gold"].volumes == 1
+        assert there.finish(settled=True) == []
+
+
+def test_an_evacuated_datastore_is_deleted():
+    with site(QUIET) as there:
+        do(there, "Create", "new", devices=["lun-3"])
+        order = EvacuateDatastoreOrder(datastore="gold", to=["new"])
+        there.order(lambda: EvacuationsStub(there.channel).EvacuateDatastore(order))
+        do(there, "Delete", "gold")
+        restart_array(there)
+        restart_vrm(there)
+        do(there, "Create", "gold", devices=["lun-1"])
+        found = listed(there)
+        assert (found["new"].volumes, found["gold"].closed) == (1, "")
+        assert there.finish(settled=True) == []
