@@ -122,17 +122,18 @@ def _silences(
     that gave none before.
     """
     every_s = {client.name: client.every_s for client in datacenter.clients}
+    active = {cluster.name: cluster.vms[0] for cluster in datacenter.guest_clusters}
     found, before = dict[str, float](), set[str]()
     for client in run.clients:
-        lost_s = 0.0
+        vm, lost_s = active.get(client.vm, client.vm), 0.0
         for from_s, to_s in client.gaps:
             asked_s = from_s + every_s[client.name]
             if to_s > max(asked_s, course.began_s):
                 lost_s += course.since(to_s) - course.since(max(asked_s, course.began_s))
                 if asked_s < course.began_s - NOTICED_S:
-                    before.add(client.vm)
+                    before.add(vm)
         if lost_s:
-            found[client.vm] = max(lost_s, found.get(client.vm, 0.0))
+            found[vm] = max(lost_s, found.get(vm, 0.0))
     return found, before
 
 

@@ -7,6 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from cluster.forecast.guest_clusters import with_active
 from cluster.forecast.loads import later
 from cluster.forecast.members import with_members
 from cluster.forecast.reading import Reading
@@ -101,7 +102,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
         return replace(vm, initial_host="", start=starts, paused=False)
 
     def datacenter(off: AbstractSet[str], placed: Iterable[PlannedVm]) -> Datacenter:
-        return replace(
+        found = replace(
             launched,
             clusters=clusters,
             arrays=tuple(_array(array, reading) for array in launched.arrays),
@@ -113,6 +114,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
             clients=tuple(one for one in launched.clients if names.keys() & set(one.vms)),
             services=with_members(launched.services, names),
         )
+        return with_active(found, reading.active)
 
     placed = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in vms]
     return Present(

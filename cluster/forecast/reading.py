@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 import grpc
 
+from cluster.forecast.guest_clusters import read_active
 from cluster.network import Network
 from cluster.parties import VRM
 from cluster.rpc.errors import NO_ANSWER, error_of
@@ -35,6 +36,7 @@ class Reading:
     network: network_pb2.GetNetworkResponse | None = None
     ports: Sequence[network_pb2.PortStatus] = ()
     layouts: Sequence[ArrayLayout] = ()
+    active: Sequence[str] = ()  # members of guest clusters
 
 
 async def read(network: Network, *, switched: bool) -> Reading:
@@ -44,20 +46,21 @@ async def read(network: Network, *, switched: bool) -> Reading:
     rules = balancing_pb2_grpc.PlacementRulesStub(channel)
     switch = network_pb2_grpc.NetworksStub(channel)
     try:
-        status, ruled, lost, layouts = await asyncio.gather(
+        status, ruled, lost, layouts, active = await asyncio.gather(
             vrm.GetStatus(pb.GetStatusRequest(), timeout=ANSWER_S),
             rules.ListRules(balancing_pb2.ListRulesRequest(), timeout=ANSWER_S),
             vrm.ListFailovers(pb.ListFailoversQuery(), timeout=ANSWER_S),
             _layouts(channel),
+            read_active(channel, ANSWER_S),
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
         if not switched:
-            return Reading(status, ruled.rules, failovers, layouts=layouts)
+            return Reading(status, ruled.rules, failovers, layouts=layouts, active=active)
         config, ports = await asyncio.gather(
             switch.GetNetwork(network_pb2.GetNetworkRequest(), timeout=ANSWER_S),
             switch.ListPorts(network_pb2.ListPortsRequest(), timeout=ANSWER_S),
         )
-        return Reading(status, ruled.rules, failovers, config, ports.ports, layouts)
+        return Reading(status, ruled.rules, failovers, config, ports.ports, layouts, active)
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(

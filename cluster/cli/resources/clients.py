@@ -64,15 +64,17 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
         "lost": client.lost if verified else None,
         "lost_durable": client.lost_durable if verified else None,
         "rolled_back": client.rolled_back if verified else None,
+        **({"guest_cluster": client.vm} if client.guest_cluster else {}),
     }
 
 
 def _warn_of_losses(row: Row) -> None:
+    server = f"{'guest cluster' if 'guest_cluster' in row else 'VM'} {row['vm']}"
     if row["lost"] is None:
-        output.warning(f"the ledger of client {row['name']} in VM {row['vm']} could not be read")
+        output.warning(f"the ledger of client {row['name']} in {server} could not be read")
     elif row["lost_durable"]:
         output.warning(
-            f"VM {row['vm']} has lost {row['lost_durable']} entries of client {row['name']} that "
+            f"{server} has lost {row['lost_durable']} entries of client {row['name']} that "
             "it had acknowledged as written to disk"
         )
 
