@@ -32,7 +32,7 @@ KINDS = MOVES | {
 
 
 def move_datacenter(seed: int) -> Datacenter:
-    """Return VMs on two arrays with three datastores; seeds differ in standbys and clients."""
+    """Return VMs on two arrays with three datastores; seeds differ in roles and clients."""
     plain = moving_datacenter()
     first, second = plain.arrays
     first = replace(first, datastores=(*first.datastores, DatastoreSpec("ds-3", 100 * GIB)))
@@ -40,7 +40,11 @@ def move_datacenter(seed: int) -> Datacenter:
         replace(each, overwrites=seed % 3 == 2 and not each.volume) for each in plain.clients
     ]
     datacenter = replace(
-        plain, arrays=(first, second), clients=tuple(clients), standby_vrm=seed % 4 == 3
+        plain,
+        arrays=(first, second),
+        clients=tuple(clients),
+        standby_vrm=seed % 4 == 3,
+        hosts_per_actor=2 if seed % 7 > 4 else 1,
     )
     return with_standby_arrays(datacenter) if seed % 5 == 4 else datacenter
 

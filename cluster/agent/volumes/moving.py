@@ -84,6 +84,15 @@ class VolumeMove:
             self.progress.fail(self._request.epoch, self._reason(error))
             return
         self.progress.deciding = True
+        try:
+            await self._decide()
+        except Exception as error:  # the guest must not write anywhere; the VRM asks the array
+            why = self._reason(error)
+            self._context.copies.discard([self._copy], why)
+            self.progress.fail(0, why)
+
+    async def _decide(self) -> None:
+        """Have the home array decide, and let the guest go on where its volume is then."""
         reply = await self._hand_over()
         if reply.epoch == self._request.epoch_moved:
             await self._continue_at(reply.epoch, self._moved_volumes())

@@ -161,7 +161,8 @@ class LiveMoves:
         self._publish(task, progress)
         if progress.outcome == pb.IMAGE_ORDER_OUTCOME_UNSPECIFIED:
             return None
-        return _outcome_at(progress.epoch, order, progress.reason)
+        epoch = progress.epoch or await self._ask_home(self.arbiters.give_up, vm, task)
+        return _outcome_at(epoch, order, progress.reason)
 
     def _publish(self, task: Task, progress: pb.ImageOrderProgress) -> None:
         tasks = self.core.tasks
