@@ -190,7 +190,7 @@ def migrate_volume(
     datastore: Annotated[str, typer.Argument(metavar="DATASTORE", help="Name.")],
     options: SubmitOptions,
 ) -> None:
-    """Move a volume to another datastore; on another array only while no VM runs with it."""
+    """Move a volume to another datastore, also on another array and while its VM runs."""
     order = pb.MigrateVolumeOrder(volume=volume, datastore=datastore)
     submit_order(lambda stub: stub.MigrateVolume, volume, order, f"moved to {datastore}", options)
 

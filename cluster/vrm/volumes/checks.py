@@ -77,23 +77,6 @@ class VolumeChecks:
         own = (volume for volume in self.volumes.of_vm(vm) if not volume.spec.shared)
         return bool(there) and any(volume.id in there for volume in own)
 
-    def check_movable(self, volume: FoundVolume) -> None:
-        """Check that ``volume`` can move to another array: its VM rests, and has no snapshots."""
-        self.check_settled(volume)
-        if volume.members:
-            vms = some_of([vm.title for vm in volume.members])
-            raise Refused(
-                f"volume {volume.title} is shared, and moves to another array only without VMs, "
-                f"whose writes no single host could pause; detach it from {vms} first"
-            )
-        self.check_without_snapshots(volume)
-        vm = volume.vm
-        if vm is None:
-            return
-        self.check_vm(vm)
-        check_at_rest(vm, "its volumes move to another array while it is stopped")
-        self.check_independent(volume, vm)
-
     def check_independent(self, volume: FoundVolume, vm: Vm) -> None:
         """Check that no image and no snapshot of ``vm`` binds ``volume`` to its array."""
         if self._reads_image(volume, vm):

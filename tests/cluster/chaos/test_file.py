@@ -453,9 +453,12 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         (
             {"orders": [{"at": "1s"}]},
             "orders[0]: nothing is requested; write one of migrate, start, hibernate, wake, "
-            "power_on, power_off, enter_maintenance, exit_maintenance, fail_over, fail_back, "
-            "expand or evacuate",
+            "move_volume, power_on, power_off, enter_maintenance, exit_maintenance, fail_over, "
+            "fail_back, expand or evacuate",
         ),
+        ({"orders": [{"move_volume": "web-01"}]}, "orders[0]: write one datastore, for example"),
+        ({"orders": [{"move_volume": "web-01", "to": "x"}]}, "orders[0].to: there is no datastore"),
+        ({"orders": [{"start": "web-01", "to": "x"}]}, "orders[0]: only move_volume and evacuate"),
         (
             {"orders": [{"migrate": "web-01", "power_off": "cna-01"}]},
             "orders[0]: migrate and power_off are separate requests; write one of",
