@@ -908,8 +908,7 @@ class VolumesServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def MigrateVolume(self, request, context):
-        """Moves a volume to another datastore. On another array, its VM has to be stopped, and there must be no
-        snapshots.
+        """Moves a volume to another datastore. On another array, there must be no snapshots.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
