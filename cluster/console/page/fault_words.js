@@ -35,7 +35,6 @@ const WORDS = {
   closed_port: ["Is not reachable", "somebody closed its port", "port closed"],
   wrong_vlan: ["Has a wrong VLAN", "somebody mistyped it", "in a wrong VLAN"],
   blocked_clients: ["Refuses its clients", "by a rule at its port", "refuses clients"],
-  lost_limits: ["Forgets the limits of volumes", "until the VRM restores them", "forgot limits"],
   full_datastore: ["Is full", "VMs cannot write more there", "filled"],
   uplink_down: ["Fails", "another uplink takes over, if there is one", "down"],
   uplink_flapping: ["Fails again and again", "and works in turns", "fails in turns"],
