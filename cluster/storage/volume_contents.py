@@ -141,9 +141,10 @@ class VolumeContents:
         volume = self._find(volume_id)
         if volume.disk.datastore == datastore:
             return 0
-        nodes = (volume, *self._history.snapshots.of_volume(volume_id))
+        layers = self._history.snapshots.of_volume(volume_id)
         image_bytes = sum(image.stored_bytes for image in self._images_with(volume))
-        return sum(node.blocks.total_bytes for node in nodes) + image_bytes
+        layer_bytes = sum(layer.blocks.total_bytes for layer in layers)
+        return volume.blocks.total_bytes + layer_bytes + image_bytes
 
     def _images_with(self, volume: Volume) -> list[MemoryImage]:
         """Return the memory images that lie beside ``volume``, if it is the first of its VM."""

@@ -8,6 +8,9 @@ import grpc
 import pytest
 
 from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.clones_pb2 import CloneSettings, DeployTemplateRequest, TemplateOrder
+from cluster.rpc.v1.clones_pb2_grpc import TemplatesStub
+from cluster.rpc.v1.common_pb2 import VM_STATE_PAUSED
 from cluster.rpc.v1.snapshots_pb2 import SnapshotOrder
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.volume_moves_pb2 import EvacuateDatastoreOrder
@@ -69,6 +72,25 @@ def test_what_cannot_leave_its_array_is_named_or_moves_there() -> None:
         there.world.run(there.world.start_array("san-1"))
         assert first_datastore(there).allocated_bytes == 0
         change(there, "WakeVm", "solo")
+        assert there.finish(settled=True) == []
+
+
+def test_a_full_datastore_is_emptied_with_a_shared_volume_and_a_template() -> None:
+    with served(with_spare(three_arrays(0.25))) as (there, volumes):
+        volumes.done("Create", name="both", size_bytes=GIB, shared=True)
+        volumes.done("Attach", volume="both", vm="web")
+        templates = TemplatesStub(there.channel)
+        image = TemplateOrder(request_id="t", template="image", vm="solo")
+        there.order(lambda: templates.CreateTemplate(image))
+        there.world.arrays["san-1"].fill("ds-1", 100.0)
+        there.until(lambda: there.vms()["web"].state == VM_STATE_PAUSED, "the freeze")
+        assert there.end(evacuate(there, "ds-1", "ds-3")).reason.count(" | ") == 1
+        assert there.end(evacuate(there)).status == SUCCEEDED
+        there.settle()
+        clones = CloneSettings(name="made", count=1, linked=True, start=True)
+        deploy = DeployTemplateRequest(request_id="d", template="image", clones=clones)
+        there.order(lambda: templates.DeployTemplate(deploy))
+        assert first_datastore(there).volumes == 0
         assert there.finish(settled=True) == []
 
 

@@ -8,8 +8,10 @@ from dataclasses import replace
 
 import pytest
 
+from cluster.rpc.convert import qos_to_message
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from fusion.spec import GIB, Datacenter
+from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.test_volumes import SUCCEEDED, Volumes, change
 from tests.support.examples import long
 from tests.support.move_trial import run_move_trial
@@ -63,6 +65,21 @@ def test_the_new_array_decides_after_the_move_of_a_first_volume() -> None:
         there.order(lambda: there.vrm.MigrateVm(vrm_pb2.MigrateVmOrder(request_id="m", vm="solo")))
         change(there, "HibernateVm", "solo")
         change(there, "WakeVm", "solo")
+        assert there.finish() == []
+
+
+def test_disk_load_and_limits_follow_a_volume() -> None:
+    plain = three_arrays(0.25)
+    load = DiskLoad(works=DiskRate(1000.0, read_share=1.0))
+    vms = tuple(replace(vm, spec=replace(vm.spec, disk=load)) for vm in plain.vms)
+    with served(replace(plain, vms=vms)) as (there, volumes):
+        volumes.done("Limit", volume=ONLY, qos=qos_to_message(VolumeQos(read_iops=300)))
+        volumes.done("Migrate", volume=ONLY, datastore="ds-3")
+        there.wait(4.0)
+        old, new = (there.world.arrays[name].facts.disk_loads() for name in ("san-1", "san-3"))
+        assert (old.vm_number.tolist(), new.vm_number.tolist()) == ([1], [2])
+        assert new.reads.tolist() == [300.0]
+        assert not [each for each in there.events() if each.kind == "volume.corrected"]
         assert there.finish() == []
 
 
