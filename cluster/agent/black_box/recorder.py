@@ -95,8 +95,10 @@ class Recorder:
     def _add_loads(self, view: FleetView) -> None:
         if view is not self._loaded:
             self._loaded, hosts = view, view.hosts
-            demand, used = hosts.cpu_demand_mhz.astype(_FIGURE), hosts.cpu_used_mhz.astype(_FIGURE)
-            self._loads.add(view.now_s, (demand.tobytes(), used.tobytes()))
+            demand = hosts.cpu_demand_mhz.astype(_FIGURE).tobytes()
+            used = hosts.cpu_used_mhz.astype(_FIGURE).tobytes()
+            # One object for both is compared at once, in each journal that has it.
+            self._loads.add(view.now_s, (used if demand == used else demand, used))
 
     def note_vrm_answer(self, at_s: float) -> None:
         self._vrm.add(at_s, None)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from itertools import repeat
 
 from cluster.agent.host.schedule import Signal
 from cluster.hooks import Event
@@ -33,6 +34,7 @@ class Connectivity:
         self._silence_s = silence_s
         self._reached: dict[tuple[str, str], tuple[int, float]] = {}
         self._expected: dict[str, Mapping[str, int]] = {}  # by array
+        self._sent_s: dict[str, float] = {}  # last renewal, by array
         self._all_reached_until_s = -math.inf  # until then every array is in time for all hosts
         self.vrm_answered_s = now_s
         #: Set when the VRM may count as silent before the next call to it.
@@ -63,8 +65,19 @@ class Connectivity:
         if reached > self._reached.get(key, _NEVER):
             self._reached[key] = reached
 
+    def note_answers(self, array: str, powered: Mapping[str, int], sent_s: float) -> None:
+        """Do as ``note_answer`` for all ``powered`` hosts."""
+        if sent_s == self._sent_s.get(array) and powered is self._expected[array]:
+            # No entry is newer than the last renewal.
+            keys, reached = zip(repeat(array), powered), zip(powered.values(), repeat(sent_s))
+            self._reached.update(zip(keys, reached, strict=True))
+            return
+        for host, incarnation in powered.items():
+            self.note_answer(array, host, incarnation, sent_s)
+
     def expect_answers(self, array: str, powered: Mapping[str, int], now_s: float) -> None:
         """Measure the silence of ``array`` from now on for hosts that were just switched on."""
+        self._sent_s[array] = now_s
         if self._expected.get(array) is powered:  # no host came on since the last call
             return
         self._expected[array] = powered
