@@ -132,12 +132,12 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
     @unary
     async def ReadHeartbeats(self, request: pb.ReadHeartbeatsRequest) -> pb.ReadHeartbeatsReply:
         now_s = self._clock.now()
-        heartbeats = self._controller.heartbeats.all()
+        host, incarnation, received_s, isolated = self._controller.heartbeats.columns()
         return pb.ReadHeartbeatsReply(
-            host=[each.host for each in heartbeats],
-            incarnation=[each.incarnation for each in heartbeats],
-            age_s=[now_s - each.received_s for each in heartbeats],
-            isolated=[each.isolated for each in heartbeats],
+            host=host,
+            incarnation=incarnation,
+            age_s=[now_s - at_s for at_s in received_s],
+            isolated=isolated,
             up_s=now_s - self._up_s,
         )
 
