@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from itertools import count
@@ -12,6 +12,7 @@ from cluster.rpc.v1 import common_pb2, volume_audit_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.simulated.runs.disk_load_orders import LIMITING
+from cluster.vrm.volumes.audit import VolumeAudit
 from cluster.vrm.volumes.corrections import CORRECTED, VolumeCorrections
 from fusion.faults.distributions import Exponential
 from fusion.faults.kinds import FaultKind
@@ -99,13 +100,14 @@ def limited_datacenter(hosts_per_actor: int = 1) -> Datacenter:
 def limit_trial(
     seed: int,
     *,
+    kinds: Mapping[str, int] = KINDS,
     busy_until_s: float = 60.0,
     bug: Callable[[], AbstractContextManager[None]] = nullcontext,
 ) -> Trial:
     """Run a seed with random faults and orders.
 
-    Hosts lose their limits in odd seeds; in the others, nothing may be corrected. Some seeds have
-    several hosts in a process, or standbys of the VRM and of arrays.
+    Hosts lose their limits in odd seeds; in the others, nothing may be corrected or reported
+    by audits. Some seeds have several hosts in a process, or standbys of the VRM and of arrays.
     """
     datacenter = limited_datacenter(hosts_per_actor=3 if seed % 3 == 2 else 1)
     if seed % 5 == 4:
@@ -117,10 +119,24 @@ def limit_trial(
     def noting(report: Any) -> Any:
         return lambda *facts: (corrected.append(facts[-1]), report(*facts))
 
-    with replaced(VolumeCorrections, "_report", noting):
+    def auditing(sum_up: Any) -> Any:
+        def note(audit: VolumeAudit, answer: Any, compared: Any) -> None:
+            corrected.extend(each for each in answer.differences if not _is_possible(each))
+            sum_up(audit, answer, compared)
+
+        return note
+
+    with replaced(VolumeCorrections, "_report", noting), replaced(VolumeAudit, "_sum_up", auditing):
         trial = run_trial(
-            seed, datacenter, plan=plan, kinds=KINDS, gap_s=0.4, busy_until_s=busy_until_s, bug=bug
+            seed, datacenter, plan=plan, kinds=kinds, gap_s=0.4, busy_until_s=busy_until_s, bug=bug
         )
     if corrected and not losing:
-        trial.failure = trial.failure or f"a change under way was corrected: {corrected[0]}"
+        trial.failure = (
+            trial.failure or f"a change under way counts as a difference: {corrected[0]}"
+        )
     return trial
+
+
+def _is_possible(difference: Any) -> bool:
+    """Return whether a difference needs no bug: an array may grow a volume without an answer."""
+    return bool(difference.party.startswith("san-") and difference.aspect == "size")

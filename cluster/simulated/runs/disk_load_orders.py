@@ -11,6 +11,8 @@ from cluster.network import Network
 from cluster.parties import VRM
 from cluster.rpc.convert import disk_to_message
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
+from cluster.rpc.v1.volume_audit_pb2 import AuditVolumesQuery
+from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.simulated.runs.operator_action import OperatorAction
@@ -35,8 +37,8 @@ LOADS = {
 }
 
 
-#: Kinds about single volumes, with their weights in runs that ask for them.
-LIMITING = {"limit-volume": 16, "load-volume": 10}
+#: Kinds about volumes, with their weights in runs that ask for them.
+LIMITING = {"limit-volume": 16, "load-volume": 10, "audit-volumes": 10}
 
 
 class DiskLoadOrders:
@@ -48,6 +50,10 @@ class DiskLoadOrders:
         self._network = network
 
     async def perform(self, action: OperatorAction, vm: str, limit_s: float) -> Iterable[str]:
+        if action.kind == "audit-volumes":
+            audit = VolumeAuditStub(self._network.channel(VRM))
+            await audit.AuditVolumes(AuditVolumesQuery(), timeout=limit_s)
+            return ()
         if action.kind in LIMITING:
             await self._change_volume(action, vm, limit_s)
             return ()
