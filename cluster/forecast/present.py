@@ -12,6 +12,7 @@ from cluster.forecast.loads import later
 from cluster.forecast.members import with_members
 from cluster.forecast.reading import Reading
 from cluster.forecast.settings import clusters_of, network_of, ports_of, with_ports
+from cluster.forecast.shared_volumes import with_own_volumes
 from cluster.rpc import convert
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.layouts import with_layout
@@ -114,7 +115,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
             clients=tuple(one for one in launched.clients if names.keys() & set(one.vms)),
             services=with_members(launched.services, names),
         )
-        return with_active(found, reading.active)
+        return with_own_volumes(with_active(found, reading.active))
 
     placed = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in vms]
     return Present(

@@ -17,6 +17,7 @@ from fusion.volume_id import VolumeId
 _MIGRATE, _POWER = "/fusion.v1.Vrm/MigrateVm", "/fusion.v1.Vrm/PowerHost"
 _CREATE, _CANCEL = "/fusion.v1.Vrm/CreateVm", "/fusion.v1.Vrm/CancelTask"
 _APPLY, _IMPORT = "/fusion.v1.Balancing/ApplyRecommendations", "/fusion.v1.VmTransfers/ImportVm"
+_RESERVE = "/fusion.v1.Reservations/ChangeReservation"
 
 #: Requests about texts and numbers that only the live datacenter has; they change no VM.
 _WITHOUT_EFFECT = frozenset(
@@ -66,7 +67,7 @@ class Translation:
         if entry.method in _WITHOUT_EFFECT:
             return
         task = vrm_pb2.Task()
-        if entry.method != _APPLY:
+        if entry.method not in (_APPLY, _RESERVE):  # their answers are no tasks
             task.ParseFromString(entry.answer)
         if task.entity:
             self._names[task.entity] = task.entity_name

@@ -68,7 +68,10 @@ class Definitions:
         """Delete a VM. Its volumes, given by their paths, stay as those of libvirt do."""
         for path in reversed(disks):  # the first one decides on the VM until the end
             order = volumes_pb2.DetachVolumeOrder(
-                request_id=self._manager.new_id(), volume=_volume_at(path), drop_snapshots=True
+                request_id=self._manager.new_id(),
+                volume=_volume_at(path),
+                vm=vm,
+                drop_snapshots=True,
             )
             await self._manager.do(lambda vrm: vrm.volumes.DetachVolume, order)
         await self._manager.do(lambda vrm: vrm.vms.DeleteVm, self._manager.order(vm))

@@ -73,6 +73,7 @@ class VmVolumes:
         self.arrays.catalog.check_admits(volume.datastore)
         for violation in volume_violations(volume, self.arrays.capacity_bytes[volume.datastore]):
             raise InvalidInput(f"{violation.place(where)}: {violation.sentence}")
+        volume = replace(volume, partition_offset=0, partition_bytes=0)
         return replace(volume, array=array, index=0, name="", attachment=0, id=None)
 
     # Creating
