@@ -10,7 +10,7 @@ from cluster.network import Network
 from cluster.parties import VRM
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
-from fusion.experiment.spec import Experiment
+from fusion.experiment.spec import Experiment, Selector
 from fusion.guest_clusters.roles import Role
 from fusion.spec import Datacenter
 
@@ -19,7 +19,7 @@ class ActiveMembers:
     """Keeps the last answer of the VRM."""
 
     def __init__(self, experiment: Experiment, datacenter: Datacenter, network: Network) -> None:
-        selectors = [order.targets for order in experiment.orders]
+        selectors: list[Selector | None] = [order.targets for order in experiment.orders]
         selectors += [one for fault in experiment.faults for one in (fault.targets, fault.peers)]
         aims = {selector.host_of for selector in selectors if selector is not None}
         #: Whether the experiment aims at any.

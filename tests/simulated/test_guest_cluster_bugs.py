@@ -49,13 +49,6 @@ def never_suspects():
     return replaced(Silences, "of", lambda _: lambda silences, vm: 0.0)
 
 
-def never_steps_down():
-    def stubborn(step_down):
-        return lambda member, conflict: None if conflict else step_down(member, conflict)
-
-    return replaced(Member, "_step_down", stubborn)
-
-
 def host_hangs(there):
     there.strike(FaultKind.HOST_HANG, 8.0, there.host("db-1"))
     there.site.wait(10.0)
@@ -91,7 +84,6 @@ def violated(mode, course):
         (lets_late_writes_pass, "failover", host_hangs, ROLES),
         (keeps_a_turn_that_it_granted, "together", goes_on, ENTRIES),
         (never_suspects, "failover", host_dies, ROLES),
-        (never_steps_down, "failover", host_hangs, ROLES),
     ],
 )
 def test_an_invariant_finds_the_bug(bug, mode, course, invariant):

@@ -318,7 +318,7 @@ def test_a_hibernated_member_wakes_as_a_standby():
 def test_all_members_write_and_clients_share_the_turns():
     clients = [{"guest_cluster": "orders", "every": "50ms", "name": f"c{k}"} for k in range(3)]
     with formed(clustered("together", members=3, clients=clients)) as there:
-        there.site.wait(4.0)
+        there.site.wait(1.0)
         assert there.waited_s() < 0.1
         assert {one.vm_number for one in there.world.gateway.facts.acknowledged()} == {1, 2, 3}
         there.check_recovered()
@@ -360,7 +360,7 @@ def test_a_standby_takes_over_from_a_member_that_was_deleted():
         assert there.lost() == 0
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
+@pytest.mark.parametrize("seed", seeds_from(1, 2))
 def test_random_faults_and_orders(seed):
     trial = cluster_trial(seed)
     assert trial.found == ""

@@ -9,6 +9,7 @@ from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
 from cluster.datacenter_file.loader import load
+from cluster.gateway.member_calls import AVOID_S
 from cluster.network import Plane
 from cluster.parties import GATEWAY
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
@@ -129,8 +130,10 @@ def formed(datacenter: Datacenter, seed: int = 1) -> Iterator[Clustered]:
         found = Clustered(there)
         there.until(found.complete, "all members")
         there.wait(2.0 + 0.37 * seed % 1.0)
-        if found.last_writer() != 1:  # in mode together, let the first VM have the turn
-            there.wait(0.5)
+        if datacenter.guest_clusters[0].together and datacenter.clients:
+            there.wait(AVOID_S)  # until clients call all members
+            while found.last_writer() != 1:  # let the first VM have the turn
+                there.wait(0.1)
         found.measure_from_now()
         yield found
 

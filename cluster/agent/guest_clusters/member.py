@@ -28,6 +28,8 @@ ACTIVE, TAKEOVER, REFUSED = (
     "guest-cluster.refused",
 )
 
+#: Silence from which a member no longer counts as alive.
+OVERDUE_S = 2 * SIGN_S
 #: Pause after a request to the array has failed.
 RETRY_S = 0.1
 #: Time between two reads of new entries by a member that does not write, to keep takeovers short.
@@ -72,7 +74,7 @@ class Member:
     async def append(self, entry: LedgerEntry) -> None:
         """Return once ``entry`` is on the volume. Raises ``FusionError``."""
         await self.guest.check_may_answer()
-        if self.role is Role.STANDBY:
+        if self.role is Role.STANDBY and not self._suspects():
             raise self._not_active()
         self.changed.set()
         await self._waiting.wait(entry)
@@ -117,7 +119,7 @@ class Member:
     def alive(self) -> list[str]:
         """Return the other members whose signs of life it has seen lately."""
         signs = filter(None, self._others.values())
-        return [sign.name for sign in signs if 0 <= self._silences.of(sign.vm) < 2 * SIGN_S]
+        return [sign.name for sign in signs if 0 <= self._silences.of(sign.vm) < OVERDUE_S]
 
     # Memory, which goes with the VM
 
@@ -210,10 +212,16 @@ class Member:
         elif verb is Verb.WAIT:
             self._step_down(None)
             self.role = Role.STANDBY
-            self._waiting.refuse(self._not_active())
+            if not self._suspects():
+                self._waiting.refuse(self._not_active())
         elif self.role is not Role.ACTIVE:
             await self._become_active(look)
-        self._look_s = began_s + LOOK_S
+        left_s = (self._cluster.silence_s - self._silences.of(vm) for vm in self._others)
+        self._look_s = began_s + min([LOOK_S, *(each for each in left_s if each > CHECK_S)])
+
+    def _suspects(self) -> bool:
+        """Return whether a takeover may come; a standby then lets entries wait for it."""
+        return any(self._silences.of(vm) >= OVERDUE_S for vm in self._others)
 
     def _silent(self) -> Collection[int]:
         """Return the members to be preempted."""

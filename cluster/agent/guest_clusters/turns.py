@@ -42,16 +42,21 @@ class Turns:
         self.missed = False
         self._ticket: Ticket | None = None
         self._drops = 0
-        self._asking = False
+        self._asking: asyncio.Task[None] | None = None
+        self._asked: dict[int, str] = {}  # hosts of those that it asks
         self._unanswered_s: dict[int, float] = {}  # first request without an answer
 
     def request(self, others: Others, offset: int) -> None:
         """Begin to ask ``others`` for the turn, unless that is under way."""
         self._ticket = self._ticket or Ticket(offset, self._guest.copy.vm)
-        if not self._asking:
-            self._asking = True
-            asking = self._ask_all(others, self._ticket, self._drops)
-            self._context.background.start("asking for a turn", asking, host=self._guest.copy.host)
+        hosts = {vm: sign.host if sign else "" for vm, sign in others.items()}
+        if self._asking is not None and not self._asking.done():
+            if hosts == self._asked:
+                return
+            self._asking.cancel()  # it may wait for a member that was evicted, or has moved
+        self._asked, asking = hosts, self._ask_all(others, self._ticket, self._drops)
+        host = self._guest.copy.host
+        self._asking = self._context.background.start("asking for a turn", asking, host=host)
 
     def note_served(self) -> None:
         """Note that no entry waits for the turn any longer."""
@@ -95,7 +100,6 @@ class Turns:
             else:
                 await clock.sleep(UNANSWERED_S if self.missed else REFUSED_S)
         finally:
-            self._asking = False
             self._changed()
 
     async def _call_all(self, others: Others, request: TurnRequest) -> list[bool | None]:
