@@ -84,12 +84,15 @@ def _walk(top: Path, report: Report) -> Iterator[Path]:
 
 def _check_one(path: Path, report: Report, level: Level | None = None) -> None:
     with suppress(OSError):  # it was removed meanwhile
-        mode = path.lstat().st_mode
-        if stat.S_ISLNK(mode):
+        status = path.lstat()
+        if stat.S_ISLNK(mode := status.st_mode):
             return
         report.count("file")
         shared = stat.S_ISSOCK(mode) and path.name.endswith("-ro")
-        if not (excess := mode & _OTHERS & ~(_GROUP_USE if shared else 0)):
+        # Kubernetes mounts keys as files of root, which the process reads through its group.
+        mounted = level is not None and stat.S_ISREG(mode) and status.st_uid != os.getuid()
+        allowed = _GROUP_USE if shared else stat.S_IRGRP if mounted else 0
+        if not (excess := mode & _OTHERS & ~allowed):
             return
         wanted = 0o700 if stat.S_ISDIR(mode) else 0o660 if shared else 0o600
         secret = _secret_in(path, mode)

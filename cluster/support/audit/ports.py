@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
@@ -21,6 +22,9 @@ CHECK = "ports"
 #: Ports on which each worker of Ray, and its driver, take calls of Ray. The system chooses them.
 _OF_A_WORKER = 1
 _ALL = 1 << 16
+
+#: Command lines of Ray's own programs.
+_OF_RAY = re.compile(r"^ray-|/ray/(?:_private|autoscaler|core|dashboard)/")
 
 
 class Process(NamedTuple):
@@ -45,15 +49,17 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
     if unread:
         report.unchecked.append(f"ports of {', '.join(unread)}: /proc does not show their sockets")
     if state.tls:
-        report.unchecked.append(f"other machines of {state.datacenter}: run 'fusion audit' on each")
+        hint = "; run 'fusion audit' on each" if state.supervisor else ""
+        report.unchecked.append(f"the other machines of {state.datacenter}{hint}")
 
 
 def judge(state: RunState, process: Process, listeners: Sequence[Listener], report: Report) -> None:
     """Report those of the ``listeners`` of a process that are open to others, or not known."""
     own, secure = _known_ports(state)
     ray_ports = process.ray_ports
-    # Ray's ports have the address of their node; so those on loopback are the likelier ones.
-    for each in sorted(listeners, key=lambda it: (not it.address.is_loopback, -it.port)):
+    several = bool(state.tls)
+    # The likeliest port of Ray comes first: a high one, on loopback if there is one machine.
+    for each in sorted(listeners, key=lambda it: (it.address.is_loopback == several, -it.port)):
         if each.protocol == "udp" and each.port >= ephemeral_start():
             continue  # a sender, such as that of syslog
         report.count("port")
@@ -115,5 +121,5 @@ def _processes(state: RunState) -> list[Process]:
         if each.command.startswith("ray::") or name == LAUNCHER:
             found.append(Process(name, each.pid, _OF_A_WORKER))
         else:
-            found.append(Process(name, each.pid, _ALL if "/ray/" in each.command else 0))
+            found.append(Process(name, each.pid, _ALL if _OF_RAY.search(each.command) else 0))
     return found

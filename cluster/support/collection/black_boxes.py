@@ -24,6 +24,9 @@ _LAST_S = 3.0
 #: A box that ends this long before the others belongs to a host that no longer runs.
 _BEHIND_S = 3.0
 
+#: Shorter pauses of hosts are usual on a busy machine.
+_HANG_S = 3.0
+
 
 def read_black_boxes(run: Path, database: Path | None, folder: Folder) -> list[BlackBoxCopy]:
     """Return the boxes in the folder of a run, and those in the ``database`` of its VRM."""
@@ -55,6 +58,9 @@ def write_black_boxes(
             continue
         entries += _entries(box)
         ended = journal.until_s < newest_s - _BEHIND_S * period.speed
+        if ended and box.HasField("journal"):
+            last = f"black box of {box.host}: the last row of incarnation {box.incarnation}"
+            entries.append(Entry(journal.until_s, Topic.WARNING, last))
         incident = ended or box.HasField("loss") or journal.pauses or journal.events
         whole = bool(incident) or len(boxes) <= _MOST_WHOLE
         shortened += not whole
@@ -83,8 +89,10 @@ def _write(box: BlackBoxCopy, last_s: float, folder: Folder) -> None:
 def _entries(box: BlackBoxCopy) -> Iterator[Entry]:
     source = f"black box of {box.host}"
     for pause in box.journal.pauses:
-        hang = f"{source}: the host hung for {pause.until_s - pause.from_s:.1f} s"
-        yield Entry(pause.from_s, Topic.FAULT, hang, pause.until_s)
+        lasted_s = pause.until_s - pause.from_s
+        hang = f"{source}: the host hung for {lasted_s:.1f} s"
+        topic = Topic.FAULT if lasted_s >= _HANG_S else Topic.WARNING
+        yield Entry(pause.from_s, topic, hang, pause.until_s)
     for event in box.journal.events:
         if event.traceback:
             error = event.traceback.strip().rpartition("\n")[2]

@@ -6,6 +6,7 @@ import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from cluster.parties import PARTIES
 from cluster.run_credentials import fingerprints_of, secrets_of
@@ -16,17 +17,18 @@ from cluster.support.collection.datacenter import (
     urls_in,
     write_datacenter,
 )
+from cluster.support.collection.entries import Entry
 from cluster.support.collection.environment import environment_of
 from cluster.support.collection.faults import collect_faults
-from cluster.support.collection.folder import PARTS, Folder, archive_of, packed
+from cluster.support.collection.folder import BLACK_BOXES, PARTS, Folder, archive_of, packed
 from cluster.support.collection.gaps import gap_entries
 from cluster.support.collection.history import history_entries
 from cluster.support.collection.logs import collect_logs
 from cluster.support.collection.parties import Answers, ask_parties
-from cluster.support.collection.period import period_of
+from cluster.support.collection.period import Period, period_of
 from cluster.support.collection.places import note_absent_files
 from cluster.support.collection.redaction import Redaction, secrets_in_url, secrets_in_variables
-from cluster.support.collection.state import collect_state
+from cluster.support.collection.state import Records, collect_state
 from cluster.support.collection.summary import missing_text, summary_text
 from cluster.support.runs import Run
 
@@ -53,30 +55,21 @@ def collect(
     period = period_of(run, datacenter, last_s)
     with packed(target) as path:
         folder = Folder(path, _redaction(run), parts)
-        if run.damage:
-            folder.miss("all parties", f"their addresses are not known: {run.damage}")
         if absence:
             folder.miss(NAME, absence)
         else:
             write_datacenter(datacenter, folder)
-        entries = collect_faults(run, period, folder)
-        entries += collect_logs(run, period, folder, _names(run))
         records = collect_state(run, period, folder)
-        entries += history_entries(records.vrm)
-        if records.attempts is not None:
-            entries += gap_entries(records.attempts, datacenter)
+        entries = _read_history(run, period, folder, datacenter, records)
         boxes = read_black_boxes(run.folder, records.vrm_file, folder)
-        hosts = [host["name"] for host in datacenter.get("hosts", ())]
         arrays = [array["name"] for array in datacenter.get("arrays", ())] or records.arrays
         note_absent_files(run, arrays, records.roles, folder)
 
-        answers = Answers()
-        if run.state is not None and run.running:
-            answers = ask_parties(run.state, arrays, folder)
-        elif not run.damage:  # their ports may belong to another datacenter by now
-            folder.miss("answers of the parties", "none of them runs any more")
+        answers = _ask(run, arrays, folder)
 
-        entries += write_black_boxes([*boxes, *answers.boxes], hosts, period, folder)
+        hosts = [host["name"] for host in datacenter.get("hosts", ())]
+        with folder.attempt(f"{BLACK_BOXES}/"):
+            entries += write_black_boxes([*boxes, *answers.boxes], hosts, period, folder)
         _note_empty_parts(folder)
         environment = environment_of(run, period, folder.parts) | {"state_from": records.nodes}
         folder.write_document("environment.json", environment)
@@ -84,6 +77,32 @@ def collect(
         folder.write_text("missing.md", missing_text(folder.missing, folder.clean))
     missing = [(folder.clean(what), folder.clean(why)) for what, why in folder.missing]
     return Collection(target, archive_of(target), [*dict.fromkeys(missing)], [*answers.silent])
+
+
+def _read_history(
+    run: Run, period: Period, folder: Folder, datacenter: dict[str, Any], records: Records
+) -> list[Entry]:
+    """Write faults and logs; return their entries with those of the ``records``."""
+    entries = [*collect_faults(run, period, folder), *history_entries(records.vrm)]
+    stored = {str(row.get("message")) for row in records.vrm.get("events", ())} - {""}
+    logged = collect_logs(run, period, folder, _names(run))
+    entries += [entry for entry in logged if entry.event not in stored]
+    if records.attempts is not None:
+        with folder.attempt("gaps of clients"):
+            entries += gap_entries(records.attempts, datacenter)
+    return entries
+
+
+def _ask(run: Run, arrays: Sequence[str], folder: Folder) -> Answers:
+    what = "answers of the parties"
+    if run.state is not None and run.running:
+        with folder.attempt(what):
+            return ask_parties(run.state, arrays, folder)
+    elif run.damage:
+        folder.miss(what, f"their addresses are not known: {run.damage}")
+    else:  # their ports may belong to another datacenter by now
+        folder.miss(what, "this machine has no process of the run on record that still runs")
+    return Answers()
 
 
 def _redaction(run: Run) -> Redaction:

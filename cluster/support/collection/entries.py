@@ -26,3 +26,4 @@ class Entry(NamedTuple):
     topic: Topic
     text: str
     until_s: float | None = None
+    event: str = ""  # message of the event that a line of a log repeats

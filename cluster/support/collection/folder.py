@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from cluster.live.run.permissions import create_private
-from cluster.output_files import reported
+from cluster.output_files import Unwritten, reported
 from cluster.support.collection.redaction import Redaction
 from fusion.errors import Refused
 
@@ -37,6 +37,16 @@ class Folder:
 
     def miss(self, what: str, why: object) -> None:
         self.missing.append((what, getattr(why, "strerror", None) or str(why)))
+
+    @contextmanager
+    def attempt(self, what: str) -> Iterator[None]:
+        """Go on after any error in the block: files can be damaged in ways that nobody expects."""
+        try:
+            yield
+        except Unwritten:
+            raise
+        except Exception as error:
+            self.miss(what, f"cannot be read completely ({type(error).__name__}: {error})")
 
     def clean(self, text: str) -> str:
         """Return ``text`` without secrets."""

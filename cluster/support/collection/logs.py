@@ -53,8 +53,9 @@ def collect_logs(run: Run, period: Period, folder: Folder, names: Collection[str
 
 def _copy_ray_errors(ray: Path, period: Period, folder: Folder) -> Iterator[Entry]:
     """Copy what crashed processes wrote past their logs."""
+    folders = [*ray.glob("*/session_latest/logs"), ray / "session_latest" / "logs"]
     for pattern in included.RAY_OUTPUTS:
-        for file in sorted(ray.glob(f"session_latest/logs/{pattern}")):
+        for file in sorted(file for logs in folders for file in logs.glob(pattern)):
             name = f"{LOGS}/ray/{file.name}"
             try:
                 # Ray begins each file with lines such as ":job_id:01000000".
@@ -138,8 +139,10 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
                 yield Entry(at_s, Topic.RESTART, f"the process of {process} starts again")
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):
             details = " ".join(f"{key}={line[key]!r}" for key in line if key not in _COMMON)
-            parts = (_OWN_CLOCK.sub("", event), details, _exception(line.get("exception")))
-            yield Entry(at_s, topic, f"{process}: {'; '.join(filter(None, parts))}")
+            event = _OWN_CLOCK.sub("", event)
+            parts = (event, details, _exception(line.get("exception")))
+            text = f"{process}: {'; '.join(filter(None, parts))}"
+            yield Entry(at_s, topic, text, event=event if "kind" in line else "")
 
 
 def _exception(stacks: Any) -> str:

@@ -24,6 +24,7 @@ def document_of(message: Message) -> dict[str, Any]:
         if field.name in included.LEFT_OUT_TEXTS:
             found[field.name] = REMOVED
         elif isinstance(value, Mapping):
+            assert field.message_type is not None
             inner = field.message_type.fields_by_name["value"]
             found[field.name] = {str(key): _value(inner, item) for key, item in value.items()}
         elif isinstance(value, Message | str | bytes | int | float):

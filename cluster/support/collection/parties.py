@@ -72,9 +72,9 @@ def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Ans
     for host in answers.documents.get(BMC, {}).get("hosts", ()):
         if host in answers.silent:
             answers.silent[host] += "; power control has it as switched off"
-    for process in (state.launcher, *state.programs):
-        if not alive(process) or stopped(process):
-            answers.silent[process.what] = _process_state(state, process.what)
+    for each in (state.launcher, *state.programs):
+        if not alive(each) or stopped(each):
+            answers.silent[each.what] = _process_state(state, each.what)
     for name, why in answers.silent.items():
         folder.miss(name, why)
     return answers
@@ -103,8 +103,8 @@ async def _ask_all(
             return "was not asked, since the files for TLS are not known here"
         method = method_of(f"/fusion.v1.{_QUESTIONS[kinds[name]]}")
         try:
-            raw = await network.channel(name).unary_unary(method.name)(b"", timeout=PATIENCE_S)
-            return document_of(method.response.FromString(raw))
+            call: Any = network.channel(name).unary_unary(method.name)
+            return document_of(method.response.FromString(await call(b"", timeout=PATIENCE_S)))
         except grpc.aio.AioRpcError as failure:
             older = failure.code() is grpc.StatusCode.UNIMPLEMENTED
             return {} if older else _reason(failure)

@@ -92,7 +92,7 @@ class Redaction:
         texts: dict[str, None] = {}
         _gather(values, texts, set())
         self.learn("\n".join(texts).encode(errors="replace"))
-        every, changed = [*texts], {}
+        every, changed = [*texts], dict[str, str]()
         for first in range(0, len(every), _TEXTS_AT_ONCE):
             if self._is_suspect("\n".join(some := every[first : first + _TEXTS_AT_ONCE])):
                 changed |= {text: new for text in some if (new := self.text(text)) != text}

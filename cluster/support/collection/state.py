@@ -121,15 +121,18 @@ class _Reader:
             if table not in included.LEFT_OUT_TABLES and not table.startswith("sqlite_"):
                 self._folder.miss(place, "not on the list of included tables")
             return
-        rows = self._rows(store, kind, table, place)
+        with self._folder.attempt(place):
+            self._write_rows(self._rows(store, kind, table, place), table, party)
+        if table == "attempts":
+            self.records.attempts = read_attempts(store, self._folder)
+
+    def _write_rows(self, rows: Iterator[Row], table: str, party: str) -> None:
         if party == VRM and table in _KEPT:
             kept = list(rows)
             self.records.vrm.setdefault(table, []).extend(kept)
             rows = iter(kept)
         name = "unanswered" if table == "attempts" else table
         self._folder.write_rows(f"{STATE}/{party}/{name}.jsonl", rows)
-        if table == "attempts":
-            self.records.attempts = read_attempts(store, self._folder)
 
     def _rows(self, store: sqlite3.Connection, kind: str, table: str, place: str) -> Iterator[Row]:
         """Yield the rows up to the first damage, with the included columns that this store has."""

@@ -70,6 +70,8 @@ def _condition(run: Run) -> str:
         return "The datacenter runs."
     if run.recorded:
         return "All processes of the datacenter are dead, and it was not shut down."
+    if run.state is None:
+        return "This machine has no state of the run: it has ended, or was launched elsewhere."
     return "The run has ended."
 
 

@@ -6,7 +6,7 @@ import os
 import socket
 import subprocess
 import sys
-from dataclasses import replace
+from dataclasses import asdict, replace
 from datetime import timedelta
 from ipaddress import ip_address
 from pathlib import Path
@@ -30,6 +30,7 @@ from cluster.support.audit.sockets import Listener, SocketTables, parse
 from fusion.faults.kinds import FaultKind
 from fusion.faults.schedule import Fault
 from tests.cluster.support.conftest import change
+from tests.support.certificates import signed_certificate
 
 
 @pytest.fixture
@@ -150,6 +151,14 @@ def test_bad_certificates_are_found(run, findings, monkeypatch, *, days, name, l
     assert text in found["text"]
 
 
+def test_the_files_for_calls_between_machines_are_checked(state, findings, tmp_path):
+    tls = signed_certificate(tmp_path)  # both are valid for two days
+    Path(tls.key).chmod(0o640)
+    replace(state, tls=asdict(tls)).save()
+    found = [(each["place"], each["text"][:8]) for each in findings()]
+    assert found == [(tls.key, "has mode"), (tls.certificate, "ends on "), (tls.ca, "ends on ")]
+
+
 def test_damaged_files_are_not_taken_for_good_ones(run, state, fusion):
     for name in ("vrm.sqlite", "api/login.json", "api/certificate.pem"):
         (run / name).write_text("damaged" * 100)
@@ -192,6 +201,7 @@ TLS = {"tls": {"key": "k"}, "ray_address": "head:6379"}
         ("192.0.2.1:17000 :::10002", TLS, []),
         ("0.0.0.0:17000 :::10002", TLS, ["high"]),
         ("0.0.0.0:8080 :::10002", TLS, ["high"]),
+        ("127.0.0.1:8080 :::10002", TLS, ["low"]),
     ],
 )
 def test_ports_are_known_and_on_loopback_or_with_tls(places, changes, levels):

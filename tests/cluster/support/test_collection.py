@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import pickle
 import shutil
 import socket
 import sqlite3
+import sys
 import tarfile
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from dataclasses import replace
+from dataclasses import asdict, replace
 from hashlib import sha256
 from pathlib import Path
 from urllib.parse import quote
 
+import grpc
 import pytest
 
 from cluster.datacenter_file import load
@@ -23,10 +27,15 @@ from cluster.live.run.process_table import myself
 from cluster.live.run.processes import remove_leftovers
 from cluster.live.run.run_state import LAST_STATE, read
 from cluster.rpc.v1.accounts_pb2 import User
+from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesServicer, add_BlackBoxesServicer_to_server
 from cluster.rpc.v1.common_pb2 import Label, VmSpec
+from cluster.rpc.v1.storage_pb2 import ListDatastoresReply
+from cluster.rpc.v1.storage_pb2_grpc import StorageArrayServicer, add_StorageArrayServicer_to_server
 from cluster.support.collection import collect, parties, places, summary
 from cluster.vrm.tasks.schema import STEPS
 from tests.cluster.support.conftest import PASSWORD, WEBHOOK, change, log
+from tests.support.certificates import certificate
 
 EVENT = "INSERT INTO events VALUES (NULL, ?, 'error', 'host.faulty', ?, '', '', '', '')"
 
@@ -255,6 +264,53 @@ def test_silent_parties_and_other_machines_are_named(run, collected, monkeypatch
     assert "vrm - does not answer within" in text(folder, "missing.md")
     assert "machine other-machine - it has the logs" in text(folder, "missing.md")
     assert "cna-01: does not answer: no connection; it is on machine" in section(folder, "Now")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs a second address of loopback")
+def test_an_array_on_another_machine_is_asked_with_tls_also_for_boxes(run, collected, tmp_path):
+    class Array(BlackBoxesServicer, StorageArrayServicer):
+        def ReadBlackBoxes(self, request, context):
+            box = {"host": "cna-03", "incarnation": 1, "source": "array", "loss": {"cause": "dead"}}
+            return ReadBlackBoxesReply(copies=[box])
+
+        def ListDatastores(self, request, context):
+            full = {"name": "gold", "capacity_bytes": 1 << 30, "allocated_bytes": 1 << 30}
+            return ListDatastoresReply(datastores=[full])
+
+    tls, server = certificate(tmp_path), grpc.server(ThreadPoolExecutor(2))
+    add_BlackBoxesServicer_to_server(Array(), server)
+    add_StorageArrayServicer_to_server(Array(), server)
+    port = server.add_secure_port("127.0.0.2:0", tls.server_credentials())
+    server.start()
+    try:
+        state = replace(read(run / LAST_STATE), launcher=myself("launcher"), tls=asdict(tls))
+        replace(state, addresses={"san-1": f"127.0.0.2:{port}"}).save()
+        folder = collected()
+    finally:
+        server.stop(None).wait()
+    assert "datastore gold of san-1: 100 %" in section(folder, "Now")
+    assert list(folder.glob("black-boxes/cna-03.1.*.json"))
+
+
+def test_values_of_the_wrong_type_cost_only_their_part(run, collected):
+    change(run / "gateway.sqlite", "UPDATE clients SET number = -number")
+    change(run / "gateway.sqlite", "UPDATE attempts SET client = 70000 WHERE rowid = 1")
+    change(run / "vrm.sqlite", EVENT, "never", b"\xff")
+    change(run / "vrm.sqlite", "UPDATE alarms SET raised_s = 'x', cleared_s = 'y'")
+    change(run / "vrm.sqlite", "UPDATE vms SET spec = x'ffff'")
+    folder = collected()
+    assert "left cna-02" in section(folder, "Restarts")
+    assert "cannot be decoded" in rows(folder, "state/vrm/vms.jsonl")[0]["spec"]
+
+
+def test_a_full_disk_gets_a_sentence_and_leaves_nothing(run, fusion, monkeypatch):
+    def full(*_, **__):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(tarfile, "open", full)
+    result = fusion("collect")
+    assert (result.code, "the disk is full" in " ".join(result.err.split())) == (1, True)
+    assert [path.name for path in Path.cwd().iterdir()] == ["home"]
 
 
 def test_a_flood_hides_no_other_line_and_texts_stay_text(run, collected):
