@@ -330,8 +330,7 @@ class Ledgers:
         memory = self._memories.get((host, vm, index))
         if memory is not None:
             if memory.volume.qos != volume.qos:
-                self.limits.forget(memory)
-                memory.changed.set()
+                memory.changed.set()  # it may wait for its former limits
             memory.volume, memory.ledger.volume_bytes = volume, ledger_end(volume)
 
     # Migration and hibernation
