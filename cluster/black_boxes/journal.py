@@ -6,12 +6,14 @@ import struct
 import zlib
 from collections.abc import Collection, Sequence
 from enum import StrEnum
+from typing import TypeAlias
 
 from google.protobuf.message import DecodeError
 
-from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy
-from cluster.rpc.v1.black_boxes_pb2 import BlackBoxJournal as Journal
+from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy, BlackBoxJournal
 from fusion.errors import InvalidInput
+
+Journal: TypeAlias = BlackBoxJournal
 
 #: Seconds for which a host ran that its file has, and that each renewal has.
 FILE_S, RENEWAL_S = 60.0, 10.0
@@ -47,7 +49,7 @@ def end_of(encoded: bytes) -> float:
     if len(encoded) < _BEGINNING.size:
         return 0.0
     tag, until_s = _BEGINNING.unpack_from(encoded)
-    return until_s if tag == _UNTIL_TAG else 0.0  # type: ignore[no-any-return]
+    return until_s if tag == _UNTIL_TAG else 0.0
 
 
 def copies_in(

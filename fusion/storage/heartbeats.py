@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 
@@ -23,9 +24,20 @@ class HeartbeatRegion:
 
     def touch(self, host: str, incarnation: int, now_s: float, isolated: bool) -> None:
         """Record a heartbeat, unless a later incarnation has sent one."""
-        last = self._last.get(host)
-        if last is None or incarnation >= last[1]:
-            self._last[host] = host, incarnation, now_s, isolated
+        self.touch_all((host,), (incarnation,), now_s, (isolated,))
+
+    def touch_all(
+        self,
+        hosts: Sequence[str],
+        incarnations: Sequence[int],
+        now_s: float,
+        isolated: Sequence[bool],
+    ) -> None:
+        """Do as ``touch`` for the columns of a renewal."""
+        known = self._last
+        for beat in zip(hosts, incarnations, [now_s] * len(hosts), isolated, strict=True):
+            if beat[1] >= known.get(beat[0], beat)[1]:
+                known[beat[0]] = beat
 
     def all(self) -> list[StorageHeartbeat]:
         """Return the heartbeats, in the order of the hosts' first ones."""

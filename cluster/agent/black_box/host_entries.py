@@ -34,7 +34,7 @@ def changed_hosts(before: FleetView, after: FleetView) -> Iterable[int]:
     changed |= moved[1:] != moved[:-1]
     if after.vms.names:
         changed[after.vms.host_row[changed_vms(before, after)]] = True
-    return np.flatnonzero(changed).tolist()  # type: ignore[no-any-return]
+    return np.flatnonzero(changed).tolist()
 
 
 def describe(
