@@ -210,11 +210,8 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
         reply.overloaded = self._guest_loads.overloaded
         reply.nearly_full[:] = nearly_full(self._controller.volumes)
         self._black_boxes.keep(black_box, request, reply)
-        touch = self._controller.heartbeats.touch
-        for host, incarnation, isolated in zip(
-            hosts, request.incarnation, request.isolated, strict=True
-        ):
-            touch(host, incarnation, now_s, isolated)
+        heartbeats = self._controller.heartbeats
+        heartbeats.touch_all(hosts, request.incarnation[:], now_s, request.isolated[:])
         self._counts.count(Operation.RENEW)
         return reply
 
