@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from fusion.storage.load_spec import VolumeQos
+from fusion.storage.load_spec import NO_QOS, VolumeQos
 
 #: Share of a second's limit that a volume may take at once after a pause.
 BURST_S = 0.1
@@ -34,24 +34,32 @@ class EntryPace:
     more.
     """
 
-    __slots__ = ("_since_s", "_written", "free_s")
+    __slots__ = ("_free_s", "_qos", "_since_s", "_written")
 
     def __init__(self, since_s: float) -> None:
-        #: Instant from which the next entry may be written.
-        self.free_s = -math.inf
+        self._free_s = -math.inf
+        self._qos = NO_QOS  # under which the last entries were written
         self._since_s = since_s
         self._written = Written()
+
+    def free_s(self, qos: VolumeQos) -> float:
+        """Return the instant from which the next entry may be written; new limits begin anew."""
+        return self._free_s if qos == self._qos else -math.inf
+
+    def idle(self, now_s: float) -> bool:
+        """Return whether no entry would have to wait."""
+        return self._free_s <= now_s
 
     def admit(self, qos: VolumeQos, sizes: Iterable[int], now_s: float, *, all_: bool) -> int:
         """Count the first of the entries of these ``sizes``, and those after it that may be written
         now, or ``all_``; return their number.
         """
-        self.free_s = max(self.free_s, now_s - BURST_S)
+        self._free_s, self._qos = max(self.free_s(qos), now_s - BURST_S), qos
         count = total_bytes = 0
         for size_bytes in sizes:
-            if count and self.free_s > now_s and not all_:
+            if count and self._free_s > now_s and not all_:
                 break
-            self.free_s += cost_s(qos, size_bytes)
+            self._free_s += cost_s(qos, size_bytes)
             count, total_bytes = count + 1, total_bytes + size_bytes
         self._written = Written(
             self._written.writes + count, self._written.size_bytes + total_bytes

@@ -71,7 +71,7 @@ def on_host(
         one, other = ours.get(index), theirs.get(index)
         volume = id_of(vm_number, index, one or theirs[index])
         if one is None or other is None or one.attachment != other.attachment:
-            texts = (_attached(index, each and each.attachment) for each in (one, other))
+            texts = (_attached(index, each.attachment if each else None) for each in (one, other))
             yield Difference(vm_number, volume, "attachment", *texts)
             continue
         if one.size_bytes != other.size_bytes:

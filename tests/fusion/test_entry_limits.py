@@ -31,7 +31,7 @@ def test_entries_never_get_ahead_of_the_limits(batches: list[tuple[float, list[i
     qos, pace = VolumeQos(write_iops=50.0, total_bytes_s=1e6), EntryPace(0.0)
     now_s = used_s = 0.0
     for pause_s, sizes in batches:
-        now_s = max(now_s + pause_s, pace.free_s)
+        now_s = max(now_s + pause_s, pace.free_s(qos))
         count = pace.admit(qos, sizes, now_s, all_=False)
         used_s += sum(cost_s(qos, size) for size in sizes[:count])
         assert count >= 1 and used_s - cost_s(qos, sizes[count - 1]) <= now_s + BURST_S + 1e-9

@@ -11,6 +11,7 @@ from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.simulated.chaos import FaultRunner
 from cluster.vrm.volumes.audit_clients import AuditHosts
 from cluster.vrm.volumes.corrections import VolumeCorrections
+from fusion.fault_tolerance.settings import PairSettings
 from fusion.faults.kinds import FaultKind
 from fusion.faults.schedule import Fault
 from fusion.storage.load_spec import VolumeQos
@@ -111,3 +112,14 @@ def test_the_invariant_detects_a_vrm_that_ignores_digests() -> None:
     with ignoring, site(LIMITED) as there:
         lose_limits(there)
         assert {each.invariant for each in there.finish(settled=True)} == {"6 (limits of volumes)"}
+
+
+def test_the_limits_of_a_protected_vm_are_restored() -> None:
+    db, other = LIMITED.vms
+    protected = replace(db, spec=replace(db.spec, fault_tolerance=PairSettings()))
+    with site(replace(LIMITED, vms=(protected, other))) as there:
+        facts, operator = there.world.vrm_facts, Operator(there)
+        assert facts is not None
+        there.until(lambda: any(pair.vm.protected for pair in facts.pairs()), "the standby")
+        lose_limits(there)
+        assert operator.served(SECOND) == 1000.0 and len(operator.corrections()) == 1

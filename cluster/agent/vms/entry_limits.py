@@ -32,7 +32,7 @@ class EntryLimits:
     def free_s(self, memory: LedgerMemory) -> float:
         """Return the instant from which the next entry may be written."""
         pace = self._paces.get(memory.volume.array, {}).get(_key(memory)) if self._paces else None
-        return -math.inf if pace is None else pace.free_s
+        return -math.inf if pace is None else pace.free_s(memory.volume.qos)
 
     def backlog_s(self, memory: LedgerMemory) -> float:
         """Return about the time that the limits need for the pending entries."""
@@ -53,10 +53,6 @@ class EntryLimits:
         sizes = (block.size_bytes for block in blocks)
         return blocks[: pace.admit(memory.volume.qos, sizes, now_s, all_=all_)]
 
-    def forget(self, memory: LedgerMemory) -> None:
-        """Begin anew for a ledger whose volume gets other limits."""
-        self._paces.get(memory.volume.array, {}).pop(_key(memory), None)
-
     def rates(self, array: str) -> list[tuple[str, int, int, Written]]:
         """Return the entries per second on ``array`` since the last call, each after its key."""
         now_s = self._asked_s[array] = self._clock.now()
@@ -65,7 +61,7 @@ class EntryLimits:
             written = pace.take_rate(now_s)
             if written.writes:
                 found.append((*key, written))
-            elif pace.free_s <= now_s:
+            elif pace.idle(now_s):
                 del paces[key]
         return found
 

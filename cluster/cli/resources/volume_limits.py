@@ -55,13 +55,13 @@ def limit_volume(
 ) -> None:
     """Replace the load limits of a volume, also while its VM runs; without options, it has none."""
     qos = common_pb2.VolumeQos(
-        read_iops=read_iops,
-        write_iops=write_iops,
-        total_iops=total_iops,
-        read_bytes_s=_rate(read_rate, "--read-rate"),
-        write_bytes_s=_rate(write_rate, "--write-rate"),
-        total_bytes_s=_rate(total_rate, "--total-rate"),
-        weight=weight,
+        read_iops=read_iops or 0.0,
+        write_iops=write_iops or 0.0,
+        total_iops=total_iops or 0.0,
+        read_bytes_s=_rate(read_rate, "--read-rate") or 0.0,
+        write_bytes_s=_rate(write_rate, "--write-rate") or 0.0,
+        total_bytes_s=_rate(total_rate, "--total-rate") or 0.0,
+        weight=weight or 0.0,
     )
     order = pb.LimitVolumeOrder(volume=volume, qos=qos)
     submit_order(lambda stub: stub.LimitVolume, volume, order, "has other load limits", options)
@@ -94,7 +94,7 @@ def load_volume(
     On a first volume it takes the place of the load of the VM.
     """
     load = _load(iops, rate, reads, profile)
-    order = pb.LoadVolumeOrder(volume=volume, disk=load and disk_to_message(load))
+    order = pb.LoadVolumeOrder(volume=volume, disk=disk_to_message(load) if load else None)
     submit_order(lambda stub: stub.LoadVolume, volume, order, "has another disk load", options)
 
 

@@ -20,12 +20,20 @@ class SwapFilesKept(Invariant):
 
     name = "3 (swap files)"
 
+    def __init__(self) -> None:
+        self._checked: object = None  # the inventory and the files at the last check
+
     def applies(self, datacenter: Datacenter) -> bool:
         return any(cluster.memory_overcommit for cluster in datacenter.clusters)
 
     def check(self, scene: Scene, report: Report) -> None:
         if not scene.regular or scene.facts is None or not scene.vrm_up or not _all_up(scene):
             return
+        files = [dict(role.swap_files) for role in scene.world.arrays.values()]
+        state = scene.facts.generation, scene.facts.revision, files
+        if state == self._checked:
+            return
+        self._checked = state
         largest: dict[int, int] = {}
         for _, number, file in _files(scene):
             largest[number] = max(largest.get(number, 0), file.size_bytes)

@@ -41,7 +41,7 @@ class DiskSpace:
 
         Its swap file of ``swap_bytes`` is beside the first of them.
         """
-        before, placed = (self._free.copy(), self._provisioned.copy()), []
+        before, placed = (self._free.copy(), self._provisioned.copy()), list[VolumeSpec]()
         for volume in volumes:
             swap = 0 if placed else swap_bytes
             needed = swap + (0 if volume.thin else volume.size_bytes)
