@@ -9,7 +9,7 @@ from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.vrm.alarms.alarm_log import AlarmLog
 from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LinkCut
+from fusion.faults.parameters import DatastoreFill, LinkCut
 from tests.support.examples import long
 from tests.support.guest_clusters import VM, cluster_trial, clustered, datacenter_of, formed
 from tests.support.trial import seeds_from
@@ -334,6 +334,27 @@ def test_entries_wait_for_the_limits_of_the_volume_and_signs_do_not():
         since = facts.position
         there.site.wait(10.0)
         assert len([*facts.acknowledged(since)]) == pytest.approx(20, abs=2)
+        assert there.clusters()[0].takeovers == 0
+
+
+def test_a_member_without_the_volume_is_down_until_it_has_it_again():
+    with formed(clustered()) as there:
+        volumes, which = VolumesStub(there.site.channel), {"volume": "orders", "vm": "db-2"}
+        there.site.order(lambda: volumes.DetachVolume(volumes_pb2.DetachVolumeOrder(**which)))
+        assert there.roles() == {"db-1": "active", "db-2": "down"}
+        there.site.order(lambda: volumes.AttachVolume(volumes_pb2.AttachVolumeOrder(**which)))
+        there.check_recovered()
+        assert there.switch().takeovers == 1
+        assert there.waited_s() < NO_WAIT_S
+
+
+@pytest.mark.parametrize("mode", MODES)
+def test_nobody_takes_over_because_the_datastore_is_full(mode):
+    with formed(clustered(mode)) as there:
+        there.strike(FaultKind.FULL_DATASTORE, 10.0, "ds-1", parameters=DatastoreFill())
+        there.site.wait(13.0)
+        assert there.waited_s() == pytest.approx(10.0, abs=1.0)
+        there.check_recovered()
         assert there.clusters()[0].takeovers == 0
 
 
