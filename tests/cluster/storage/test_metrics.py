@@ -70,6 +70,7 @@ def test_a_scrape_shows_space_work_and_refusals() -> None:
                 "snapshot": 0,
                 "clone": 0,
                 "attach": 0,
+                "reserve": 0,
             }
             assert found["fusion_array_service_seconds_count{}"] == 2
             assert 0.0 < found["fusion_array_service_seconds_sum{}"] < 0.1
