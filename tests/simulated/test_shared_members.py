@@ -13,11 +13,15 @@ from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
 from cluster.rpc.v1.snapshots_pb2 import SnapshotOrder
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
+from cluster.rpc.v1.volume_audit_pb2 import AuditVolumesQuery
+from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from fusion.policy.hibernation_plan import HibernationPlan
 from fusion.spec import GIB, Constant, VolumeSpec
+from fusion.storage.reservations import Action, ReservationCommand, ReservationType
 from fusion.volume_id import VolumeId
+from tests.support.ha_world import PAUSED
 from tests.support.paired_sites import GROUP, paired_sites
-from tests.support.shared_site import SHARED, Sharing, sharing, sharing_datacenter
+from tests.support.shared_site import ARRAY, SHARED, Sharing, sharing, sharing_datacenter
 from tests.support.site import RUNNING
 
 
@@ -97,7 +101,7 @@ def test_a_shared_volume_is_never_a_first_one_and_wrong_orders_change_nothing() 
 def test_the_volume_grows_moves_and_is_copied_while_its_vms_write() -> None:
     with sharing() as shared:
         there = shared.there
-        shared.reserve(None)
+        shared.reserve()
         shared.change("HibernateVm", "b")
         shared.done("Resize", size_bytes=2 * GIB)
         shared.change("WakeVm", "b")
@@ -105,6 +109,10 @@ def test_the_volume_grows_moves_and_is_copied_while_its_vms_write() -> None:
         shared.done("Limit", qos=common_pb2.VolumeQos(write_iops=100.0))
         there_now = {(it.size_bytes, it.datastore, it.qos.write_iops) for it in on_hosts(shared)}
         assert (there_now, len(on_hosts(shared))) == ({(2 * GIB, "ds-3", 100.0)}, 2)
+        audit = shared.call(
+            lambda: VolumeAuditStub(there.channel).AuditVolumes(AuditVolumesQuery())
+        )
+        assert (audit.volumes, list(audit.differences)) == (3, [])
         snapshot = volumes_pb2.VolumeSnapshotOrder(volume=SHARED, name="then")
         there.order(lambda: shared.volumes.CreateVolumeSnapshot(snapshot))
         assert shared.writers() == {"a"}
@@ -129,6 +137,28 @@ def test_without_vms_the_volume_moves_to_another_array_and_stays_shared() -> Non
             for vm in ("a", "b"):
                 shared.done("Attach", vm=vm)
             assert shared.writers() == {"a", "b"}
+        shared.check()
+
+
+def test_a_member_keeps_its_reservation_while_its_first_volume_moves_to_that_array() -> None:
+    with sharing() as shared:
+        shared.reserve()
+        for datastore in ("ds-2", "ds-1"):
+            shared.done("Migrate", volume=str(VolumeId(shared.number("a"))), datastore=datastore)
+            assert shared.writers() == {"a"}
+        shared.check()
+
+
+def test_a_vm_that_waits_for_room_runs_on_once_its_write_is_a_conflict() -> None:
+    with sharing() as shared:
+        there, array = shared.there, shared.there.world.arrays[ARRAY]
+        array.fill("ds-2", 100.0)
+        there.until(lambda: there.vms()["b"].state == PAUSED, "b to be frozen")
+        for command in (Action.REGISTER, 1), (Action.RESERVE, 0, ReservationType.WRITE_EXCLUSIVE):
+            shared.command(ReservationCommand(*command), **shared.sender("a"))
+        array.fill("ds-2", 0.0)
+        there.settle()
+        assert shared.writers() == {"a"}
         shared.check()
 
 
