@@ -5,6 +5,7 @@ Two whole runs differ by more than the 1 % in question, so the work for black bo
 
 from __future__ import annotations
 
+import cProfile
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -16,6 +17,7 @@ from typing import Any
 import pytest
 
 import cluster
+from cluster.agent.black_box import build
 from cluster.agent.black_box.recorder import Recorder
 from cluster.datacenter_file import load
 from cluster.rpc.v1.storage_pb2 import RenewRequest
@@ -108,3 +110,19 @@ def test_an_hour(hosts_per_actor: int, span_s: float) -> None:
         f"an hour takes {hour_s:.0f} s, and black boxes add {share:.2%} ({parts}), "
         f"required {REQUIRED:.0%}: ratio {share / REQUIRED:.2f}"
     )
+
+
+def test_calls_with_and_without() -> None:
+    """Count calls of functions, which is exact, in a minute after the launch."""
+
+    def calls() -> int:
+        with SimulatedWorld(thousand(250), 1) as world:
+            world.launch()
+            world.run_until(LAUNCH_S)
+            with cProfile.Profile() as profile:
+                world.run_until(LAUNCH_S + 60.0)
+        return sum(entry.callcount for entry in profile.getstats())
+
+    with replaced(build, "build", lambda _: lambda *_, **__: None):
+        without = calls()
+    print(f"\n{without:,} calls without black boxes, {calls() / without - 1:+.2%} with them")
