@@ -10,9 +10,11 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
-from fusion.clones import some_of
 
 _FIELDS = ("party", "vm", "volume", "aspect", "stored", "found")
+
+#: Most changing VMs and volumes that are named; JSON has all.
+_NAMED = 5
 
 
 def audit_volumes(datacenter: DatacenterName = None, json: Json = False) -> None:
@@ -58,7 +60,9 @@ def _show(answer: pb.AuditVolumesAnswer) -> None:
     for each in answer.silent:
         print(f"Not compared with {each.party}: {each.reason}.")
     if answer.changing:
-        print(f"Left out, since a change is under way: {some_of(answer.changing)}.")
+        more = len(answer.changing) - _NAMED
+        names = ", ".join(answer.changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
+        print(f"Left out, since a change is under way: {names}.")
     print(
         f"{_count(answer.volumes, 'volume')} compared with {_count(answer.arrays, 'array')} and "
         f"{_count(answer.hosts, 'host')}: {_count(len(found), 'difference')}."
