@@ -17,7 +17,7 @@ from cluster.support.collection.datacenter import (
     urls_in,
     write_datacenter,
 )
-from cluster.support.collection.entries import Entry
+from cluster.support.collection.entries import Entry, without_clock
 from cluster.support.collection.environment import environment_of
 from cluster.support.collection.faults import collect_faults
 from cluster.support.collection.folder import BLACK_BOXES, PARTS, Folder, archive_of, packed
@@ -84,7 +84,8 @@ def _read_history(
 ) -> list[Entry]:
     """Write faults and logs; return their entries with those of the ``records``."""
     entries = [*collect_faults(run, period, folder), *history_entries(records.vrm)]
-    stored = {str(row.get("message")) for row in records.vrm.get("events", ())} - {""}
+    events = records.vrm.get("events", ())
+    stored = {without_clock(str(row.get("message"))) for row in events} - {""}
     logged = collect_logs(run, period, folder, _names(run))
     entries += [entry for entry in logged if entry.event not in stored]
     if records.attempts is not None:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from enum import Enum
 from typing import NamedTuple
+
+_OWN_CLOCK = re.compile(r" \(at [\d.]+ s of its clock\)")
 
 
 class Topic(Enum):
@@ -27,3 +30,8 @@ class Entry(NamedTuple):
     text: str
     until_s: float | None = None
     event: str = ""  # message of the event that a line of a log repeats
+
+
+def without_clock(message: str) -> str:
+    """Return the message of a host without its own time, so that equal ones are equal."""
+    return _OWN_CLOCK.sub("", message)

@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 
-from cluster.support.collection.entries import Entry, Topic
+from cluster.support.collection.entries import Entry, Topic, without_clock
 from cluster.support.collection.state import Row
 
 #: Events about a role that goes on in another process.
@@ -49,7 +49,7 @@ def _event(row: Row) -> Entry | None:
         topic = Topic.VERDICT
     else:
         return None
-    return Entry(row["time_s"], topic, f"{kind}: {row['message']}")
+    return Entry(row["time_s"], topic, f"{kind}: {without_clock(row['message'])}")
 
 
 def _failover(row: Row) -> Entry:

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.support.collection import included
-from cluster.support.collection.entries import Entry, Topic
+from cluster.support.collection.entries import Entry, Topic, without_clock
 from cluster.support.collection.folder import LOGS, Folder
 from cluster.support.collection.period import Period
 from cluster.support.collection.redaction import REMOVED, without_secret_keys
@@ -29,7 +29,6 @@ _TOPICS = {"warning": Topic.WARNING, "error": Topic.ERROR, "critical": Topic.ERR
 _TRACEBACK = re.compile(
     r"^Traceback \(most recent call last\):\n(?:[ \t].*\n)*(.+)|^(Fatal Python error.*)", re.M
 )
-_OWN_CLOCK = re.compile(r" \(at [\d.]+ s of its clock\)")
 
 
 def collect_logs(run: Run, period: Period, folder: Folder, names: Collection[str]) -> list[Entry]:
@@ -139,7 +138,7 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
                 yield Entry(at_s, Topic.RESTART, f"the process of {process} starts again")
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):
             details = " ".join(f"{key}={line[key]!r}" for key in line if key not in _COMMON)
-            event = _OWN_CLOCK.sub("", event)
+            event = without_clock(event)
             parts = (event, details, _exception(line.get("exception")))
             text = f"{process}: {'; '.join(filter(None, parts))}"
             yield Entry(at_s, topic, text, event=event if "kind" in line else "")

@@ -66,12 +66,13 @@ def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Ans
             continue
         answers.documents[process] = reply
         folder.write_document(f"{STATE}/answers/{process}.json", reply)
-        powered = {host.get("name") for host in reply.get("hosts", ())}
-        lost = [host for host in hosts if host not in powered]
-        answers.silent |= dict.fromkeys(lost, f"has no power; its process {process} answers")
+        if kinds[process] == _HOSTS:
+            powered = {host.get("name") for host in reply.get("hosts", ())}
+            lost = [host for host in hosts if host not in powered]
+            answers.silent |= dict.fromkeys(lost, f"has no power; its process {process} answers")
     for host in answers.documents.get(BMC, {}).get("hosts", ()):
         if host in answers.silent:
-            answers.silent[host] += "; power control has it as switched off"
+            answers.silent[host] += "; power control has it as off"
     for each in (state.launcher, *state.programs):
         if not alive(each) or stopped(each):
             answers.silent[each.what] = _process_state(state, each.what)

@@ -6,7 +6,7 @@ Names and messages stand in blocks of code, one to a line, so that none can beco
 from __future__ import annotations
 
 import math
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -20,6 +20,7 @@ from fusion.units import format_size
 
 #: Lines of a section. Of more, the first and the last stay, and some of each other kind.
 MOST_LINES = 200
+_MOST_EQUAL = 3
 _LONGEST = 500
 _NEARLY_FULL = 0.9
 
@@ -43,7 +44,8 @@ def summary_text(
         f"{period.speed:g}). `missing.md` names what this collection lacks.",
     ]
     if run.running:
-        sections += ["## Now", _block(map(clean, _present(answers)), "All parties answer.")]
+        otherwise = "All parties answer." if answers.documents else "No party could be asked."
+        sections += ["## Now", _block(map(clean, _present(answers)), otherwise)]
     for topic in Topic:
         lines = _lines([each for each in ordered if each.topic is topic], period, clean)
         sections += [f"## {topic.value}", _block(lines)]
@@ -104,10 +106,11 @@ def _by_state(title: str, rows: Iterable[Mapping[str, Any]], usual: Sequence[str
 
 
 def _without_repeats(entries: Sequence[Entry]) -> list[Entry]:
-    """Return the first of equal errors and warnings, with their number."""
+    """Return the entries; of those that occur often, only the first, with their number."""
+    times = Counter((entry.topic, entry.text) for entry in entries)
     equal: dict[object, list[Entry]] = defaultdict(list)
     for number, entry in enumerate(entries):
-        repeats = entry.topic in (Topic.ERROR, Topic.WARNING)
+        repeats = times[entry.topic, entry.text] > _MOST_EQUAL
         equal[(entry.topic, entry.text) if repeats else number].append(entry)
     return [
         first._replace(text=f"{first.text} ({len(more) + 1} times until {more[-1].at_s:.1f} s)")
@@ -133,7 +136,7 @@ def _chosen(entries: Sequence[Entry]) -> Sequence[int]:
         return range(count)
     firsts: dict[str, int] = {}
     for number, entry in enumerate(entries):
-        firsts.setdefault("".join(filter(str.isalpha, entry.text[:60])), number)
+        firsts.setdefault("".join(filter(str.isalpha, entry.text[:120])), number)
     return sorted({*range(third), *[*firsts.values()][: 2 * third], *range(count - third, count)})
 
 

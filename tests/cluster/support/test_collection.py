@@ -27,9 +27,13 @@ from cluster.live.run.process_table import myself
 from cluster.live.run.processes import remove_leftovers
 from cluster.live.run.run_state import LAST_STATE, read
 from cluster.rpc.v1.accounts_pb2 import User
+from cluster.rpc.v1.agent_pb2 import ListHostsReply
+from cluster.rpc.v1.agent_pb2_grpc import AgentServicer, add_AgentServicer_to_server
 from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
 from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesServicer, add_BlackBoxesServicer_to_server
 from cluster.rpc.v1.common_pb2 import Label, VmSpec
+from cluster.rpc.v1.power_pb2 import PowerList
+from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, add_PowerLogServicer_to_server
 from cluster.rpc.v1.storage_pb2 import ListDatastoresReply
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayServicer, add_StorageArrayServicer_to_server
 from cluster.support.collection import collect, parties, places, summary
@@ -292,6 +296,28 @@ def test_an_array_on_another_machine_is_asked_with_tls_also_for_boxes(run, colle
     assert list(folder.glob("black-boxes/cna-03.1.*.json"))
 
 
+def test_hosts_without_power_are_named_also_in_a_process_that_answers(run, collected):
+    class Party(PowerLogServicer, AgentServicer):
+        def ListOff(self, request, context):
+            return PowerList(hosts=["cna-02"])
+
+        def ListHosts(self, request, context):
+            return ListHostsReply(hosts=[{"name": "cna-01"}])
+
+    server = grpc.server(ThreadPoolExecutor(2))
+    add_PowerLogServicer_to_server(Party(), server)
+    add_AgentServicer_to_server(Party(), server)
+    power, hosts = (f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}" for _ in range(2))
+    addresses = {"bmc": power, **dict.fromkeys(("chassis", "cna-01", "cna-02"), hosts)}
+    server.start()
+    try:
+        replace(read(run / LAST_STATE), launcher=myself("launcher"), addresses=addresses).save()
+        now = section(collected(), "Now").strip()
+    finally:
+        server.stop(None).wait()
+    assert now == "cna-02: has no power; its process chassis answers; power control has it as off"
+
+
 def test_values_of_the_wrong_type_cost_only_their_part(run, collected):
     change(run / "gateway.sqlite", "UPDATE clients SET number = -number")
     change(run / "gateway.sqlite", "UPDATE attempts SET client = 70000 WHERE rowid = 1")
@@ -316,9 +342,11 @@ def test_a_full_disk_gets_a_sentence_and_leaves_nothing(run, fusion, monkeypatch
 def test_a_flood_hides_no_other_line_and_texts_stay_text(run, collected):
     for number in range(3 * summary.MOST_LINES):
         log(run, "cna-01", number / 10, f"write {number} failed", level="error")
+        log(run, "cna-02", number / 10, "again", level="error")
     log(run, "cna-01", 30.0, "the cause\n# <b>\x1b[2J", level="error")
     found = section(collected(), "Errors of processes")
     assert "the cause\\n# <b>\\x1b[2J" in found
+    assert "cna-02: again (600 times until 59.9 s)" in found
     assert len(found.splitlines()) <= summary.MOST_LINES
 
 
