@@ -9,7 +9,7 @@ from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.vrm.alarms.alarm_log import AlarmLog
 from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import DatastoreFill, LinkCut
+from fusion.faults.parameters import DatastoreFill, LinkCut, LinkImpairment
 from tests.support.examples import long
 from tests.support.guest_clusters import VM, cluster_trial, clustered, datacenter_of, formed
 from tests.support.trial import seeds_from
@@ -266,6 +266,14 @@ def test_a_switch_takes_no_time():
         assert there.clusters()[0].takeovers == 3
         there.check_recovered()
         assert there.events("guest-cluster.no-standby") == []
+
+
+def test_a_switch_waits_for_a_slow_array():
+    with formed(clustered()) as there:
+        slow = LinkImpairment(peers=(ARRAY,), latency_s=0.05)
+        there.strike(FaultKind.SLOW_LINK, 5.0, there.host("db-2"), parameters=slow)
+        there.site.wait(0.5)
+        assert there.switch().takeovers == 1
 
 
 @pytest.mark.parametrize(

@@ -66,7 +66,7 @@ class Member:
         self._writing = asyncio.Lock()
         self._served = False  # it has reported that it is active, maybe on another host
         self._unused_s = math.inf  # first look at a volume that nobody has used
-        self._switches = 0  # requests to take over that wait
+        self._switches: list[int] = []  # requests to take over, by the takeovers before them
         self._look_s = self._sign_s = self._follow_s = -math.inf  # when each is due
 
     # Requests
@@ -96,7 +96,7 @@ class Member:
         """Preempt the active member, unless there have been more ``takeovers``; return once this
         one is active. Raises ``Refused`` and ``GuestSilent``.
         """
-        self._switches += 1
+        self._switches.append(takeovers)
         self._look_s = -math.inf
         try:
             while self.role is not Role.ACTIVE:
@@ -106,7 +106,7 @@ class Member:
                 self.changed.set()
                 await self._clock.sleep(CHECK_S)
         finally:
-            self._switches -= 1
+            self._switches.remove(takeovers)
 
     async def grant_turn(self, ticket: Ticket) -> bool:
         """Let another member write, after the write under way. Raises ``GuestSilent``."""
@@ -225,7 +225,7 @@ class Member:
 
     def _silent(self) -> Collection[int]:
         """Return the members to be preempted."""
-        if self._switches and not self._cluster.together:
+        if not self._cluster.together and any(each >= self.takeovers for each in self._switches):
             return self._others
         limit_s = (1 - ROUNDING) * self._cluster.silence_s
         silent = [vm for vm in self._others if self._silences.of(vm) >= limit_s]
@@ -267,6 +267,7 @@ class Member:
 
     async def _become_active(self, look: Look) -> None:
         """Write a sign first: once that is confirmed, no earlier write of this VM takes effect."""
+        self.role = Role.JOINING
         before = None if self._cluster.together else look.last_active
         takes_over = before is not None and before.vm != self._vm
         if not self._cluster.together:
