@@ -15,7 +15,7 @@ clients:
 
 faults:
   - {name: power-lost, kind: host_crash, at: 5s, lasts: 30s, targets: {host_of: orders}}
-  - {name: frozen, kind: host_hang, at: 45s, lasts: 8s, targets: {host_of: orders}}
+  - {name: frozen, kind: host_hang, at: 40s, lasts: 18s, targets: {host_of: orders}}
 
 hypotheses:
   - {name: the database answers, that: answered_share of orders >= 100%, when: edge}
