@@ -56,8 +56,6 @@ def test_every_kind_can_be_started_with_its_examples(doubled: SimulatedWorld) ->
         target["physical_switch"] = offer["names"]["physical_switch"][0]
         assert {each["kind"] for each in offer["kinds"]} >= set(FaultKind) - {"node_loss"}
         for kind in offer["kinds"]:
-            if kind["targets"][0] in ("vrm_node", "array_node", "site"):
-                continue  # this datacenter has no standbys and no second site
             values = {key["name"]: key["example"] for key in kind["keys"] if key["first"]}
             document = {"kind": kind["kind"], "targets": [target[kind["targets"][0]]], **values}
             assert (await faults.reach(dict(document)))["hosts"] >= 0
