@@ -131,37 +131,7 @@ class Agent:
         )
         #: Copies of VMs on the hosts of this process, with their leases; read-only.
         self.copies = VmCopies(self._host_group, dated, clock)
-        disk_loads = DiskLoads(endpoint.name, self._host_group)
-        self._renewals = LeaseRenewals(
-            surroundings=surroundings,
-            arrays=arrays,
-            host_group=self._host_group,
-            copies=self.copies,
-            connectivity=connectivity,
-            disk_loads=disk_loads,
-            clock=clock,
-            counters=self.counters,
-        )
-        self._ledgers = Ledgers(
-            host_group=self._host_group,
-            copies=self.copies,
-            arrays=arrays,
-            time_limit_s=surroundings.renewal_s,
-            clock=clock,
-            background=background,
-        )
-        disk_loads.entries.answer_with(self._ledgers.limits.rates)
-        self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
-        self.services.serve(
-            HostReservations(
-                self._requests,
-                host_group=self._host_group,
-                copies=self.copies,
-                arrays=Stubs(network, ArraySharedVolumesStub, Plane.STORAGE),
-                time_limit_s=surroundings.renewal_s,
-                clock=clock,
-            )
-        )
+        disk_loads = self._build_storage(arrays, connectivity)
         if box_files is not None:
             black_box.build(
                 box_files,
@@ -176,10 +146,7 @@ class Agent:
                 tick_s=tick_s,
                 clock=clock,
             )
-        reclaim = MemoryReclaim(self._host_group, self.copies, dated)
-        GuestWatch(self._host_group, self.copies, dated)
-        self._renewals.on_silence.follow(reclaim.note_silence)
-        self._renewals.on_answer.follow(reclaim.note_answer)
+        self._watch_guests(dated)
         self._isolation = IsolationMonitor(
             surroundings=surroundings,
             interval_s=heartbeat_interval_s,
@@ -316,6 +283,49 @@ class Agent:
             network=network,
             counters=self.counters,
         )
+
+    def _build_storage(self, arrays: ArrayStubs, connectivity: Connectivity) -> DiskLoads:
+        """Build leases, ledgers and reservations; return the disk loads that renewals carry."""
+        surroundings, clock = self._surroundings, self._clock
+        disk_loads = DiskLoads(self._endpoint.name, self._host_group)
+        self._renewals = LeaseRenewals(
+            surroundings=surroundings,
+            arrays=arrays,
+            host_group=self._host_group,
+            copies=self.copies,
+            connectivity=connectivity,
+            disk_loads=disk_loads,
+            clock=clock,
+            counters=self.counters,
+        )
+        self._ledgers = Ledgers(
+            host_group=self._host_group,
+            copies=self.copies,
+            arrays=arrays,
+            time_limit_s=surroundings.renewal_s,
+            clock=clock,
+            background=self._background,
+        )
+        disk_loads.entries.answer_with(self._ledgers.limits.rates)
+        self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
+        self.services.serve(
+            HostReservations(
+                self._requests,
+                host_group=self._host_group,
+                copies=self.copies,
+                arrays=Stubs(self._network, ArraySharedVolumesStub, Plane.STORAGE),
+                time_limit_s=surroundings.renewal_s,
+                clock=clock,
+            )
+        )
+        return disk_loads
+
+    def _watch_guests(self, dated: DatedNotices) -> None:
+        """Reclaim the memory of guests, and respond to their faults."""
+        reclaim = MemoryReclaim(self._host_group, self.copies, dated)
+        GuestWatch(self._host_group, self.copies, dated)
+        self._renewals.on_silence.follow(reclaim.note_silence)
+        self._renewals.on_answer.follow(reclaim.note_answer)
 
     @property
     def view(self) -> FleetView:

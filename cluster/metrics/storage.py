@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from prometheus_client.core import (
@@ -74,7 +74,7 @@ class ArrayView:
     busy: int  # channels in use at this instant
     images: tuple[DatastoreImages, ...] = ()
     guests: GuestView = GuestView()
-    shared: SharedView = SharedView()
+    shared: SharedView = field(default_factory=SharedView)
 
 
 class ArrayMetrics(Collector):

@@ -19,19 +19,23 @@ from typing import Any
 
 import pytest
 
+from cluster.cli.main import run
 from cluster.datacenter_file import load
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.run.experiment_book import ExperimentBook
 from cluster.live.run.processes import alive, identify
+from cluster.live.run.run_state import find
 from cluster.observe.alerts import alerts
 from cluster.observe.dashboard import Dashboard, Variable
 from cluster.observe.dashboards import ALL
 from cluster.observe.recordings import recordings
 from cluster.observe.timing import Timing
 from tests.live import planted_grafana
+from tests.support import shared_ray
 from tests.support.live_launch import (
     Launched,
     assert_nothing_is_left,
+    becomes,
     brought_up,
     eventually,
     ports_of,
@@ -70,6 +74,23 @@ clients:
 services:
   - {name: shop, needs: [{any: "web-*"}]}
 """  # noqa: E501 - as people write it
+
+#: Metrics of standbys, sites and shared volumes, and a datacenter that has them.
+OF_DOUBLED = re.compile(r"fusion_(node|site|guest_cluster|array_reservation)_")
+DOUBLED = """\
+datacenter: doubled
+heartbeat: {interval: 1s, misses: 10}
+vrm: {standby: true}
+hosts_per_process: 2
+hosts:
+  - {name: "cna-{:02d}", count: 2, cores: 8, mhz: 2600, memory: 32GiB}
+vms:
+  - {name: "db-{}", count: 2, vcpus: 1, mhz: 2000, memory: 512MiB, boot: 1s}
+  - {name: web, vcpus: 1, mhz: 2000, memory: 512MiB, boot: 1s}
+guest_clusters: [{name: orders, vms: "db-{}", volume: {size: 10GiB}}]
+second_site: {name: spare}
+site_groups: [{name: shop, vms: web, every: 10s}]
+"""
 
 PROCESSES = {"vrm", "san-1", "gateway", "launcher", "cna-01", "cna-02", "cna-03"}
 
@@ -238,7 +259,8 @@ def test_every_query_of_every_panel_has_something_to_show(
         f"{panel.title}: {query.expression}"
         for panel in dashboard.panels()
         for query in panel.queries
-        if not story.prometheus.numbers(
+        if not OF_DOUBLED.search(query.expression)
+        and not story.prometheus.numbers(
             filled(query.expression, values), **({} if panel.instant else over)
         )
     ]
@@ -282,3 +304,21 @@ def test_they_end_with_the_datacenter(up: Launched) -> None:
     assert up.stop(signal.SIGINT) == 0
     assert [one.what for one in watchers if alive(one)] == []
     assert_nothing_is_left(up, last)
+
+
+def test_panels_of_standbys_sites_and_guest_clusters_have_data(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, value in {**shared_ray.variables(), "FUSION_HOME": str(tmp_path / "home")}.items():
+        monkeypatch.setenv(name, value)
+    (tmp_path / "doubled.yaml").write_text(DOUBLED, encoding="utf-8")
+    values = {"datacenter": "doubled", "__rate_interval": "20s"}
+    queries = (query.expression for one in ALL for panel in one.panels() for query in panel.queries)
+    wanted = [filled(query, values) for query in queries if OF_DOUBLED.search(query)]
+    assert wanted
+    try:
+        assert run(["up", str(tmp_path / "doubled.yaml"), "--detach", "--observe"]) == 0
+        prometheus = PrometheusApi(find("doubled").observers["prometheus"])
+        becomes(lambda: [query for query in wanted if not prometheus.numbers(query)], [], 120.0)
+    finally:
+        run(["down", "--if-running"])

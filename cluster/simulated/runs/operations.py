@@ -18,13 +18,13 @@ from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from cluster.simulated.runs import balancing_orders, snapshot_orders, vrm_pair_orders
 from cluster.simulated.runs.clone_orders import CloneOrders
-from cluster.simulated.runs.datastore_orders import DatastoreOrders
+from cluster.simulated.runs.datastore_orders import GROWTH, DatastoreOrders
 from cluster.simulated.runs.disk_load_orders import LIMITING, LOADS, DiskLoadOrders
 from cluster.simulated.runs.fault_tolerance_orders import PAIRS, FaultToleranceOrders
 from cluster.simulated.runs.guest_cluster_orders import SWITCHES, GuestClusterOrders
 from cluster.simulated.runs.hibernation_plan_orders import HibernationPlanOrders
 from cluster.simulated.runs.hot_plug_orders import MEMORY, HotPlugOrders
-from cluster.simulated.runs.move_orders import MoveOrders
+from cluster.simulated.runs.move_orders import MOVES, MoveOrders
 from cluster.simulated.runs.operator_action import OperatorAction, OrdersPart
 from cluster.simulated.runs.shared_orders import WITH_SHARING, SharedOrders
 from cluster.simulated.runs.snapshot_orders import SnapshotOrders
@@ -110,6 +110,7 @@ MIXES: Mapping[str, Mapping[str, int]] = {
     "pairs": PAIRS,
     "sharing": WITH_SHARING,
     "memory": MEMORY,
+    "storage": WITH_SHARING | GROWTH | LIMITING | MOVES | SWITCHES,
 }
 
 #: Time limit of a call in heartbeat intervals, and retries of a call without a response.

@@ -37,8 +37,8 @@ CHANGES = frozenset(
             "VmSnapshots": "CreateSnapshot RestoreSnapshot DeleteSnapshot",
             "VmTransfers": "ImportVm",
             "Volumes": "CreateVolume DeleteVolume AttachVolume DetachVolume ResizeVolume "
-            "LimitVolume LoadVolume CopyVolume MigrateVolume CreateVolumeSnapshot DeleteVolumeSnapshot "
-            "SetVolumeLabels",
+            "LimitVolume LoadVolume CopyVolume MigrateVolume CreateVolumeSnapshot "
+            "DeleteVolumeSnapshot SetVolumeLabels",
             "Vrm": "CreateVm StartVm StopVm RebootVm PauseVm ResumeVm DeleteVm HibernateVm WakeVm "
             "ReconfigureVm SetVmCpu PowerHost EnterMaintenance LeaveMaintenance MigrateVm "
             "CancelTask",

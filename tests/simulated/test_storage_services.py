@@ -1,0 +1,15 @@
+"""All storage services at once, under random faults; ``FUSION_TRIALS`` is the number of seeds."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support.storage_trial import storage_trial
+from tests.support.trial import seeds_from
+
+
+@pytest.mark.parametrize("seed", seeds_from(1, 3))
+def test_no_invariant_is_violated(seed: int) -> None:
+    trial = storage_trial(seed)
+    assert not trial.found, "\n".join([trial.found, *trial.history])
+    assert trial.attempts
