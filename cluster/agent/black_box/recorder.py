@@ -212,6 +212,8 @@ class Recorder:
             recent, older, base = older + recent, b"", 0
         request.black_box, request.black_box_base = journal + recent, base
         request.black_box_older = b"" if base == self._bases[array] else older
+        # Otherwise readers would prefer these 10 s to the minute of an older file.
+        self._files.write(at_once=True)
 
     def journal(self, until_s: float) -> bytes:
         """Return the encoded journal of the last minute for which the process ran."""
