@@ -335,6 +335,7 @@ for _kind, _meaning in (
     ("template.create", "a template could not be created"),
     ("template.deploy", "VMs of a template could not be made"),
     ("volume.create", "a volume could not be created"),
+    ("datastore.create", "a datastore could not be created"),
 ):
     ALARMS.register(_kind, ERROR, _meaning)
 for _kind, _meaning, *_others in (
@@ -357,6 +358,8 @@ for _kind, _meaning, *_others in (
     ("volume.load", "a volume did not get another disk load", "volume.remove"),
     ("volume.copy", "a volume did not get the content of another one", "volume.remove"),
     ("volume.migrate", "a volume could not be moved to another datastore", "volume.remove"),
+    ("datastore.expand", "a datastore could not be expanded", "datastore.delete"),
+    ("datastore.delete", "a datastore could not be deleted"),
     ("datastore.evacuate", "a datastore could not be emptied"),
     ("volume.snapshot-create", "a snapshot of a volume could not be taken", "volume.remove"),
     ("volume.snapshot-delete", "a snapshot of a volume could not be deleted", "volume.remove"),

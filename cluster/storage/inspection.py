@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -46,9 +47,9 @@ class ArrayInspection:
         """Return the numbers of all VMs in this array, and their epochs. Shapes [N]."""
         return self._controller.locks.epochs()
 
-    def disk_loads(self) -> Wanted:
-        """Return the disk loads of guests as their hosts reported them."""
-        return self._load.columns()
+    def disk_loads(self, now_s: float = -math.inf) -> Wanted:
+        """Return the disk loads of guests as their hosts reported them, unless they have ended."""
+        return self._load.columns(now_s)
 
     def follow(self, written: Callable[[Sequence[Write]], None]) -> None:
         """Call ``written`` with all writes as soon as they took effect."""
@@ -72,6 +73,9 @@ class ArrayInspection:
     def shared(self) -> Mapping[VolumeId, SharedVolume]:
         """Return attachments and reservations of the volumes that VMs share, or have shared."""
         return self._controller.shared.volumes.by_id
+
+    def is_shared(self, vm_number: int, index: int) -> bool:
+        return self._controller.shared.volumes.at(vm_number, index) is not None
 
     def attachment_at(self, vm_number: int, index: int) -> int | None:
         """Return the number of the attachment by which a VM has a volume."""

@@ -151,9 +151,13 @@ class ArrayLoad:
             self._served = capacity
         return True
 
-    def columns(self) -> Wanted:
-        """Return what all guests want; safe in any thread."""
-        blocks = [block.wanted for block in list(self._blocks.values())]
+    def columns(self, now_s: float = -math.inf) -> Wanted:
+        """Return what all guests want; safe in any thread.
+
+        Loads are left out that have ended by ``now_s``, and that the next division drops.
+        """
+        known = list(self._blocks.values())
+        blocks = [one.wanted for one in known if not self._divided_s < one.until_s <= now_s]
         return Wanted(*map(joined, zip(*blocks, strict=True))) if blocks else NOTHING
 
 

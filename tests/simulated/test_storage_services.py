@@ -7,8 +7,11 @@ import pytest
 from tests.support.storage_trial import storage_trial
 from tests.support.trial import seeds_from
 
+#: All hosts lose an array that has a disk load; a member hibernates while it writes a sign of life.
+RARE = [262, 294]
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
+
+@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *RARE])
 def test_no_invariant_is_violated(seed: int) -> None:
     trial = storage_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])

@@ -61,13 +61,14 @@ class BlackBoxes(Invariant):
         # The recorder would enter revised copies now, and a check must change nothing.
         if agent is None or host not in agent.powered or agent.copies.revised:
             return
-        journal = agent.services.part(Recorder).journal(scene.now_s)
+        process = scene.world.supply.process(host)
+        assert process is not None
+        now_s = process.clock.now()  # clocks of machines differ
+        journal = agent.services.part(Recorder).journal(now_s)
         boxes = {one.incarnation: one for one in copies_in(journal, (host,), Source.HOST)}
         box = boxes.get(agent.powered[host])
         wrong = (
-            ["no row"]
-            if box is None
-            else [*_differences(row_at(box.journal, scene.now_s), host, agent)]
+            ["no row"] if box is None else [*_differences(row_at(box.journal, now_s), host, agent)]
         )
         if wrong:
             report(host, text=f"the black box of {host} has {wrong[0]}")

@@ -14,7 +14,8 @@ from fusion.vm import vm_id
 class RestingVolumes(Invariant):
     """No array takes a write for a VM from before its valid memory image.
 
-    The guest would resume with volumes of a later instant than its memory.
+    The guest would resume with volumes of a later instant than its memory. That is expected of a
+    shared volume, to which other VMs write meanwhile.
     """
 
     name = "7 (resting volumes)"
@@ -46,5 +47,6 @@ class RestingVolumes(Invariant):
         if not self._epochs:
             return
         for write in writes:
-            if write.epoch < self._epochs.get(write.vm_number, 0):
+            late = write.epoch < self._epochs.get(write.vm_number, 0)
+            if late and not self._facts[array].is_shared(write.vm_number, write.volume):
                 self._late[write.vm_number, array] = write.epoch
