@@ -10,7 +10,7 @@ from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import FusionError
-from fusion.faults.kinds import FaultKind, FaultSort, PartyRole
+from fusion.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.faults.schedule import Fault
 
 
@@ -33,15 +33,6 @@ _HANGS = (
     FaultKind.GATEWAY_HANG,
     FaultKind.VRM_NODE_HANG,
     FaultKind.ARRAY_NODE_HANG,
-)
-_CRASHES = (
-    FaultKind.VRM_CRASH,
-    FaultKind.ARRAY_CRASH,
-    FaultKind.GATEWAY_CRASH,
-    FaultKind.VRM_NODE_CRASH,
-    FaultKind.VRM_NODE_LOSS,
-    FaultKind.ARRAY_NODE_CRASH,
-    FaultKind.ARRAY_NODE_LOSS,
 )
 
 
@@ -108,7 +99,7 @@ class SimulatedInjector:
             return any(map(_hangs, pair.processes.values())) if kind in _HANGS else not pair.all_up
         if kind in _HANGS:
             return _hangs(self._process(kind, target))
-        if kind in _CRASHES:
+        if kind in ROLE_CRASHES:
             process = self._process(kind, target)
             return process is None or not process.alive
         match kind:

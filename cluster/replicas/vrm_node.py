@@ -1,4 +1,4 @@
-"""What a node of a VRM with a standby has of its own: names and database."""
+"""Parts of a node that belong to a VRM with a standby: names and database."""
 
 from __future__ import annotations
 

@@ -522,3 +522,14 @@ PLANNED_KINDS = tuple(kind for kind in FaultKind if kind.spec.in_plans)
 
 #: The kinds that strike each VM once, and end the work of its guest.
 GUEST_BREAKDOWNS = (FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG)
+
+#: The kinds that kill the process of a VRM, an array or the gateway, which starts again afterwards.
+ROLE_CRASHES = (
+    FaultKind.VRM_CRASH,
+    FaultKind.ARRAY_CRASH,
+    FaultKind.GATEWAY_CRASH,
+    FaultKind.VRM_NODE_CRASH,
+    FaultKind.VRM_NODE_LOSS,
+    FaultKind.ARRAY_NODE_CRASH,
+    FaultKind.ARRAY_NODE_LOSS,
+)

@@ -13,7 +13,7 @@ from cluster.black_boxes.run_folder import FOLDER
 from cluster.live.network.clock import LiveClock
 from tests.support.live_launch import brought_up, eventually, power
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.long]
 
 FILE = """
 datacenter: boxes

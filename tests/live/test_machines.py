@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.machines import Machine, machines
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")

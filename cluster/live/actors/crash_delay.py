@@ -12,20 +12,9 @@ import structlog
 from cluster.live.run.fault_book import FaultBook
 from cluster.live.run.fault_watch import POLL_S
 from fusion.errors import FusionError
-from fusion.faults.kinds import FaultKind
+from fusion.faults.kinds import ROLE_CRASHES
 
 log = structlog.get_logger()
-
-#: Faults that kill processes which Ray restarts.
-_CRASHES = (
-    FaultKind.VRM_CRASH,
-    FaultKind.ARRAY_CRASH,
-    FaultKind.GATEWAY_CRASH,
-    FaultKind.VRM_NODE_CRASH,
-    FaultKind.VRM_NODE_LOSS,
-    FaultKind.ARRAY_NODE_CRASH,
-    FaultKind.ARRAY_NODE_LOSS,
-)
 
 
 def wait_for_crash_faults(book: FaultBook, name: str) -> None:
@@ -45,7 +34,7 @@ def _is_crashed(book: FaultBook, name: str) -> bool:
         log.error("faults cannot be read; the start is not delayed", reason=str(damage))
         return False
     return any(
-        each.fault.kind in _CRASHES
+        each.fault.kind in ROLE_CRASHES
         and not each.over
         and (name in each.fault.targets or any(victim.what == name for victim in each.victims))
         for each in written
