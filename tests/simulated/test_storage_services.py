@@ -7,8 +7,9 @@ import pytest
 from tests.support.storage_trial import storage_trial
 from tests.support.trial import seeds_from
 
-#: All hosts lose an array that has a disk load; a member hibernates while it writes a sign of life.
-RARE = [262, 294]
+#: All hosts lose an array that has a disk load; a member hibernates while it writes a sign of life;
+#: the VRM restarts during the launch, and then an array creates no volumes.
+RARE = [262, 294, 764]
 
 
 @pytest.mark.parametrize("seed", [*seeds_from(1, 3), *RARE])

@@ -99,8 +99,9 @@ class GroupDeployment:
         self.launching.update(dict.fromkeys(launching))
         try:
             refused = await self.volumes.create(vms)
-            refused |= await self.core.hooks.equip([vm for vm in vms if vm.number not in refused])
-            await self._group_start.settle(vms)
+            created = [vm for vm in vms if vm.number not in refused]  # the others are deleted
+            refused |= await self.core.hooks.equip(created)
+            await self._group_start.settle(created)
         finally:
             for vm in launching:
                 self.launching.pop(vm, None)
