@@ -10,6 +10,7 @@ from pathlib import Path
 
 import cluster
 from fusion.alarms import ALARMS, ERROR, WARNING
+from fusion.storage.growth import ChangeKind
 
 ROLES = ("vrm", "agent", "storage")
 
@@ -68,5 +69,6 @@ def test_alarms_are_as_severe_as_their_events() -> None:
 def test_every_kind_in_the_registry_is_in_the_source() -> None:
     words = {node.value for node in nodes() if isinstance(node, ast.Constant)}
     words |= {f"host.{word}" for word in words if isinstance(word, str)}
+    words |= {kind.value for kind in ChangeKind}  # tasks that the model names
     for alarm in ALARMS.values():
         assert {*alarm.raised_by, *alarm.cleared_by} <= words, alarm.name

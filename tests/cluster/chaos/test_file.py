@@ -418,7 +418,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm is called so; there are: host.disc",
+            "expectations[0]: alarms of web-*: no alarm is called so; there are for example: host.",
         ),
         (
             {"expectations": ["migrations_moved >= 1"]},
