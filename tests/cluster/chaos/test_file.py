@@ -418,7 +418,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm is called so; there are for example: host.",
+            "expectations[0]: alarms of web-*: no alarm is called so; there are for example: "
+            "host.disc",
         ),
         (
             {"expectations": ["migrations_moved >= 1"]},
