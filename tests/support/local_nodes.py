@@ -17,7 +17,8 @@ from cluster.spread.ray_nodes import RayNodes
 
 class LocalNodes:
     """Takes the place of the driver. A node for which ``dies`` is true when it has sent so many
-    outcomes is killed, with all its processes.
+    outcomes is killed, with all its processes. Outcomes of the others wait for these deaths, since
+    a node that starts slowly would otherwise have no work left to die with.
     """
 
     def __init__(
@@ -25,6 +26,7 @@ class LocalNodes:
     ) -> None:
         self._pipe, self._dies = pipe, dies
         self._sending = threading.Lock()
+        self._gone = {name: threading.Event() for name in dies}
         self.actors = {name: NodeActor(name, version) for name in names}
         for name in names:
             self._send(FromNode(name))
@@ -44,6 +46,9 @@ class LocalNodes:
 
     def _read(self, name: str) -> None:
         actor, sent = self.actors[name], 0
+        if name not in self._dies:
+            for gone in self._gone.values():
+                gone.wait()
         with suppress(OSError):
             try:
                 while True:
@@ -55,6 +60,9 @@ class LocalNodes:
                         self._send(FromNode(name, content))
             except RuntimeError as error:
                 self._send(Gone(name, str(error)))
+            finally:
+                if name in self._gone:
+                    self._gone[name].set()
 
     def _send(self, message: FromNode | Gone) -> None:
         with self._sending:
