@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from fusion.faults.kinds import FaultKind, PartyRole
@@ -175,7 +175,15 @@ class Experiment:
     seed: int = 1
     random_faults: bool = False  # adds those of the datacenter file, or the usual ones
     sources: dict[str, str] = field(default_factory=dict)  # SHA-256 of every input, by name
+    live_expectations: tuple[Condition, ...] = ()
 
     @property
     def has_faults(self) -> bool:
         return self.random_faults or bool(self.faults)
+
+    def for_live_world(self) -> Experiment:
+        """Return it with its live expectations, in place of those on the same figures and VMs."""
+        live = self.live_expectations
+        replaced = {(each.figure, each.pattern) for each in live}
+        kept = (each for each in self.expectations if (each.figure, each.pattern) not in replaced)
+        return replace(self, expectations=(*live, *kept), live_expectations=())

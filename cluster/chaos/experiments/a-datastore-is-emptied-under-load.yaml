@@ -17,3 +17,7 @@ expectations:
   - lost_entries == 0
   - failovers == 0
   - violations == 0
+
+# Real processes also wait for a processor.
+live_expectations:
+  - longest_gap_s <= 300ms

@@ -216,6 +216,8 @@ class _Conditions:
             self._check(condition, f"aborts[{index}]", FigureKind.GAUGE)
         for index, condition in enumerate(experiment.expectations):
             self._check(condition, f"expectations[{index}]", FigureKind.OUTCOME)
+        for index, condition in enumerate(experiment.live_expectations):
+            self._check(condition, f"live_expectations[{index}]", FigureKind.OUTCOME)
 
     def _check(self, condition: Condition, place: str, kind: FigureKind) -> None:
         for problem in (

@@ -61,6 +61,7 @@ def expand(
         seed=file.seed,
         random_faults=file.random_faults,
         sources=sources,
+        live_expectations=tuple(file.live_expectations),
     )
 
 

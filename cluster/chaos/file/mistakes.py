@@ -13,6 +13,7 @@ EXAMPLES: Mapping[str, str] = {
     "faults": "[{kind: host_crash, at: 10s, lasts: 60s, targets: cna-01}]",
     "hypotheses": "[vms_running_share >= 100%]",
     "expectations": "[lost_durable_entries == 0]",
+    "live_expectations": "[longest_gap_s <= 300ms]",
     "aborts": "[vms_running_share < 50%]",
     "orders": "[{at: 10s, migrate: web-01}]",
 }

@@ -145,6 +145,7 @@ class ExperimentFile(Entry):
     orders: list[OrderEntry] = []
     aborts: list[Written] = []
     expectations: list[Written] = []
+    live_expectations: list[Written] = []
 
     def replaced(self) -> dict[str, Any]:
         """Return the values that replace those of the datacenter, by key."""

@@ -17,6 +17,7 @@ _HOST = {"role": "host", "count": 1}
 _ENTRIES: Mapping[str, Any] = {
     "hypotheses": "vms_running_share >= 0%",
     "expectations": "given_up >= 0",
+    "live_expectations": "given_up >= 0",
     "aborts": "vms_running_share < 0%",
     "faults": {"kind": "slow_host", "percent": 50, "lasts": "1ms", "targets": _HOST},
     "orders": {"migrate": {"role": "vm", "count": 1}},

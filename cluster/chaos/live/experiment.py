@@ -78,6 +78,7 @@ async def carry_out(
 
     ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter.
     """
+    loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
     network = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
     choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
     try:

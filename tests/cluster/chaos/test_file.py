@@ -34,6 +34,21 @@ def a_fault(**changes: Any) -> dict[str, Any]:
     return {"kind": "host_crash", "at": "5s", "lasts": "20s", "targets": "cna-01", **changes}
 
 
+def test_live_expectations_replace_those_on_the_same_figure_and_vms(tmp_path: Path) -> None:
+    usual = ["longest_gap_s <= 1s", "longest_gap_s of web-* <= 2s", "violations == 0"]
+    live = ["longest_gap_s <= 3s", "given_up == 0"]
+    experiment = load(
+        written(tmp_path, {"expectations": usual, "live_expectations": live})
+    ).experiment
+    assert [each.bound for each in experiment.expectations] == [1, 2, 0]
+    assert list(map(str, experiment.for_live_world().expectations)) == [
+        "longest_gap_s <= 3",
+        "given_up == 0",
+        "longest_gap_s of web-* <= 2",
+        "violations == 0",
+    ]
+
+
 def test_a_file_becomes_an_experiment(tmp_path: Path) -> None:
     link = {"planes": "storage", "direction": "out"}
     faults = [
@@ -379,6 +394,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"hypotheses": ["hosts_normal > 8"]},
             "hypotheses[0].that: hosts_normal is never above 8: there are 8 hosts; write = 8",
         ),
+        ({"live_expectations": ["rto_s < 0"]}, "live_expectations[0]: rto_s is never below 0"),
         ({"expectations": ["rto_s < 0"]}, "expectations[0]: rto_s is never below 0; write = 0"),
         (
             {"expectations": ["availability > 100%"]},
