@@ -328,6 +328,15 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "another array.",
             times.settled,
         ),
+        Alert(
+            "FusionGuestClusterDown",
+            AlertSeverity.CRITICAL,
+            "sum by (datacenter, guest_cluster)"
+            f' (fusion_guest_cluster_members{{{of},role=~"active|unknown"}}) == 0',
+            "Guest cluster {{ $labels.guest_cluster }} has no active member",
+            "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
+            times.settled,
+        ),
     )
 
 

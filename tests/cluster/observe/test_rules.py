@@ -393,6 +393,20 @@ def test_an_array_is_overloaded_while_guests_want_more_than_it_serves(tmp_path: 
 
 
 @needs_promtool
+def test_a_guest_cluster_is_down_while_no_member_may_be_active(tmp_path: Path) -> None:
+    of = f'{OF},guest_cluster="orders"'
+    series = {
+        f'fusion_guest_cluster_members{{{of},role="active"}}': "1x10 0x10 0x10 1x10",
+        f'fusion_guest_cluster_members{{{of},role="unknown"}}': "0x10 1x10 0x10 0x10",
+        f'fusion_guest_cluster_members{{{of},role="down"}}': "0x10 1x10 2x10 1x10",
+    }
+    name = "FusionGuestClusterDown"
+    labels = {"datacenter": LAB, "guest_cluster": "orders"}
+    expected = {f"40s {name}": {}, f"1m30s {name}": {}, f"2m20s {name}": labels, f"3m {name}": {}}
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
 def test_a_cluster_is_unbalanced_while_no_move_helps(tmp_path: Path) -> None:
     series = {f'fusion_vrm_balancing_unbalanced{{{OF},cluster="c"}}': "0x5 1x5 0x5"}
     name = "FusionClusterUnbalanced"

@@ -244,6 +244,16 @@ groups:
       description: Guests get {{ $value | humanizePercentage }} of the operations that they want, and
         boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another
         array.
+  - alert: FusionGuestClusterDown
+    expr: sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",role=~"active|unknown"})
+      == 0
+    for: '@settled@'
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Guest cluster {{ $labels.guest_cluster }} has no active member
+      description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:
