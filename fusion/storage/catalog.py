@@ -52,6 +52,17 @@ class Catalog:
         """
         return next(iter(self.admitting() or self.array_of), "")
 
+    def substitute(self, datastore: str, array: str) -> str:
+        """Return ``datastore`` if it admits volumes, or else one that does, if possible on its
+        ``array``. Raises ``Refused`` if there is none.
+        """
+        admitting = self.admitting()
+        if datastore in admitting:
+            return datastore
+        if not admitting:
+            raise Refused("no datastore admits new volumes; reopen one, or create another")
+        return next((name for name in admitting if self.array_of[name] == array), admitting[0])
+
     def check_admits(self, datastore: str) -> None:
         """Raise ``Refused`` if a datastore admits no new volumes."""
         if datastore in self.closed:

@@ -26,7 +26,7 @@ from cluster.vrm.datastores.procedure import LayoutProcedure
 from fusion.faults.kinds import FaultKind
 from fusion.faults.parameters import DatastoreFill
 from fusion.faults.schedule import Fault
-from fusion.spec import GIB, ArraySpec, ClientSpec, DatastoreSpec, DeviceSpec, VolumeSpec
+from fusion.spec import GIB, ArraySpec, ClientSpec, DatastoreSpec, DeviceSpec, PlannedVm, VolumeSpec
 from fusion.storage.growth import ChangeKind, LayoutChange
 from tests.simulated.bugs.replacing import replaced
 from tests.support.datastore_trial import datastore_trial
@@ -299,11 +299,37 @@ def test_a_move_to_a_datastore_that_is_deleted_first_fails(target):
         assert there.finish(settled=True) == []
 
 
+def with_a_later_vm():
+    later = PlannedVm(disk_vm("later", SAN), "later", start=True, created_s=200.0)
+    return replace(QUIET, vms=(*QUIET.vms, later))
+
+
+def evacuate(there: Site, datastore: str) -> None:
+    order = EvacuateDatastoreOrder(datastore=datastore)
+    there.order(lambda: EvacuationsStub(there.channel).EvacuateDatastore(order))
+
+
+@pytest.mark.parametrize("deleted", [False, True])
+@pytest.mark.parametrize("same_array", [False, True])
+def test_a_later_vm_of_the_file_avoids_an_evacuated_datastore(deleted, same_array):
+    with site(with_a_later_vm()) as there:
+        if same_array:
+            do(there, "Create", "new", devices=["lun-3"])
+        evacuate(there, "gold")
+        if deleted:
+            do(there, "Delete", "gold")
+        there.wait(200.0)
+        there.settle()
+        target = "new" if same_array else SAN_2.datastores[0].name
+        assert listed(there)[target].volumes == 2
+        assert sum(f"gold is replaced by {target}" in e.message for e in there.events()) == 1
+        assert there.finish(settled=True) == []
+
+
 def test_an_evacuated_datastore_is_deleted():
     with site(QUIET) as there:
         do(there, "Create", "new", devices=["lun-3"])
-        order = EvacuateDatastoreOrder(datastore="gold", to=["new"])
-        there.order(lambda: EvacuationsStub(there.channel).EvacuateDatastore(order))
+        evacuate(there, "gold")
         do(there, "Delete", "gold")
         restart_array(there)
         restart_vrm(there)

@@ -1,5 +1,7 @@
 """Waits of clients while members of guest clusters fail, move and take over."""
 
+import asyncio
+
 import grpc
 import pytest
 
@@ -7,11 +9,22 @@ from cluster.parties import ARBITER, GATEWAY, VRM
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from cluster.simulated.world.world import SimulatedWorld
 from cluster.vrm.alarms.alarm_log import AlarmLog
+from cluster.vrm.volumes.sharing import SharedVolumes
 from fusion.faults.kinds import FaultKind
 from fusion.faults.parameters import DatastoreFill, LinkCut, LinkImpairment
+from tests.simulated.bugs.replacing import replaced
 from tests.support.examples import long
-from tests.support.guest_clusters import VM, cluster_trial, clustered, datacenter_of, formed
+from tests.support.guest_clusters import (
+    VM,
+    Clustered,
+    cluster_trial,
+    clustered,
+    datacenter_of,
+    formed,
+)
+from tests.support.site import Site
 from tests.support.trial import seeds_from
 
 MODES = ["failover", "together"]
@@ -44,6 +57,27 @@ def test_members_start_apart_with_the_first_one_active():
         assert there.roles() == {"db-1": "active", "db-2": "standby", "db-3": "standby"}
         assert len({there.host(vm) for vm in there.roles()}) == 3
         assert there.clusters()[0].takeovers == 0
+
+
+def test_no_member_starts_before_it_has_the_volume():
+    with SimulatedWorld(clustered(), 1) as world:
+        there = Clustered(Site(world))
+        attaches = asyncio.Event()
+
+        def held(provide):
+            async def later(*arguments):
+                await attaches.wait()
+                await provide(*arguments)
+
+            return later
+
+        with replaced(SharedVolumes, "provide", held):
+            world.launch()
+            there.site.wait(20.0)
+            with pytest.raises(grpc.aio.AioRpcError, match="has yet to get the volume of guest"):
+                order(there, "StartVm", "db-1")
+            attaches.set()
+            there.check_recovered()
 
 
 def test_members_share_a_host_if_there_is_no_other():

@@ -28,9 +28,7 @@ def build(core: Core, agents: Agents, datacenter: Datacenter, network: Network) 
         repetition=Repetition(core, retry_s=datacenter.renewal_s),
     )
     volumes = published.part(VolumeLog)
-    orders = DatastoreOrders(
-        core, log=log, volumes=volumes, procedure=procedure, planned=datacenter.vms
-    )
+    orders = DatastoreOrders(core, log=log, volumes=volumes, procedure=procedure)
     published.serve(DatastoresService(core, orders))
     published.show(log, procedure)
     text = "Size of the devices of an array that belong to no datastore"

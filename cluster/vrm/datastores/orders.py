@@ -13,7 +13,7 @@ from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.volumes.volume_log import VolumeLog
 from fusion.clones import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
-from fusion.spec import ArraySpec, PlannedVm
+from fusion.spec import ArraySpec
 from fusion.storage.growth import ChangeKind, LayoutChange, changed, users_of
 from fusion.vm_rules import name_violations
 
@@ -26,17 +26,13 @@ _CLOSING = ("datastore.evacuate", ChangeKind.DELETE.value)
 
 @dataclass(eq=False)
 class DatastoreOrders:
-    """Each request raises ``FusionError``, with nothing changed, if it is not possible.
-
-    ``planned`` are the VMs of the datacenter file.
-    """
+    """Each request raises ``FusionError``, with nothing changed, if it is not possible."""
 
     core: Core
     _: KW_ONLY
     log: DatastoreLog
     volumes: VolumeLog
     procedure: LayoutProcedure
-    planned: Sequence[PlannedVm]
 
     def create(
         self, name: str, array: str, devices: Sequence[str], size_bytes: int, request_id: str
@@ -105,17 +101,6 @@ class DatastoreOrders:
             raise Refused(
                 f"datastore {name} is not empty: it has {some_of(there)}; delete or move its "
                 f"volumes, for example with 'fusion datastore evacuate {name}'"
-            )
-        now_s = self.core.clock.now()
-        later = [
-            vm.spec.name
-            for vm in self.planned
-            if vm.created_s > now_s and any(each.datastore == name for each in vm.spec.volumes)
-        ]
-        if later:
-            raise Refused(
-                f"datastore {name} is needed for {some_of(later)}, which the datacenter file "
-                "creates later"
             )
 
 

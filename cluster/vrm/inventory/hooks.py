@@ -69,6 +69,8 @@ class Hooks:
     vm_deleted: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if others need the volumes of a VM that is to be deleted.
     check_deletable: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if an operator must not start a VM yet.
+    check_startable: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if a VM must not have a standby on another host.
     check_standby: Event[[Vm]] = field(default_factory=Event)
     #: Raises ``Refused`` if a VM must not get a shared volume.

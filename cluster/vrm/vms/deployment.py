@@ -14,6 +14,7 @@ from cluster.vrm.tasks.tasks import Task
 from cluster.vrm.vms.group_start import GroupStart, summary
 from cluster.vrm.vms.starter import StartFailure, VmStarter
 from cluster.vrm.vms.volumes import VmVolumes
+from fusion.errors import Refused
 from fusion.spec import PlannedVm
 
 #: Kind of the tasks of VM groups.
@@ -84,16 +85,12 @@ class GroupDeployment:
         if self.core.inventory.deployed(deployment.group):
             vms = self._created_before(deployment)
         else:
-            names = [vm.spec.name for vm in deployment.vms]
-            taken = [name for name in names if self.core.inventory.vm_named(name)]
-            if taken:
-                why = f"there is a VM named {taken[0]} already"
-                self.start_failures.update(dict.fromkeys(names, why))
-                self._fail(deployment, why)
+            try:
+                vms = self._create(deployment)
+            except Refused as refusal:
+                self.start_failures.update({vm.spec.name: str(refusal) for vm in deployment.vms})
+                self._fail(deployment, str(refusal))
                 return
-            vms = self.core.inventory.create_group(
-                deployment.group, [planned.spec for planned in deployment.vms]
-            )
         started = {planned.spec.name: None for planned in deployment.vms if planned.start}
         launching = [vm for vm in vms if vm.name in started]
         self.launching.update(dict.fromkeys(launching))
@@ -125,6 +122,24 @@ class GroupDeployment:
             self.core.tasks.succeed(task)
         text = f"VM group {deployment.group}: {text}"
         self.core.events.emit(Severity.INFO, KIND, text, task=task.id)
+
+    def _create(self, deployment: Deployment) -> list[Vm]:
+        """Add the VMs of the group to the inventory. Raises ``Refused``, with nothing changed."""
+        planned = [vm.spec for vm in deployment.vms]
+        for spec in planned:
+            if self.core.inventory.vm_named(spec.name):
+                raise Refused(f"there is a VM named {spec.name} already")
+        specs = [self.volumes.on_open_datastores(spec) for spec in planned]
+        changes = {
+            f"{old.datastore} is replaced by {new.datastore}": None
+            for before, after in zip(planned, specs, strict=True)
+            for old, new in zip(before.volumes, after.volumes, strict=True)
+            if old.datastore != new.datastore
+        }
+        for change in changes:
+            text = f"VM group {deployment.group}: datastore {change}, as it admits no new volumes"
+            self.core.events.emit(Severity.INFO, KIND, text, task=deployment.task.id)
+        return self.core.inventory.create_group(deployment.group, specs)
 
     def _created_before(self, deployment: Deployment) -> list[Vm]:
         """Return the VMs of the group, except those deleted since its creation."""

@@ -141,6 +141,7 @@ class VmLifecycle:
         next_state(vm.title, vm.state, VmAction.START)
         self._check_not_restarting(vm)
         self.volumes.check_any(vm.spec)
+        self.core.hooks.check_startable(vm)
         if self.resync.over:
             self.admission.check(vm.spec)
             why = self.starter.placer.why_not_on(vm, only_on) if only_on is not None else ""

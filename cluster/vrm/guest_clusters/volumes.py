@@ -1,0 +1,55 @@
+"""Volumes of guest clusters, which members get before their first start."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from cluster.vrm.core import Core
+from cluster.vrm.inventory.records import Vm
+from cluster.vrm.vms.deployment import KIND as DEPLOY
+from cluster.vrm.volumes.sharing import SharedVolumes
+from fusion.errors import FusionError, Refused
+from fusion.guest_clusters.spec import GuestClusterSpec
+from fusion.storage.catalog import Catalog
+
+
+@dataclass(eq=False)
+class ClusterVolumes:
+    """Attaches the volumes during the deployment of members, which do not start before that."""
+
+    core: Core
+    clusters: Sequence[GuestClusterSpec]
+    volumes: SharedVolumes
+    catalog: Catalog
+
+    async def equip(self, vms: Sequence[Vm]) -> dict[int, str]:
+        """Give the members among ``vms`` their volume; return the reasons for failures."""
+        named, refusals = {vm.name: vm for vm in vms}, dict[int, str]()
+        for cluster in self.clusters:
+            members = [named[name] for name in cluster.vms if name in named]
+            try:
+                if members:
+                    await self._provide(cluster, members)
+            except FusionError as refusal:
+                reason = f"it lacks the volume of guest cluster {cluster.name}: {refusal}"
+                refusals |= {vm.number: reason for vm in members}
+        return refusals
+
+    async def _provide(self, cluster: GuestClusterSpec, members: Sequence[Vm]) -> None:
+        datastore = self.catalog.substitute(cluster.volume.datastore, cluster.volume.array)
+        array = self.catalog.array_of[datastore]
+        wanted = replace(cluster.volume, datastore=datastore, array=array)
+        await self.volumes.provide(cluster.name, wanted, members)
+
+    def check_startable(self, vm: Vm) -> None:
+        """Raise ``Refused`` while the deployment of a member has yet to attach its volume."""
+        cluster = next((each for each in self.clusters if vm.name in each.vms), None)
+        if cluster is None or any(volume.name == cluster.name for volume in vm.spec.volumes):
+            return
+        for task in self.core.tasks.under_way():
+            if (task.kind, task.entity) == (DEPLOY, vm.group):
+                raise Refused(
+                    f"VM {vm.title} has yet to get the volume of guest cluster {cluster.name}; "
+                    f"wait for task {task.id} ({task.kind})"
+                )
