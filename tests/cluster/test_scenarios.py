@@ -34,7 +34,8 @@ def test_every_scenario_starts_with_what_it_is_for() -> None:
         *("consolidation", "demo", "desktops", "evacuation", "growth"),
         *("ha", "hosting"),
         *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
-        *("seeds", "thousand", "two-sites", "two-vrms", "virtual-desktops", "vrm-seeds"),
+        *("seeds", "storage-seeds", "thousand", "two-sites", "two-vrms"),
+        *("virtual-desktops", "vrm-seeds"),
     ]
     for name in scenarios():
         text = (resources.files("cluster.scenarios") / f"{name}.yaml").read_text(encoding="utf-8")

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import grpc
 
+from cluster.live.network.addresses import is_loopback
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.network import Plane, Registration
 from cluster.rpc.callers import Identity, identity_of
@@ -148,7 +149,7 @@ class LiveNetwork:
             *CHANNEL_OPTIONS,
             ("grpc.use_local_subchannel_pool", 1),
         )
-        if self._tls is None or _on_loopback(address):
+        if self._tls is None or is_loopback(address):
             return grpc.aio.insecure_channel(address, options, interceptors=interceptors)
         options = (*options, ("grpc.ssl_target_name_override", COMMON_NAME))
         credentials = self._tls.channel_credentials()
@@ -174,7 +175,7 @@ class LiveNetwork:
             if self._cabling is not None:  # needs no TLS, as it stays within this machine
                 with self._cabling.at(address):
                     server.add_insecure_port(address)
-            elif _on_loopback(address):
+            elif is_loopback(address):
                 server.add_insecure_port(address)
             elif self._tls is not None:
                 server.add_secure_port(address, self._tls.server_credentials())
@@ -196,7 +197,3 @@ class LiveNetwork:
 def at_host(address: str, host: str) -> str:
     """Return the port of ``address`` at ``host``; without a host, ``address`` itself."""
     return f"{host}:{address.rpartition(':')[2]}" if host else address
-
-
-def _on_loopback(address: str) -> bool:
-    return address.startswith(("127.0.0.1:", "localhost:"))

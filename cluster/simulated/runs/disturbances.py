@@ -87,9 +87,9 @@ class Disturbances:
                     raise Refused(f"{change.fault}: this run has no faults")
                 self._chaos.leave_out(change.fault)
             case ReplacedPolicy():
-                self._world.replace_policy(change.cluster, change.policy)
+                self._world.policies.replace(change.cluster, change.policy)
             case FollowedChoices():
-                self._world.follow_choices(change.chosen)
+                self._world.policies.follow_choices(change.chosen)
 
     def requests(self) -> tuple[OperatorRequest, ...]:
         """Return the requests of changes, with their outcomes at this instant."""

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
-from contextlib import AbstractContextManager, asynccontextmanager, nullcontext, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
+from contextlib import asynccontextmanager, suppress
 from contextvars import Context
 from typing import Any, TypeVar
 
 import grpc
 
-from cluster import policy
 from cluster.agent.agent import Agent
 from cluster.agent.isolation.peer_service import answer_pings
 from cluster.direct_policies import DirectPolicies
@@ -33,11 +31,11 @@ from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.site_line import SiteLine
 from cluster.simulated.network.wires import Quality, Wires
 from cluster.simulated.time.clock import SimulatedClock
-from cluster.simulated.time.guard import off_guard
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.arrays import SimulatedArrays
 from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.policies import WorldPolicies
 from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
@@ -49,11 +47,9 @@ from fusion.chassis import chassis_of
 from fusion.errors import FusionError
 from fusion.faults.schedule import Fault
 from fusion.faults.spans import FaultSpan
-from fusion.policy.placement import POLICIES
-from fusion.policy.recorded_hosts import ChosenHost, RecordedHosts
 from fusion.second_site import SecondSite
 from fusion.services.spec import vms_of
-from fusion.spec import ClusterSpec, Datacenter
+from fusion.spec import Datacenter
 
 T = TypeVar("T")
 
@@ -82,7 +78,6 @@ class SimulatedWorld:
         self.datacenter = datacenter
         self.seed = seed
         self._log_requests = log_requests
-        self._chosen: tuple[ChosenHost, ...] = ()
         if first_site is None:
             self.loop = VirtualLoop()  # type: ignore[abstract]
             self.trace = Trace()
@@ -98,12 +93,7 @@ class SimulatedWorld:
         self.faults: list[FaultSpan] = []
         self.vrm: Vrm | None = None
         self.gateway: Gateway | None = None
-        self._policies = policy.all_sources(datacenter)
-        #: Policies of clusters that replace the configured ones: packaged ones, or references.
-        self._replaced: dict[str, str] = {}
-        #: Times that agents failed to decide, by reason.
-        self.policy_failures = Counter[str]()
-        self._deciding = self._make_policies()  # reports mistakes before anything starts
+        self.policies = WorldPolicies(datacenter, self.clock)
         self.vrm_process: SimulatedProcess | None = None
         #: Of all pairs.
         self.witness = WitnessService()
@@ -262,50 +252,6 @@ class SimulatedWorld:
         if self.vrm_process is not None:
             self.vrm_process.kill()
 
-    def replace_policy(self, cluster: str, name: str) -> None:
-        """Have the VRM place VMs of ``cluster`` by another policy from now on: a built-in one, or
-        a custom one by its reference.
-
-        Raises ``InvalidInput`` where that cannot be made.
-        """
-        if policy.is_reference(name):
-            self._policies[name] = policy.read(name)
-        with self._loading():
-            self._deciding.replace(self._cluster(cluster), name, self._policies.get(name))
-        self._replaced[cluster] = name
-
-    def follow_choices(self, chosen: Sequence[ChosenHost]) -> None:
-        """Have the VRM give VMs the hosts that another one chose for them, where they fit."""
-        self._chosen = tuple(chosen)
-        if self.vrm is not None:
-            self._add_choices(self._deciding)
-
-    def _add_choices(self, policies: DirectPolicies) -> None:
-        """Let choices precede the packaged policies that decide for clusters."""
-        for cluster in self.datacenter.clusters if self._chosen else ():
-            if cluster.name not in policies.placement:
-                policies.placement[cluster.name] = RecordedHosts(
-                    self._chosen, POLICIES[cluster.placement], self.clock.now
-                )
-
-    def _make_policies(self) -> DirectPolicies:
-        """Return new policies, as each start of the VRM gets them."""
-        with self._loading():
-            found = DirectPolicies.of(self.datacenter, self._policies)
-            for cluster, name in self._replaced.items():
-                found.replace(self._cluster(cluster), name, self._policies.get(name))
-        found.failures = self.policy_failures
-        self._add_choices(found)
-        return found
-
-    def _loading(self) -> AbstractContextManager[None]:
-        """Return a context in which policies are loaded; libraries of agents may read clocks."""
-        has_agents = any(each.has_agents for each in self._policies.values())
-        return off_guard() if has_agents else nullcontext()
-
-    def _cluster(self, name: str) -> ClusterSpec:
-        return next(each for each in self.datacenter.clusters if each.name == name)
-
     def _make_vrm(self, process: SimulatedProcess) -> Vrm:
         power = SimulatedPower(self.supply, self.spawn, process.party)
         self.vrm = self._vrm_with(process, process.network, power)
@@ -319,7 +265,6 @@ class SimulatedWorld:
         open_store: OpenStore = VrmStore.open,
         may_begin: Callable[[], Awaitable[None]] | None = None,
     ) -> Vrm:
-        self._deciding = self._make_policies()
         return Vrm(
             datacenter=self.datacenter,
             endpoint=Endpoint(VRM, "sim:vrm", "", 0),
@@ -328,7 +273,7 @@ class SimulatedWorld:
             network=network,
             power=power,
             stores=process.stores,
-            policies=self._deciding,
+            policies=self.policies.renew(),
             log_requests=self._log_requests,
             open_store=open_store,
             may_begin=may_begin,
@@ -346,7 +291,7 @@ class SimulatedWorld:
             power = SimulatedPower(self.supply, self.spawn, process.party)
             held = HeldPower(power, gate)
             vrm = self._vrm_with(process, network, held, logged(follow), gate.passed)
-            policies[process] = self._deciding
+            policies[process] = self.policies.present
             return vrm
 
         def changed(vrm: Vrm | None, process: SimulatedProcess | None) -> None:
@@ -354,9 +299,8 @@ class SimulatedWorld:
             self.vrm_process = process
             if vrm is None or process is None:
                 return
-            self.vrm, self._deciding = vrm, policies[process]
-            for cluster, name in self._replaced.items():  # perhaps since it was made
-                self._deciding.replace(self._cluster(cluster), name, self._policies.get(name))
+            self.vrm = vrm
+            self.policies.use(policies[process])
 
         return SimulatedPair(
             list(VRM_NODE_NAMES.values()),

@@ -21,7 +21,7 @@ from cluster.live.run.ports import LOOPBACK
 _POLL_S = 0.25
 
 
-def first_routes(plan: Plan, own: Node) -> dict[str, str]:
+def first_relay_routes(plan: Plan, own: Node) -> dict[str, str]:
     """Return the routes of all relays before any process but the supervisor, on ``own``, runs."""
     layout = plan.layout
     if plan.tls is None:

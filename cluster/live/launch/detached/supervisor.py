@@ -17,7 +17,7 @@ import structlog
 from cluster.live.actors.actors import ActorStart, WatchedActor
 from cluster.live.actors.role_thread import start_role
 from cluster.live.actors.stores import LiveStores
-from cluster.live.launch.detached.placement import SpreadPlacement, first_routes
+from cluster.live.launch.detached.placement import SpreadPlacement, first_relay_routes
 from cluster.live.launch.detached.plan import SUPERVISOR, Plan, RunPlace
 from cluster.live.launch.detached.relays import Relays, SharedRecord
 from cluster.live.launch.first_failure import first_failure
@@ -94,7 +94,7 @@ class Supervisor:
         running = {actor.name: actor for actor in await ray.find(plan.state.supervisor)}
         nodes = await ray.nodes()
         if not self._resumes:
-            record.update(routes=first_routes(plan, nodes[0]))
+            record.update(routes=first_relay_routes(plan, nodes[0]))
         relays = Relays(plan, record, ray, running)
         relays.follow(nodes)
         if self._resumes:
