@@ -92,7 +92,8 @@ def failed_over(up: Launched, host: str, vms: set[str]) -> list[dict[str, Any]]:
     def found() -> list[dict[str, Any]]:
         every = up.told("failover", "list")["failovers"]
         mine = [each for each in every if each["from_host"] == host]
-        done = [each for each in mine if each["first_answer_s"] is not None]
+        answered = [each for each in mine if each["first_answer_s"] is not None]
+        done = [each for each in answered if each["outcome"] != "under way"]
         return done if len(done) == len(vms) else []
 
     failovers = eventually(f"the VMs of {host} run elsewhere", found, within_s=60.0, every_s=0.5)

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -224,13 +225,19 @@ def test_an_agent_decides_again_after_it_hung(
     asyncio.run(run())
 
 
+def kill(pid: int) -> None:
+    """Return when a child has ended; lists of processes lose its command before that."""
+    os.kill(pid, signal.SIGKILL)
+    with suppress(ChildProcessError):
+        os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
+
+
 def test_a_process_that_was_killed_is_replaced(ask: Callable[..., Asked]) -> None:
     async def run() -> None:
         asked = ask("Last")
         assert names(await asked.start()) == BY_AGENT
         for pid in asked.pids:
-            os.kill(pid, signal.SIGKILL)
-        eventually("the processes end", lambda: not asked.pids)
+            kill(pid)
         assert names(await asked.start()) == BY_AGENT
         assert asked.failures == ["policy agents.py:Last was ended by signal 9 (SIGKILL)"]
 
