@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.support.live_launch import eventually
 from tests.support.machines import Machine, machines
 
 pytestmark = [pytest.mark.live, pytest.mark.long]
@@ -30,7 +31,7 @@ def test_machines_share_a_network_but_no_disk_and_no_processes(pair: list[Machin
     here.run("touch", "here")
     assert (here.run("ls", "here").returncode, there.run("ls", "here").returncode) == (0, 2)
     sleeping = here.start("sleep", "3600")
-    assert here.run("pgrep", "-x", "sleep").stdout
+    eventually("it has started", lambda: here.run("pgrep", "-x", "sleep").stdout)
     assert not there.run("pgrep", "-x", "sleep").stdout
     sleeping.kill()
     sleeping.communicate()
