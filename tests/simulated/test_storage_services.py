@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from cluster.datacenter_file import load
+from cluster.simulated.runs.run import RunRequest, run
 from tests.support.storage_trial import storage_trial
 from tests.support.trial import seeds_from
 
@@ -17,3 +19,10 @@ def test_no_invariant_is_violated(seed: int) -> None:
     trial = storage_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])
     assert trial.attempts
+
+
+@pytest.mark.long
+def test_the_packaged_scenario_violates_nothing() -> None:
+    """Under this seed a migration waits 36 s for its array, and balancing would then undo it."""
+    outcome = run(RunRequest(load("storage-seeds"), 480.0, 5.0, "storage").with_seed(139))
+    assert (outcome.violations, outcome.failure) == ((), None)

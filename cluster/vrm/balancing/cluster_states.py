@@ -301,11 +301,11 @@ class ClusterStates:
         """
         since_s = self.core.clock.now() - SETTLED_INTERVALS * cluster.balancing.interval_s
         left: dict[int, list[int]] = defaultdict(list)
-        for migration in reversed(self.core.migrations.all()):
-            if migration.queued_s < since_s - cluster.balancing.interval_s:
-                break
+        # Any of them may have ended recently: one lasts for as long as its array is silent.
+        recent = [each for each in self.core.migrations.all() if each.ended_s >= since_s]
+        for migration in reversed(recent):
             stayed_on = migration.source.incarnation == migration.source_incarnation
-            if migration.state == MOVED and migration.ended_s >= since_s and stayed_on:
+            if migration.state == MOVED and stayed_on:
                 left[migration.vm.number].append(row_of.get(migration.source, NOWHERE))
         for pair in self.core.pairs.all():
             if pair.left is not None and pair.left_s >= since_s:
