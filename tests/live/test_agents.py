@@ -14,7 +14,7 @@ import pytest
 from cluster.live.run.process_table import listed
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.long]
 
 AGENTS = """
 import time
@@ -102,7 +102,6 @@ def test_the_vrm_goes_on_while_an_agent_hangs(up: Launched) -> None:
     assert events(up, "host.disconnected") == []
 
 
-@pytest.mark.long
 def test_a_vrm_that_calls_agents_itself_hangs_with_them(tmp_path: Path) -> None:
     path = os.pathsep.join([str(PLANTED), str(ROOT)])
     with datacenter(tmp_path, PYTHONPATH=path) as planted:

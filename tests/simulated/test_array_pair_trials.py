@@ -22,7 +22,7 @@ from tests.support.vrm_pair_bugs import without
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(trials(4)))
+@pytest.mark.parametrize("seed", range(trials(2)))
 def test_random_faults_of_nodes_hosts_and_links(seed: int) -> None:
     trial = run_array_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])

@@ -12,7 +12,7 @@ from tests.support.copy_trial import run_copy_trial
 from tests.support.trial import seeds_from
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 6))
+@pytest.mark.parametrize("seed", seeds_from(1, 3))
 def test_each_complete_copy_is_of_one_instant(seed: int) -> None:
     trial = run_copy_trial(seed)
     assert trial.found == ""

@@ -8,6 +8,7 @@ import pytest
 
 from tests.support.examples import long
 from tests.support.generated_estates import differences, generated
+from tests.support.trial import trials
 
 
 @pytest.mark.parametrize("seed", [long(6), 38])
@@ -16,6 +17,6 @@ def test_a_study_and_its_simulation_agree(seed: int, tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", [123, *range(200, 220)])
+@pytest.mark.parametrize("seed", [123, *range(200, 200 + trials(8))])
 def test_many_studies_and_their_simulations_agree(seed: int, tmp_path: Path) -> None:
     assert differences(generated(seed), tmp_path) == []

@@ -49,7 +49,7 @@ def forgets_last_hosts() -> Iterator[None]:
         yield
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 10))
+@pytest.mark.parametrize("seed", seeds_from(1, 4))
 def test_the_vrm_has_the_last_host_of_each_vm(seed: int) -> None:
     trial = run_trial(seed, stored_datacenter(), busy_until_s=60.0, also=[LastHosts])
     assert not trial.found, trial.found

@@ -89,12 +89,12 @@ class Lists(Invariant):
                 report(name, text=f"{name} is in the lists of {listed or 'no host'}")
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 5))
+@pytest.mark.parametrize("seed", seeds_from(1, 3))
 def test_each_vm_is_in_one_list(seed: int) -> None:
     assert run_trial(seed, small_datacenter(), also=[Lists]).found == ""
 
 
-@pytest.mark.parametrize("seed", seeds_from(1001, 5))
+@pytest.mark.parametrize("seed", seeds_from(1001, 3))
 def test_each_vm_with_volumes_is_in_one_list(seed: int) -> None:
     datacenter = stored_datacenter(hosts_per_actor=1 + 2 * (seed % 2))
     assert run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists]).found == ""

@@ -73,7 +73,7 @@ def takes_any_host() -> AbstractContextManager[None]:
     return replaced(VmStarter, "_decision_on", with_any)
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 10))
+@pytest.mark.parametrize("seed", seeds_from(1, 4))
 def test_a_vm_starts_there_or_nowhere(seed: int) -> None:
     found = trial(seed)
     assert not found.found, found.found

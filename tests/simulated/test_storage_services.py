@@ -6,6 +6,7 @@ import pytest
 
 from cluster.datacenter_file import load
 from cluster.simulated.runs.run import RunRequest, run
+from tests.support.examples import long
 from tests.support.storage_trial import storage_trial
 from tests.support.trial import seeds_from
 
@@ -14,7 +15,7 @@ from tests.support.trial import seeds_from
 RARE = [262, 294, 764]
 
 
-@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *RARE])
+@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *map(long, RARE)])
 def test_no_invariant_is_violated(seed: int) -> None:
     trial = storage_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])

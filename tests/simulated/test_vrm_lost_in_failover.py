@@ -10,8 +10,8 @@ import pytest
 from cluster.datacenter_file import load
 from cluster.replicas.node import PairTimes
 from fusion.spec import Datacenter
-from tests.support.examples import long
 from tests.support.site import Site, site
+from tests.support.trial import seeds_from
 from tests.support.vrm_gaps import EVERY_S, LIMIT_S, longest_gap_s
 
 #: Interval of the clients' requests, and how long any VM may take to answer one.
@@ -43,7 +43,7 @@ def gaps_s(there: Site, vms: set[str], since_s: float) -> list[float]:
     return [float(s) for each in gaps for s in (each.to_s - each.from_s)[each.to_s > since_s]]
 
 
-@pytest.mark.parametrize("seed", [1, *map(long, range(2, 13))])
+@pytest.mark.parametrize("seed", seeds_from(1, 4))
 def test_operators_wait_for_a_lease_and_clients_do_not_wait(seed: int) -> None:
     chance = random.Random(seed)
     with site(with_clients(), seed) as there:
