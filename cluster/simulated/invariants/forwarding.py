@@ -82,16 +82,17 @@ class Forwarding(Invariant):
                 self._admitted_s[key] = now_s
             elif now_s > self._admitted_s.get(key, -grace_s) + grace_s:
                 # A cut link can hold a request back until the port of its sender has changed.
-                if not refused and self._has_changed(sender.vm, now_s, request.time_limit_s):
+                since_s = _earliest_sending_s(scene, now_s - request.time_limit_s)
+                if not refused and self._has_changed(sender.vm, now_s, since_s):
                     continue
                 text = f"{receiver.vm} answered {sender.vm} on port {request.port}, although {why}"
                 report(receiver.vm, sender.vm, text=text, at_s=now_s)
 
-    def _has_changed(self, vm: str, now_s: float, within_s: float) -> bool:
-        """Return whether a host of ``vm`` has applied another revision in the last ``within_s``."""
+    def _has_changed(self, vm: str, now_s: float, since_s: float) -> bool:
+        """Return whether a host of ``vm`` has applied another revision after ``since_s``."""
         self._note_revisions(now_s)
         return any(
-            self._revisions[name][1] > now_s - within_s and agent.switches.number_of(vm) is not None
+            self._revisions[name][1] > since_s and agent.switches.number_of(vm) is not None
             for name, agent in self._followed.items()
         )
 
@@ -108,6 +109,16 @@ class Forwarding(Invariant):
                 if not why:
                     return ""
         return why
+
+
+def _earliest_sending_s(scene: Scene, usual_s: float) -> float:
+    """Return the earliest instant at which a request that arrives now may have been sent.
+
+    A fault of a link that ends releases what it has held back, also beyond the time limits.
+    """
+    now_s = scene.world.loop.now_s
+    ended = (each for each in scene.world.faults if usual_s <= (each.ends_s or -1.0) <= now_s)
+    return min([usual_s, *(each.began_s for each in ended if each.fault.kind.of_links)])
 
 
 def _why_not_received(config: NetworkConfig, sender: Port, receiver: Port, port: int) -> str:
