@@ -2,6 +2,9 @@
 
 from typing import Protocol
 
+#: Line in the log of power control after ``fusion host crash``.
+CUT_BY_OPERATOR = "an operator cuts the power"
+
 
 class Power(Protocol):
     """Power control of physical hosts; each power-on is a new incarnation."""

@@ -11,6 +11,7 @@ import sys
 import tarfile
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from itertools import count
 from pathlib import Path
 
@@ -224,3 +225,5 @@ def test_standbys_have_no_findings_and_the_active_nodes_are_collected(tmp_path: 
         assert up.state.active_vrm == "vrm-2"
         assert "Nothing is missing" in collector.read("missing.md")
         assert not collector.lacks({"Restarts": "vrm.switchover"})
+        crash = partial(up.fusion, "host", "crash", "cna-02")
+        assert collector.names(crash, {"Faults": "an operator cuts the power of cna-02"})

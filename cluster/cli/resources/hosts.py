@@ -180,7 +180,8 @@ def crash(names: Hosts, datacenter: DatacenterName = None) -> None:
         try:
             stub = power_pb2_grpc.PowerStub(network.channel(BMC, Plane.BMC))
             for name in names:
-                await stub.Off(power_pb2.PowerRequest(host=name), timeout=POWER_CUT_S)
+                request = power_pb2.PowerRequest(host=name, by_operator=True)
+                await stub.Off(request, timeout=POWER_CUT_S)
                 print(f"{name}: power cut; the VRM was not notified")
         except grpc.aio.AioRpcError as failure:
             raise error_of(failure) from failure

@@ -16,7 +16,7 @@ import structlog
 from cluster.live.actors.power import LivePower
 from cluster.live.run.layout import ChassisLayout
 from cluster.network import Network
-from cluster.power import PowerLosses
+from cluster.power import CUT_BY_OPERATOR, PowerLosses
 from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2 as pb
@@ -269,6 +269,8 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
 
     @unary
     async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
+        if request.by_operator:
+            log.info(CUT_BY_OPERATOR, host=request.host)
         return await self._complete(self._supply.off(request.host))
 
     @unary

@@ -11,6 +11,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
+from cluster.power import CUT_BY_OPERATOR
 from cluster.support.collection import included
 from cluster.support.collection.entries import Entry, Topic, without_clock
 from cluster.support.collection.folder import LOGS, Folder
@@ -136,6 +137,8 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
             starts += 1
             if starts > 1:
                 yield Entry(at_s, Topic.RESTART, f"the process of {process} starts again")
+        elif event == CUT_BY_OPERATOR:
+            yield Entry(at_s, Topic.FAULT, f"{event} of {line.get('host')} (fusion host crash)")
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):
             details = " ".join(f"{key}={line[key]!r}" for key in line if key not in _COMMON)
             event = without_clock(event)
