@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
@@ -19,12 +19,11 @@ from cluster.live.run.run_state import RecordedProcess, RunState, find
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.run.site_record import other_site
 from cluster.network import Network
-from cluster.parties import VRM, VRM_NODES
+from cluster.site_loss import faults_of_parts
 from fusion.errors import NothingRuns
 from fusion.experiment.selection import Parties
 from fusion.faults.kinds import FaultKind, PartyRole
 from fusion.faults.schedule import Fault
-from fusion.spec import Datacenter
 
 
 class PartInjector(Protocol):
@@ -72,9 +71,8 @@ class SiteFaults:
             return
         for site in written.fault.targets:
             async with self._at(site) as (run, injector):
-                parts = _parts(load_datacenter(Path(run.folder)), written.fault.lasts_s)
-                # The VRM is the first, so that it cannot react to the loss of the others.
-                for part in parts:
+                datacenter = load_datacenter(Path(run.folder))
+                for part in faults_of_parts(datacenter, written.fault.lasts_s):
                     await injector.inject(part, self._mark(written))
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
@@ -117,13 +115,3 @@ class SiteFaults:
             yield run, self._injector(run, network)
         finally:
             await network.close()
-
-
-def _parts(datacenter: Datacenter, lasts_s: float) -> Iterator[Fault]:
-    """Yield faults that together stop all parts of a site."""
-    if datacenter.standby_vrm:
-        yield Fault(FaultKind.VRM_NODE_CRASH, 0.0, lasts_s, VRM_NODES)
-    else:
-        yield Fault(FaultKind.VRM_CRASH, 0.0, lasts_s, (VRM,))
-    yield Fault(FaultKind.ARRAY_CRASH, 0.0, lasts_s, tuple(each.name for each in datacenter.arrays))
-    yield Fault(FaultKind.HOST_CRASH, 0.0, lasts_s, tuple(each.name for each in datacenter.hosts))

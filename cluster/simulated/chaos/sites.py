@@ -10,12 +10,11 @@ from contextlib import (
     contextmanager,
 )
 
-from cluster.parties import VRM, VRM_NODES
 from cluster.simulated.chaos.links import FaultContext
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.site_loss import faults_of_parts
 from fusion.faults.kinds import FaultKind
 from fusion.faults.schedule import Fault
-from fusion.spec import Datacenter
 
 #: Applies a fault at one site as long as a context lasts.
 Apply = Callable[[Fault], AbstractAsyncContextManager[None]]
@@ -60,22 +59,8 @@ class SimulatedSiteFaults:
             for world in self._world.sites:
                 name = world.datacenter.name
                 if name in sites:
-                    for fault in _parts(world.datacenter):
+                    # All stop at one instant, and return in the reverse order.
+                    for fault in reversed(faults_of_parts(world.datacenter)):
                         await parts.enter_async_context(self._apply[name](fault))
                     await parts.enter_async_context(world.arbiter_down())
             yield
-
-
-def _parts(datacenter: Datacenter) -> Iterator[Fault]:
-    """Yield faults that stop all parts of a site together."""
-
-    def stopped(kind: FaultKind, names: Sequence[str]) -> Fault:
-        return Fault(kind, 0.0, 0.0, tuple(names))
-
-    yield stopped(FaultKind.HOST_CRASH, [host.name for host in datacenter.hosts])
-    yield stopped(FaultKind.ARRAY_CRASH, [one.name for one in datacenter.arrays if not one.standby])
-    yield stopped(FaultKind.ARRAY_NODE_CRASH, datacenter.array_nodes)
-    if datacenter.standby_vrm:
-        yield stopped(FaultKind.VRM_NODE_CRASH, VRM_NODES)
-    else:
-        yield stopped(FaultKind.VRM_CRASH, [VRM])
