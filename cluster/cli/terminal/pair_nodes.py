@@ -15,6 +15,7 @@ from cluster.live.run.run_state import RunState
 from cluster.replicas.switchover import PairClient, PairState
 from cluster.rpc.v1 import replicas_pb2 as pb
 from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.units import format_count
 
 T = TypeVar("T")
 
@@ -50,7 +51,7 @@ def show_state(state: PairState, *, json: bool) -> None:
     console.print()
     lag = "no standby"
     if found["lag_records"] is not None:
-        lag = f"{found['lag_records']} transactions, {found['lag_s']:.3f} s"
+        lag = f"{format_count(found['lag_records'], 'transaction')}, {found['lag_s']:.3f} s"
     facts = {
         "Lag": lag if state.active else "no active node",
         "Witness": "answers" if state.witness_answers else "answers no node; roles cannot change",
