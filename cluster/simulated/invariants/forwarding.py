@@ -118,7 +118,7 @@ def _earliest_sending_s(scene: Scene, usual_s: float) -> float:
     """
     now_s = scene.world.loop.now_s
     ended = (each for each in scene.world.faults if usual_s <= (each.ends_s or -1.0) <= now_s)
-    return min([usual_s, *(each.began_s for each in ended if each.fault.kind.of_links)])
+    return min([usual_s, *(each.began_s for each in ended if each.fault.kind.spec.of_links)])
 
 
 def _why_not_received(config: NetworkConfig, sender: Port, receiver: Port, port: int) -> str:
