@@ -141,6 +141,7 @@ SCRAPED = 'job="fusion-lab",instance="127.0.0.1:17001",role="vrm",process="vrm"'
 
 #: A datacenter in which everything that there are rules for goes wrong, until the VRM dies.
 TROUBLE = {
+    'fusion_guest_cluster_members{%s,guest_cluster="orders",role="active"}': "0x60",
     "fusion_vrm_clock_seconds{%s}": "0+5x60 stale",
     "fusion_vrm_started_seconds{%s}": "290x60 stale",
     "fusion_vrm_generation{%s}": "2x60 stale",
