@@ -332,7 +332,7 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionGuestClusterDown",
             AlertSeverity.CRITICAL,
             "sum by (datacenter, guest_cluster)"
-            f' (fusion_guest_cluster_members{{{of},role=~"active|unknown"}}) == 0',
+            f' (fusion_guest_cluster_members{{{of},state=~"active|unknown"}}) == 0',
             "Guest cluster {{ $labels.guest_cluster }} has no active member",
             "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
             times.settled,

@@ -159,7 +159,7 @@ _GUEST_CLUSTERS = PanelRow(
         Lines(
             "Members of guest clusters",
             "Members by role. A guest cluster needs an active one, and another one to take over.",
-            (Query(f"fusion_guest_cluster_members{{{HERE}}} > 0", "{{guest_cluster}}: {{role}}"),),
+            (Query(f"fusion_guest_cluster_members{{{HERE}}} > 0", "{{guest_cluster}}: {{state}}"),),
             Unit.NUMBER,
         ),
         Lines(

@@ -28,7 +28,8 @@ def build(core: Core, datacenter: Datacenter, network: Network) -> None:
     core.hooks.check_startable.follow(volumes.check_startable)
     alarms = ClusterAlarms(core, watch)
     core.hooks.serving.follow(lambda: core.spawn(alarms.keep_watch()))
+    # Prometheus gives the label "role" to each process.
     text = "Members of a guest cluster by role"
-    published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "role")
+    published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")
     text = "Takeovers, also planned ones; in mode together, evictions"
     published.counter("fusion_guest_cluster_takeovers", text, watch.takeovers, "guest_cluster")

@@ -141,7 +141,7 @@ SCRAPED = 'job="fusion-lab",instance="127.0.0.1:17001",role="vrm",process="vrm"'
 
 #: A datacenter in which everything that there are rules for goes wrong, until the VRM dies.
 TROUBLE = {
-    'fusion_guest_cluster_members{%s,guest_cluster="orders",role="active"}': "0x60",
+    'fusion_guest_cluster_members{%s,guest_cluster="orders",state="active"}': "0x60",
     "fusion_vrm_clock_seconds{%s}": "0+5x60 stale",
     "fusion_vrm_started_seconds{%s}": "290x60 stale",
     "fusion_vrm_generation{%s}": "2x60 stale",
@@ -397,9 +397,9 @@ def test_an_array_is_overloaded_while_guests_want_more_than_it_serves(tmp_path: 
 def test_a_guest_cluster_is_down_while_no_member_may_be_active(tmp_path: Path) -> None:
     of = f'{OF},guest_cluster="orders"'
     series = {
-        f'fusion_guest_cluster_members{{{of},role="active"}}': "1x10 0x10 0x10 1x10",
-        f'fusion_guest_cluster_members{{{of},role="unknown"}}': "0x10 1x10 0x10 0x10",
-        f'fusion_guest_cluster_members{{{of},role="down"}}': "0x10 1x10 2x10 1x10",
+        f'fusion_guest_cluster_members{{{of},state="active"}}': "1x10 0x10 0x10 1x10",
+        f'fusion_guest_cluster_members{{{of},state="unknown"}}': "0x10 1x10 0x10 0x10",
+        f'fusion_guest_cluster_members{{{of},state="down"}}': "0x10 1x10 2x10 1x10",
     }
     name = "FusionGuestClusterDown"
     labels = {"datacenter": LAB, "guest_cluster": "orders"}

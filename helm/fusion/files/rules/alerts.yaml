@@ -245,7 +245,7 @@ groups:
         boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another
         array.
   - alert: FusionGuestClusterDown
-    expr: sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",role=~"active|unknown"})
+    expr: sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
       == 0
     for: '@settled@'
     labels:
