@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from cluster.network import Network, Stubs
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub
-from cluster.vrm.agents.datastore_log import DatastoreLog
 from cluster.vrm.core import Core
 from cluster.vrm.guest_clusters.alarms import ClusterAlarms
 from cluster.vrm.guest_clusters.service import GuestClustersService
@@ -22,8 +21,7 @@ def build(core: Core, datacenter: Datacenter, network: Network) -> None:
     published.serve(GuestClustersService(core, watch, hosts))
     if not clusters:
         return
-    catalog = published.part(DatastoreLog).catalog
-    volumes = ClusterVolumes(core, clusters, published.part(SharedVolumes), catalog)
+    volumes = ClusterVolumes(core, clusters, published.part(SharedVolumes))
     core.hooks.equip.answer_with(volumes.equip)
     core.hooks.check_startable.follow(volumes.check_startable)
     alarms = ClusterAlarms(core, watch)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from cluster.vrm.core import Core
 from cluster.vrm.inventory.records import Vm
@@ -11,7 +11,6 @@ from cluster.vrm.vms.deployment import KIND as DEPLOY
 from cluster.vrm.volumes.sharing import SharedVolumes
 from fusion.errors import FusionError, Refused
 from fusion.guest_clusters.spec import GuestClusterSpec
-from fusion.storage.catalog import Catalog
 
 
 @dataclass(eq=False)
@@ -21,7 +20,6 @@ class ClusterVolumes:
     core: Core
     clusters: Sequence[GuestClusterSpec]
     volumes: SharedVolumes
-    catalog: Catalog
 
     async def equip(self, vms: Sequence[Vm]) -> dict[int, str]:
         """Give the members among ``vms`` their volume; return the reasons for failures."""
@@ -30,17 +28,11 @@ class ClusterVolumes:
             members = [named[name] for name in cluster.vms if name in named]
             try:
                 if members:
-                    await self._provide(cluster, members)
+                    await self.volumes.provide(cluster.name, cluster.volume, members)
             except FusionError as refusal:
                 reason = f"it lacks the volume of guest cluster {cluster.name}: {refusal}"
                 refusals |= {vm.number: reason for vm in members}
         return refusals
-
-    async def _provide(self, cluster: GuestClusterSpec, members: Sequence[Vm]) -> None:
-        datastore = self.catalog.substitute(cluster.volume.datastore, cluster.volume.array)
-        array = self.catalog.array_of[datastore]
-        wanted = replace(cluster.volume, datastore=datastore, array=array)
-        await self.volumes.provide(cluster.name, wanted, members)
 
     def check_startable(self, vm: Vm) -> None:
         """Raise ``Refused`` while the deployment of a member has yet to attach its volume."""

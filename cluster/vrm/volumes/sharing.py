@@ -52,12 +52,18 @@ class SharedVolumes:
 
         Raises ``FusionError``; then some of the VMs may have it.
         """
-        create = partial(self.orders.create, name, replace(wanted, shared=True), "")
-        await self._order(create, partial(self._exists, name))
+        await self._order(partial(self._create, name, wanted), partial(self._exists, name))
         attachments = (self._attach(name, vm) for vm in vms)
         for outcome in await asyncio.gather(*attachments, return_exceptions=True):
             if outcome is not None:
                 raise outcome
+
+    def _create(self, name: str, wanted: VolumeSpec) -> Task:
+        """Begin one attempt; the datastore may have been closed since the last one."""
+        catalog = self.orders.datastores.catalog
+        datastore = catalog.substitute(wanted.datastore, wanted.array)
+        spec = replace(wanted, datastore=datastore, array=catalog.array_of[datastore], shared=True)
+        return self.orders.create(name, spec, "")
 
     def _exists(self, name: str) -> bool:
         """Return whether a volume exists. Raises ``Refused`` while that is about to change."""
