@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from fusion.errors import NotFound, Refused
 from fusion.names import suggestion
-from fusion.spec import ArraySpec
+from fusion.spec import ArraySpec, VolumeSpec
 
 
 class Catalog:
@@ -52,16 +53,20 @@ class Catalog:
         """
         return next(iter(self.admitting() or self.array_of), "")
 
-    def substitute(self, datastore: str, array: str) -> str:
-        """Return ``datastore`` if it admits volumes, or else one that does, if possible on its
-        ``array``. Raises ``Refused`` if there is none.
+    def on_open_datastore(self, volume: VolumeSpec) -> VolumeSpec:
+        """Return a new volume on its datastore if that admits it, or else on one that does, if
+        possible of the same array. Raises ``Refused`` if there is none.
         """
         admitting = self.admitting()
-        if datastore in admitting:
-            return datastore
         if not admitting:
             raise Refused("no datastore admits new volumes; reopen one, or create another")
-        return next((name for name in admitting if self.array_of[name] == array), admitting[0])
+        name = volume.datastore
+        if name not in admitting:
+            beside = (each for each in admitting if self.array_of[each] == volume.array)
+            name = next(beside, admitting[0])
+        if (name, self.array_of[name]) == (volume.datastore, volume.array):
+            return volume
+        return replace(volume, datastore=name, array=self.array_of[name])
 
     def check_admits(self, datastore: str) -> None:
         """Raise ``Refused`` if a datastore admits no new volumes."""

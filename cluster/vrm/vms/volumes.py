@@ -59,15 +59,8 @@ class VmVolumes:
         """Return a VM of the datacenter file, with substitutes for datastores that were closed or
         deleted since the launch. Raises ``Refused`` if there is none.
         """
-        catalog, volumes = self.arrays.catalog, []
-        for volume in spec.volumes:
-            datastore = catalog.substitute(volume.datastore, volume.array)
-            array = catalog.array_of[datastore]
-            if (datastore, array) == (volume.datastore, volume.array):
-                volumes.append(volume)
-            else:
-                volumes.append(replace(volume, datastore=datastore, array=array))
-        return spec if tuple(volumes) == spec.volumes else replace(spec, volumes=tuple(volumes))
+        volumes = tuple(map(self.arrays.catalog.on_open_datastore, spec.volumes))
+        return spec if volumes == spec.volumes else replace(spec, volumes=volumes)
 
     def check_any(self, spec: VmSpec) -> None:
         """Raise ``Refused`` if a VM has no volume, although there are arrays to decide on it."""

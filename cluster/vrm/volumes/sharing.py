@@ -60,10 +60,8 @@ class SharedVolumes:
 
     def _create(self, name: str, wanted: VolumeSpec) -> Task:
         """Begin one attempt; the datastore may have been closed since the last one."""
-        catalog = self.orders.datastores.catalog
-        datastore = catalog.substitute(wanted.datastore, wanted.array)
-        spec = replace(wanted, datastore=datastore, array=catalog.array_of[datastore], shared=True)
-        return self.orders.create(name, spec, "")
+        spec = self.orders.datastores.catalog.on_open_datastore(wanted)
+        return self.orders.create(name, replace(spec, shared=True), "")
 
     def _exists(self, name: str) -> bool:
         """Return whether a volume exists. Raises ``Refused`` while that is about to change."""
