@@ -19,6 +19,7 @@ from cluster.live.run.progress import LaunchStep
 from cluster.live.run.run_state import RunState
 from fusion.spec import Datacenter
 from tests.support.live_launch import Launched
+from tests.support.ray_heads import head_home
 
 _TICKS_A_SECOND = os.sysconf("SC_CLK_TCK")
 _FOLDER_PREFIX = "fusion-benchmark-"
@@ -92,6 +93,7 @@ def bare_ray_s() -> float:
         answer = subprocess.run(
             [sys.executable, "-c", _BARE_RAY, folder],
             check=True,
+            env={**os.environ, "HOME": str(head_home(Path(folder) / "home"))},
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             text=True,

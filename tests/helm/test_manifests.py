@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from cluster.live.launch.ray_processes import BOOTSTRAP_FILE
 from tests.helm.chart import (
     CHART,
     KEYS_GIVEN,
@@ -271,6 +272,18 @@ def test_ray_and_launcher_agree_on_the_head_and_on_how_many_nodes_there_are() ->
     launcher = container(templates["head"], "launcher")
     assert launcher["args"][:2] == ["--nodes=5", "--ray-address=$(POD_IP):6379"]
     assert named(manifests, "Deployment", f"{RELEASE}-worker")["spec"]["replicas"] == 4
+
+
+@pytest.mark.parametrize("values", ["default", "kuberay-and-prometheus-operator"])
+def test_the_head_asks_no_metadata_service(values: str) -> None:
+    manifests = rendered(VALUE_SETS[values])
+    template = pod_templates(manifests)["head"]
+    ray = container(template, "ray")
+    (home,) = (each["value"] for each in ray["env"] if each["name"] == "HOME")
+    mount = {each["mountPath"]: each for each in ray["volumeMounts"]}[f"{home}/{BOOTSTRAP_FILE}"]
+    (volume,) = (each for each in template["spec"]["volumes"] if each["name"] == mount["name"])
+    files = named(manifests, "ConfigMap", volume["configMap"]["name"])["data"]
+    assert files[mount["subPath"]] == "{}"
 
 
 def test_launcher_and_ray_share_what_a_machine_shares() -> None:

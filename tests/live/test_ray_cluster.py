@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,6 +18,7 @@ from tests.support.live_launch import (
     brought_up,
     datacenter_file,
 )
+from tests.support.ray_heads import head_home
 
 pytestmark = [pytest.mark.live, pytest.mark.long]
 
@@ -41,20 +43,23 @@ def three_nodes() -> Iterator[Any]:
     from ray.cluster_utils import Cluster
 
     cluster: Any = Cluster()
-    try:
+    with tempfile.TemporaryDirectory() as home:
         try:
-            add_nodes(cluster)
-        except Exception:
+            try:
+                add_nodes(cluster, Path(home))
+            except Exception:
+                cluster.shutdown()
+                cluster = Cluster()
+                add_nodes(cluster, Path(home))
+            yield cluster
+        finally:
             cluster.shutdown()
-            cluster = Cluster()
-            add_nodes(cluster)
-        yield cluster
-    finally:
-        cluster.shutdown()
 
 
-def add_nodes(cluster: Any) -> None:
-    cluster.add_node(**_SMALL, include_dashboard=False)
+def add_nodes(cluster: Any, home: Path) -> None:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HOME", str(head_home(home)))
+        cluster.add_node(**_SMALL, include_dashboard=False)
     for _ in range(2):
         cluster.add_node(**_SMALL)
 

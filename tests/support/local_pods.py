@@ -13,6 +13,7 @@ from typing import Any
 from cluster.live.run.process_table import listed
 from tests.helm.chart import Manifest, container, named, pod_templates
 from tests.support.live_launch import eventually, free_address
+from tests.support.ray_heads import check_head_home
 
 POD_IP = "127.0.0.1"
 
@@ -58,6 +59,9 @@ class LocalPods:
             flag = f"--{option.replace('_', '-')}="
             (place,) = [place for place, word in enumerate(words) if word.startswith(flag)]
             words[place] = f"{flag}{value}"
+        variables = self._environment(one, places)
+        if "--head" in words:
+            check_head_home(variables)
         with (self._folder / f"{pod}-{name}.log").open("ab") as log:
             process = subprocess.Popen(
                 words,
@@ -66,7 +70,7 @@ class LocalPods:
                 stderr=log,
                 start_new_session=True,
                 cwd=self._folder,
-                env=self._environment(one, places),
+                env=variables,
             )
         self._started.append(process)
         return process
@@ -130,6 +134,11 @@ class LocalPods:
         places = {}
         for mount in one["volumeMounts"]:
             volume = volumes[mount["name"]]
+            if "subPath" in mount:  # one file, in a folder that was mounted before
+                file = Path(self._local(mount["mountPath"], places))
+                assert file.is_relative_to(self._folder)
+                file.write_bytes(self._files(volume)[mount["subPath"]])
+                continue
             folder = self._folder / "volumes" / mount["name"]
             folder.mkdir(parents=True, exist_ok=True)
             for name, data in self._files(volume).items():

@@ -20,6 +20,7 @@ from cluster.live.run import netns
 from fusion.errors import Refused
 from tests.support.certificates import certificate
 from tests.support.live_launch import eventually
+from tests.support.ray_heads import head_home
 
 ROOT = Path(__file__).parents[2]
 PYTHON = sys.executable
@@ -59,8 +60,8 @@ class Machine:
             "RAY_AUTH_MODE": "token",
             "RAY_AUTH_TOKEN": "a-token-of-this-test",
         }
-        for each in ("home", "tmp"):
-            (folder / each).mkdir(parents=True)
+        head_home(folder / "home")
+        (folder / "tmp").mkdir()
 
     def plug_in(self) -> None:
         """Create the network of the machine, and switch it on."""

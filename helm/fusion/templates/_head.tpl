@@ -14,6 +14,8 @@ spec:
   containers:
     - name: ray
       {{- include "fusion.rayContainer" . | nindent 6 }}
+        # Without this file in its home, Ray sends requests to the metadata services of three clouds.
+        - {name: launch, mountPath: /tmp/ray_bootstrap_config.yaml, subPath: ray_bootstrap_config.yaml, readOnly: true}
       {{- if not (include "fusion.kuberay" .) }}
       command: [ray, start, --head]
       args: {{- include "fusion.rayArguments" (include "fusion.rayHeadParameters" .) | nindent 8 }}

@@ -3,4 +3,5 @@ kind: ConfigMap
 metadata: {{- include "fusion.metadata" (list . "-launch") | nindent 2 }}
 data:
   datacenter.yaml: | {{- include "fusion.datacenter" . | nindent 4 }}
+  ray_bootstrap_config.yaml: "{}"
   launch.py: | {{- .Files.Get "files/launch.py" | nindent 4 }}
