@@ -51,6 +51,20 @@ PACKAGED = (
     "the-vrm-dies-during-failover",
     "the-wrong-port-is-closed",
     "two-hosts-die-at-once",
+    "clustered-database",
+    "evacuation",
+    "growth",
+    "paired-array",
+    "storage-seeds",
+    "two-sites",
+    "two-vrms",
+    "vrm-seeds",
+    "a-clustered-database-loses-its-host",
+    "a-datastore-fills-up-and-grows",
+    "a-datastore-is-emptied-under-load",
+    "a-site-dies",
+    "an-array-loses-its-machine",
+    "the-vrm-loses-its-machine",
 )
 
 
@@ -96,9 +110,17 @@ def test_a_policy_places_vms(policy: str) -> None:
     assert cluster["vm_seconds"]["running"] > 0
 
 
-def test_a_record_opens_and_is_repeated_to_its_end() -> None:
-    code, output = fusion("replay", "record", "--json")
+@pytest.mark.parametrize("record", ["record", "record-cb8f5f56"])
+def test_a_record_opens_and_is_repeated_to_its_end(record: str) -> None:
+    code, output = fusion("replay", record, "--json")
     repeated = json.loads(output)
     assert code == (0 if repeated["the_same"] else 1)  # the code may be another by now
     assert repeated["simulated_s"] == 20
     assert repeated["availability"]["answered"] > 0
+
+
+@pytest.mark.parametrize("record", ["record", "record-cb8f5f56"])
+def test_the_console_opens_a_record(record: str, tmp_path: Path) -> None:
+    code, output = fusion("console", f"./{record}", "--to", str(tmp_path / "run.html"), "--json")
+    assert code == 0, output
+    assert (tmp_path / "run.html").stat().st_size > 0

@@ -1,0 +1,23 @@
+# For guest clusters on shared volumes: a database with an active and a standby VM, and one whose
+# three VMs all write.
+#
+#   fusion up clustered-database --detach
+#   fusion guest-cluster list
+#   fusion guest-cluster switch orders
+#   fusion client list --verify
+datacenter: clustered-database
+
+hosts:
+  - {name: "cna-{:02d}", count: 4, cores: 8, mhz: 2600, memory: 64GiB}
+
+vms:
+  - {name: "db-{}", count: 2, vcpus: 2, mhz: 2000, memory: 4GiB, boot: 5s}
+  - {name: "rac-{}", count: 3, vcpus: 2, mhz: 2000, memory: 4GiB, boot: 5s}
+
+guest_clusters:
+  - {name: orders, vms: "db-{}", volume: {size: 100GiB, thin: false}, mode: failover, takeover: 5s}
+  - {name: billing, vms: "rac-{}", volume: {size: 100GiB, thin: false}, mode: together}
+
+clients:
+  - {guest_cluster: orders, every: 500ms}
+  - {guest_cluster: billing, every: 500ms}
