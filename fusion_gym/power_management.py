@@ -13,7 +13,7 @@ from fusion.agents.columns import HOST_COLUMNS, MOST
 from fusion.agents.draft import PlanDraft
 from fusion.agents.switching import PowerView, most_choices, power_mask, power_view, switch
 from fusion.arrays import Bools, Ints
-from fusion.calendar import day_s_of
+from fusion.base.calendar import day_s_of
 from fusion.policy.balancing.settings import Automation, PowerSettings
 from fusion.policy.placement import POLICIES
 from fusion.studies.decisions.vrm import VrmDecisions

@@ -15,6 +15,6 @@ if ! node "$compiler" --version 2>/dev/null | grep -qx "Version $version"; then
         exit 0
     fi
 fi
-find cluster/console/page -name '*.js' -print0 | xargs -0 node "$compiler" --noEmit --allowJs --checkJs --strict \
+find cluster/tools/console/page -name '*.js' -print0 | xargs -0 node "$compiler" --noEmit --allowJs --checkJs --strict \
     --target es2024 --lib es2024,dom,dom.iterable --module esnext --moduleResolution bundler
 echo "types of the console's page: correct"

@@ -25,7 +25,7 @@ ROOT = Path(__file__).parents[1]
 TESTING = ("pytest", "pytest-timeout", "pytest-xdist", "hypothesis")
 
 #: Tests that reach dependencies which the commands do not: tables, compression, the REST interface.
-TESTS = ("imports", "rest", "datacenter_file", "agent/test_migration.py")
+TESTS = ("files/importers", "frontends/rest", "files/datacenter", "roles/agent/test_migration.py")
 
 
 def main() -> None:

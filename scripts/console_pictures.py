@@ -14,11 +14,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from cluster.datacenter_file import load
-from cluster.parties import VRM
+from cluster.files.datacenter import load
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, vrm_pb2, vrm_pb2_grpc
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import DatastoreFill
+from cluster.runtime.parties import VRM
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import DatastoreFill
 from tests.browser import browser
 from tests.browser.simulated import LiveDatacenter, launched
 

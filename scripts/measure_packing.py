@@ -17,9 +17,9 @@ from time import thread_time
 import lz4
 import zstandard
 
-from cluster.agent.migration.codec import pack
-from fusion.memory.content import pages
-from fusion.memory.spec import CONTENTS, PAGE_BYTES, Content
+from cluster.roles.agent.migration.codec import pack
+from fusion.hosts.memory.content import pages
+from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.migration.settings import Compression
 
 FIGURES = Path("fusion/migration/packing_figures.py")
@@ -61,7 +61,7 @@ def main() -> None:
         "",
         "from collections.abc import Mapping",
         "",
-        "from fusion.memory.spec import Content",
+        "from fusion.hosts.memory.spec import Content",
         "from fusion.migration.settings import Compression",
         "",
         "#: Other versions give slightly different ratios.",

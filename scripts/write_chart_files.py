@@ -11,12 +11,12 @@ import sys
 from dataclasses import fields
 from pathlib import Path
 
-from cluster.datacenter_file import load
-from cluster.observe.dashboards import ALL
-from cluster.observe.grafana import dashboard_json
-from cluster.observe.places import DASHBOARDS, RULES
-from cluster.observe.prometheus import alerts_yaml, recordings_yaml
-from cluster.observe.timing import RuleTimes, Timing
+from cluster.files.datacenter import load
+from cluster.telemetry.observe.dashboards import ALL
+from cluster.telemetry.observe.grafana import dashboard_json
+from cluster.telemetry.observe.places import DASHBOARDS, RULES
+from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
+from cluster.telemetry.observe.timing import RuleTimes, Timing
 
 FILES = Path(__file__).parent.parent / "helm" / "fusion" / "files"
 PLACEHOLDER = "@datacenter@"

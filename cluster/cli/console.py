@@ -13,9 +13,9 @@ import typer
 from cluster.cli.terminal import output
 from cluster.cli.terminal.console_page import saved_page
 from cluster.cli.terminal.options import Json
+from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.live.console.absence import reason_of_absence
 from cluster.live.run import run_state
-from cluster.output_files import STANDARD_OUTPUT, title_of, whole_file
 from fusion.errors import FusionError, InvalidInput, NothingRuns
 from fusion.units import format_size
 
@@ -62,15 +62,15 @@ def console(
             return 0
         _show({"url": run.console_url, "datacenter": run.datacenter}, browser=browser, json=json)
         return 0
-    from cluster.console.shelf import Shelf
+    from cluster.tools.console.shelf import Shelf
 
     shelf = Shelf([Path(name) for name in names])
     if to is not None:
-        from cluster.console.single_file import page_of
+        from cluster.tools.console.single_file import page_of
 
         _write(page_of(shelf.open_runs()).encode(), shelf.shown, to, force=force, json=json)
         return 0
-    from cluster.console import recorded
+    from cluster.tools.console import recorded
 
     def ready(url: str) -> None:
         _show({"url": url, "runs": shelf.shown}, browser=browser, json=json)

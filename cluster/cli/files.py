@@ -9,7 +9,7 @@ import typer
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import Datasets, Json, Speed
-from cluster.output_files import write_new_files
+from cluster.files.output_files import write_new_files
 from fusion.errors import InvalidInput, Refused
 from fusion.units import format_mhz, format_size
 
@@ -33,10 +33,10 @@ def validate(
 
     Nothing is launched.
     """
-    from cluster.chaos.file import is_experiment
-    from cluster.datacenter_file import check_pair_speed, load
-    from cluster.datacenter_file.room import foreseen_launch, why_exposed, why_unprotected
-    from fusion.shared_reasons import grouped, sentences
+    from cluster.files.datacenter import check_pair_speed, load
+    from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
+    from cluster.tools.chaos.file import is_experiment
+    from fusion.base.shared_reasons import grouped, sentences
 
     if is_experiment(source):
         if speed is not None:
@@ -87,7 +87,7 @@ def validate(
 
 
 def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None:
-    from cluster.chaos.file import load
+    from cluster.tools.chaos.file import load
 
     found = load(source, datasets=datasets).experiment
     conditions = len(found.hypotheses) + len(found.expectations)
@@ -119,8 +119,8 @@ def traces(
     json: Json = False,
 ) -> None:
     """Write synthetic CPU traces in the PlanetLab format: one whole percentage a line."""
-    from fusion.guest.trace import format_trace, synthetic_traces
-    from fusion.seeds import generator
+    from fusion.base.seeds import generator
+    from fusion.vms.guest.trace import format_trace, synthetic_traces
 
     if count * samples > MAX_SAMPLES:
         raise InvalidInput(

@@ -44,8 +44,8 @@ def write(
     least four scrapes. A launch writes the same files to the folder of its run, with a Prometheus
     configuration for that run.
     """
-    from cluster.datacenter_file import load
-    from cluster.observe import folder as observe_folder
+    from cluster.files.datacenter import load
+    from cluster.telemetry.observe import folder as observe_folder
 
     scrape_s = duration(scrape_interval, "--scrape-interval")
     if scrape_s < 0.001:

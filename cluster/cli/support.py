@@ -13,9 +13,9 @@ import typer
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.options import DatacenterName, Json, duration
-from cluster.support import runs
+from cluster.tools.support import runs
+from fusion.base.names import format_names, suggestion
 from fusion.errors import InvalidInput
-from fusion.names import format_names, suggestion
 from fusion.units import format_count, format_size
 
 
@@ -48,7 +48,7 @@ def collect(
 
     It also works with a dead VRM, and after 'fusion down'.
     """
-    from cluster.support.collection.collect import collect as write_collection
+    from cluster.tools.support.collection.collect import collect as write_collection
 
     last_s = None if last is None else duration(last, "--last")
     if last_s is not None and last_s <= 0:
@@ -81,7 +81,7 @@ def collect(
 
 
 def _parts(only: Sequence[str]) -> tuple[str, ...]:
-    from cluster.support.collection.folder import PARTS
+    from cluster.tools.support.collection.folder import PARTS
 
     words = [word.strip().removesuffix("/") for each in only for word in each.split(",")]
     for word in words:
@@ -92,7 +92,7 @@ def _parts(only: Sequence[str]) -> tuple[str, ...]:
 
 
 def _new_folder(datacenter: str) -> Path:
-    from cluster.support.collection.folder import is_free
+    from cluster.tools.support.collection.folder import is_free
 
     name = f"fusion-{datacenter}-{time.strftime('%Y%m%d-%H%M%S')}"
     folders = (Path.cwd() / (f"{name}-{number}" if number > 1 else name) for number in count(1))
@@ -110,7 +110,7 @@ def audit(
 
     It connects to nothing. With any finding, the exit code is 1.
     """
-    from cluster.support.audit.audit import audit as check
+    from cluster.tools.support.audit.audit import audit as check
 
     found = [runs.current_run(folder) for folder in runs.datacenters(datacenter)]
     report = check(found)

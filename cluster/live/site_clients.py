@@ -14,7 +14,6 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from cluster.gateway.gateway import Gateway
 from cluster.live.actors import logs
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.addresses import AddressBook
@@ -27,8 +26,9 @@ from cluster.live.run.ports import LOOPBACK, choose
 from cluster.live.run.run_state import RunState, find
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
 from cluster.live.run.site_gateway import is_lost, record_gateway
-from cluster.parties import GATEWAY, SITE_MARK
-from cluster.role import Endpoint
+from cluster.roles.gateway.gateway import Gateway
+from cluster.runtime.parties import GATEWAY, SITE_MARK
+from cluster.runtime.role import Endpoint
 
 POLL_S = 0.1
 

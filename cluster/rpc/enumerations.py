@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from typing import NoReturn, TypeVar
 
 from cluster.rpc.v1 import common_pb2 as pb
-from fusion.devices.cards import VnicKind
 from fusion.errors import InvalidInput
-from fusion.guest_faults.faults import GuestFaultResponse
-from fusion.host import HostState
+from fusion.hosts.devices.cards import VnicKind
+from fusion.hosts.states import HostState
 from fusion.policy.hibernation_plan import WakeOnRequest
-from fusion.vm import VmState
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.states import VmState
 
 Member = TypeVar("Member")
 

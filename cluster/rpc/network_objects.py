@@ -7,8 +7,8 @@ from enum import StrEnum
 from typing import TypeVar
 
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.base.names import closest
 from fusion.errors import InvalidInput
-from fusion.names import closest
 from fusion.networks.switching.config import (
     Bonding,
     Direction,

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from cluster import policy
-from cluster.datacenter_file.loader import CheckedFile
-from cluster.datacenter_file.schema.schema import HostGroup
+from cluster.files.datacenter.loader import CheckedFile
+from cluster.files.datacenter.schema.schema import HostGroup
+from cluster.runtime.policies import loading as policy
 from cluster.studies.file_columns import estate_of_file
 from cluster.studies.policies import stopping
 from cluster.studies.purchase import fewest_bought
 from cluster.studies.replacement import Replacement, replacements
-from fusion.capacity.limits import UNLIMITED, Limits
+from fusion.base.shared_reasons import SharedReason, grouped
 from fusion.errors import InvalidInput
 from fusion.policy.launch import place_launch
-from fusion.shared_reasons import SharedReason, grouped
 from fusion.spec import Datacenter
+from fusion.studies.capacity.limits import UNLIMITED, Limits
 from fusion.studies.demands import demands
 from fusion.studies.estate import Estate
 from fusion.studies.growth import FullWhen

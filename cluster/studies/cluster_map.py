@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from fnmatch import fnmatchcase
 
+from fusion.base.names import format_names, suggestion
 from fusion.errors import InvalidInput
-from fusion.names import format_names, suggestion
 from fusion.policy.rules import is_pattern
 
 #: Clusters that a message names.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from cluster.datacenter_file.loader import check_file
+from cluster.files.datacenter.loader import check_file
 from cluster.studies.file_columns import estate_of_file
 from fusion.studies.estate import Estate
 
@@ -12,7 +12,7 @@ from fusion.studies.estate import Estate
 def load_estate(source: str | Path, *, datasets: str | Path | None = None) -> Estate:
     """Return the estate of a datacenter file or a packaged scenario.
 
-    Trace files are searched for as ``cluster.datacenter_file.load`` does. Raises
+    Trace files are searched for as ``cluster.files.datacenter.load`` does. Raises
     ``DatacenterFileError`` with all mistakes found.
     """
     found = check_file(str(source), datasets=None if datasets is None else Path(datasets))

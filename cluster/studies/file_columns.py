@@ -13,22 +13,22 @@ from typing import TypeVar
 
 import numpy as np
 
-from cluster.datacenter_file.expansion.expansion import (
+from cluster.files.datacenter.expansion.expansion import (
     cluster_of,
     hosts_of,
     notes_of,
     vms_of,
     workloads_of,
 )
-from cluster.datacenter_file.expansion.plan import HostPlan, VmPlan
-from cluster.datacenter_file.expansion.study_expansion import study_settings
-from cluster.datacenter_file.loader import CheckedFile
-from cluster.datacenter_file.schema.schema import ConstantLoad
+from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
+from cluster.files.datacenter.expansion.study_expansion import study_settings
+from cluster.files.datacenter.loader import CheckedFile
+from cluster.files.datacenter.schema.schema import ConstantLoad
 from cluster.studies.columns import grouped, left_out_of
 from cluster.studies.file_datastores import volumes_of_file
 from cluster.studies.loads import Source, load_of, source_of
 from fusion.arrays import Floats, Ints
-from fusion.blocks import block_of
+from fusion.base.blocks import block_of
 from fusion.policy.swap_room import scarce_bytes, swap_needs
 from fusion.spec import AdmissionKind, Bursts, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power

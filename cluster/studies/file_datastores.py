@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.datacenter_file.expansion.storage_expansion import array, volumes
-from cluster.datacenter_file.loader import CheckedFile
+from cluster.files.datacenter.expansion.storage_expansion import array, volumes
+from cluster.files.datacenter.loader import CheckedFile
 from fusion.spec import VolumeSpec
 from fusion.storage.datastores import DatastoreUse, planned_use
 

@@ -8,7 +8,7 @@ from typing import TypeAlias
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.seeds import derive
+from fusion.base.seeds import derive
 from fusion.spec import Bursts, Trace, Workload
 from fusion.studies.load import Formulas, Load, LoadPart, Samples, UnequalSamples
 

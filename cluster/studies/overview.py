@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from math import isfinite
 from typing import Any
 
-from cluster.datacenter_file.loader import CheckedFile
+from cluster.files.datacenter.loader import CheckedFile
 from cluster.studies.file_datastores import volumes_of_file
 from fusion.policy.swap_room import with_swap_files
 from fusion.storage.datastores import DatastoreUse

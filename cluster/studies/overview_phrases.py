@@ -7,7 +7,7 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview import Overview
-from fusion.names import format_names
+from fusion.base.names import format_names
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.assumed_power import sentences_on
 from fusion.studies.overview import ClusterOverview

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from cluster.policy_files import current_folder
+from cluster.runtime.policies.files import current_folder
 from fusion.errors import InvalidInput
 from fusion.studies.decisions.catalogue import POLICIES, USUAL, checked
 from fusion.studies.decisions.runs import decisions_of, study
@@ -109,7 +109,7 @@ def _roles(written: str) -> tuple[bool, PlanningAgent | None]:
     """Return whether ``path.py:Name`` places VMs, and the agent if it plans; neither if it is a
     policy of balancing. Raises ``InvalidInput``.
     """
-    from cluster import policy
+    from cluster.runtime.policies import loading as policy
 
     source = policy.read(policy.resolve(written, [current_folder()]))
     try:
@@ -125,7 +125,7 @@ def _overload_policy(written: str, rules: str) -> CustomPolicy:
     """Return a new policy that ``path.py:Name`` refers to, which has to decide about overload: the
     other decisions are those of the ``rules``. Raises ``InvalidInput``.
     """
-    from cluster import policy
+    from cluster.runtime.policies import loading as policy
 
     made = policy.read(policy.resolve(written, [current_folder()])).make_for_planner()
     if callable(getattr(made.policy, "limits", None)) or isinstance(made.policy, FunctionType):
@@ -147,7 +147,7 @@ def switches(policy: str, rules: str = "") -> bool | None:
 
 def _balancing(written: str) -> Mapping[str, Any]:
     """Return the settings of balancing that ``path.py:Name`` can be the policy of."""
-    from cluster import policy
+    from cluster.runtime.policies import loading as policy
     from fusion.policy.balancing.custom import METHODS
 
     reference = policy.resolve(written, [current_folder()])
@@ -185,8 +185,8 @@ def _vrm_with_files(policy: str, estate: Estate, switches_off: bool = True) -> D
     """Return the decisions of the VRM with the policies that the clusters name, or with the policy
     of a file for all of them. A policy of balancing is applied where balancing is off, too.
     """
-    from cluster.direct_policies import DirectPolicies
-    from cluster.policy import all_sources, resolve
+    from cluster.runtime.policies.in_process import DirectPolicies
+    from cluster.runtime.policies.loading import all_sources, resolve
     from fusion.spec import Datacenter
     from fusion.studies.decisions.vrm import VrmDecisions
 

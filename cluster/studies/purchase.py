@@ -7,21 +7,21 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from math import ceil
 
-from cluster.datacenter_file.expansion.expansion import hosts_of
-from cluster.datacenter_file.expansion.plan import HostPlan, Mistakes, host_plans
-from cluster.datacenter_file.loader import CheckedFile
-from cluster.datacenter_file.reading import document
-from cluster.datacenter_file.schema.mistakes import sentences
-from cluster.datacenter_file.schema.readers import Unreadable
-from cluster.datacenter_file.schema.schema import HostGroup
+from cluster.files.datacenter.expansion.expansion import hosts_of
+from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, host_plans
+from cluster.files.datacenter.loader import CheckedFile
+from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.schema.mistakes import sentences
+from cluster.files.datacenter.schema.readers import Unreadable
+from cluster.files.datacenter.schema.schema import HostGroup
 from fusion.arrays import Floats
-from fusion.capacity.limits import Limits
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.launch import place_launch
 from fusion.policy.placement import PlacementPolicy
 from fusion.spec import Admission, AdmissionKind, ClusterSpec, Datacenter, HostSpec
+from fusion.studies.capacity.limits import Limits
 from fusion.studies.headroom import FewestHosts, Planner
 
 #: Keys of host groups that say nothing about the kind of a host.

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from cluster import policy
+from cluster.runtime.policies import loading as policy
 from cluster.studies.cluster_map import parse_map
 from cluster.studies.columns import estate_of
 from cluster.studies.policies import stopping
 from cluster.studies.wave_table import read_waves
-from fusion.capacity.limits import Limits
+from fusion.base.names import format_names
 from fusion.errors import InvalidInput
-from fusion.names import format_names
 from fusion.spec import Datacenter, PlannedVm
+from fusion.studies.capacity.limits import Limits
 from fusion.studies.demands import demands
 from fusion.studies.relocation.joined import Site
 from fusion.studies.relocation.relocation import relocate

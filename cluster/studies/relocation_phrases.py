@@ -8,7 +8,7 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview_phrases import format_filling
-from fusion.names import format_names
+from fusion.base.names import format_names
 from fusion.studies.relocation.arrival import ADMISSION
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_count

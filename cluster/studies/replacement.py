@@ -7,10 +7,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from cluster.datacenter_file.expansion.expansion import hosts_of
-from cluster.datacenter_file.expansion.plan import HostPlan
-from cluster.datacenter_file.loader import CheckedFile
-from cluster.datacenter_file.schema.schema import HostGroup
+from cluster.files.datacenter.expansion.expansion import hosts_of
+from cluster.files.datacenter.expansion.plan import HostPlan
+from cluster.files.datacenter.loader import CheckedFile
+from cluster.files.datacenter.schema.schema import HostGroup
 from fusion.arrays import Floats
 from fusion.spec import Datacenter, HostSpec
 from fusion.studies.assumed_power import with_assumed_power

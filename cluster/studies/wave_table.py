@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from cluster.imports.inventory import Cluster, Vm
-from cluster.imports.loads.matching import VmFinder
-from cluster.imports.places import sheets_of
-from cluster.imports.tables.table import Columns, Row, table_of
+from cluster.files.importers.inventory import Cluster, Vm
+from cluster.files.importers.loads.matching import VmFinder
+from cluster.files.importers.places import sheets_of
+from cluster.files.importers.tables.table import Columns, Row, table_of
+from fusion.base.names import format_names
 from fusion.errors import InvalidInput
-from fusion.names import format_names
 from fusion.units import format_count
 
 #: More would be no plan that anybody carries out, and take long to compute.

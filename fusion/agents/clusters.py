@@ -9,7 +9,7 @@ import numpy as np
 from fusion.agents.columns import MOST, VM_COLUMNS, Scale, host_rows, vm_rows
 from fusion.agents.draft import PlanDraft
 from fusion.arrays import sums
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.balancing.state import ClusterState
 from fusion.policy.snapshot import HOST_STATES, NORMAL, HostsSnapshot, PlacementRequest
 

@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from fusion.arrays import Floats, Ints
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.snapshot import HOST_STATES, NORMAL, HostsSnapshot, PlacementRequest
 
 #: Columns of hosts. ``on`` and ``booting`` are 0 or 1. ``demand`` is the load in the last reports,

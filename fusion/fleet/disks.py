@@ -8,8 +8,8 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, places
-from fusion.compute.processors import Guest
 from fusion.fleet.domains import Domains
+from fusion.hosts.compute.processors import Guest
 from fusion.storage.entry_limits import Written
 from fusion.storage.load_sharing import Wanted
 
@@ -31,7 +31,7 @@ class DiskUse(NamedTuple):
     wanted: Floats
     served: Floats
     served_bytes_s: Floats
-    dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.devices.disks``
+    dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.hosts.devices.disks``
     volume: Ints  # its index
 
 

@@ -9,21 +9,21 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Ints, places
-from fusion.compute.processors import Guest, Processors
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.fleet.room import Room
 from fusion.fleet.suspension import Suspension
 from fusion.fleet.view import CODE_OF, STATES, Occupancy, ViewLayout
 from fusion.fleet.vm_table import VmTable
-from fusion.gpus.room import gpus_of
-from fusion.guest.workload import WorkloadBank
-from fusion.guest_faults.faults import HANG_DETECTED_S, FaultyGuest, GuestFault
-from fusion.memory.kept import KeptMemory
-from fusion.memory.sharing import LinkedMemory
+from fusion.hosts.compute.processors import Guest, Processors
+from fusion.hosts.gpus.room import gpus_of
+from fusion.hosts.memory.kept import KeptMemory
+from fusion.hosts.memory.sharing import LinkedMemory
 from fusion.spec import HostSpec, VmSpec
 from fusion.storage.load_guests import NO_DISK, GuestDisks
-from fusion.vm import ON_HOST, TRANSITIONS, VmAction, VmState, next_state, vm_id
-from fusion.vm_rules import check, value_violations
+from fusion.vms.guest.workload import WorkloadBank
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S, FaultyGuest, GuestFault
+from fusion.vms.rules import check, value_violations
+from fusion.vms.states import ON_HOST, TRANSITIONS, VmAction, VmState, next_state, vm_id
 
 #: By code of state: the code after the end of a boot; unchanged for states without one.
 BOOTED = np.array(

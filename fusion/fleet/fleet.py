@@ -8,7 +8,6 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.compute.processors import Guest
 from fusion.errors import InvalidInput, Refused
 from fusion.fleet.disks import FleetDisks
 from fusion.fleet.domains import Domains
@@ -21,9 +20,10 @@ from fusion.fleet.numa import FleetNuma
 from fusion.fleet.paces import FleetPaces
 from fusion.fleet.snapshots import FleetSnapshots
 from fusion.fleet.view import STATES, FleetView, HostColumns, Occupancy, ViewLayout
+from fusion.hosts.compute.processors import Guest
 from fusion.spec import HostSpec, VmSpec, VolumeSpec
-from fusion.vm import ON_HOST, VmAction, VmState, next_state, vm_id
-from fusion.vm_rules import changed_fields, check, check_changeable, migrating, value_violations
+from fusion.vms.rules import changed_fields, check, check_changeable, migrating, value_violations
+from fusion.vms.states import ON_HOST, VmAction, VmState, next_state, vm_id
 
 #: States in which a guest executes, unless it hangs or has crashed.
 _EXECUTING = (VmState.RUNNING, VmState.MIGRATING)

@@ -10,14 +10,14 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, places, same, some, sums
-from fusion.compute.processors import Guest
 from fusion.fleet.domains import Domains
 from fusion.fleet.hosted_vms import HostedVms
-from fusion.memory import places as memory
-from fusion.memory.places import Guests, Places, Reclaim
-from fusion.memory.sharing import frames_saved
-from fusion.memory.slowdown import READ_S, Slowdown, slowdown
-from fusion.memory.spec import PAGE_BITS, PAGE_BYTES
+from fusion.hosts.compute.processors import Guest
+from fusion.hosts.memory import places as memory
+from fusion.hosts.memory.places import Guests, Places, Reclaim
+from fusion.hosts.memory.sharing import frames_saved
+from fusion.hosts.memory.slowdown import READ_S, Slowdown, slowdown
+from fusion.hosts.memory.spec import PAGE_BITS, PAGE_BYTES
 from fusion.spec import HostSpec, VolumeSpec
 from fusion.storage.load_sharing import NOTHING, Wanted
 from fusion.storage.load_spec import TRANSFER_BYTES

@@ -7,16 +7,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from fusion.arrays import places
-from fusion.compute.processors import Guest
 from fusion.errors import Refused
 from fusion.fleet.domains import Domains
-from fusion.guest_faults.faults import (
+from fusion.hosts.compute.processors import Guest
+from fusion.vms.guest_faults.faults import (
     Detection,
     FaultyGuest,
     GuestFault,
     GuestFaultResponse,
 )
-from fusion.vm import VmAction, VmState, vm_id
+from fusion.vms.states import VmAction, VmState, vm_id
 
 
 class FleetGuestFaults:

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 
 from fusion.fleet.domains import WRITING, Domains
 from fusion.fleet.frames import FleetFrames
-from fusion.memory.kept import KeptMemory
-from fusion.memory.ram import GuestRam, PageBatch
-from fusion.memory.sharing import LinkedMemory, MemoryOrigin
-from fusion.memory.spec import PAGE_BYTES
+from fusion.hosts.memory.kept import KeptMemory
+from fusion.hosts.memory.ram import GuestRam, PageBatch
+from fusion.hosts.memory.sharing import LinkedMemory, MemoryOrigin
+from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.spec import VmSpec
 
 

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.compute.processors import Guest
 from fusion.errors import InvalidInput, Refused
 from fusion.fleet.domains import WRITING, Domains
 from fusion.fleet.vm_counters import VmCounters
-from fusion.guest_faults.faults import FaultyGuest, GuestFault
+from fusion.hosts.compute.processors import Guest
 from fusion.spec import VmSpec
-from fusion.vm import VmAction, VmState, next_state, vm_id
+from fusion.vms.guest_faults.faults import FaultyGuest, GuestFault
+from fusion.vms.states import VmAction, VmState, next_state, vm_id
 
 
 class FleetMigrations:
@@ -168,9 +168,9 @@ class FleetMigrations:
     def write_pace(self, host: str, number: int) -> float:
         """Return the present share of its full write rates at which a guest writes memory, 0 to 1.
 
-        It follows the load (see ``fusion.memory.spec.GuestMemory``) and the share of its demand
-        that the guest gets. A throttled guest is slowed down by at least the throttle, even if it
-        demands little, since slower writes are the purpose of the throttle. 0 for a frozen or
+        It follows the load (see ``fusion.hosts.memory.spec.GuestMemory``) and the share of its
+        demand that the guest gets. A throttled guest is slowed down by at least the throttle, even
+        if it demands little, since slower writes are the purpose of the throttle. 0 for a frozen or
         paused guest.
         """
         domains = self._domains

@@ -8,9 +8,9 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
-from fusion.compute.spec import thread_speed
-from fusion.compute.waking import wakes_s
 from fusion.fleet.domains import Domains
+from fusion.hosts.compute.spec import thread_speed
+from fusion.hosts.compute.waking import wakes_s
 from fusion.spec import HostSpec
 
 

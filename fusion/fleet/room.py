@@ -7,15 +7,15 @@ from collections.abc import Sequence
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.compute.processors import Processors
-from fusion.compute.sharing import EXACTNESS_MHZ
 from fusion.errors import Refused
 from fusion.fleet.view import HOLDS, constant
 from fusion.fleet.vm_table import VmTable
-from fusion.memory.spec import PAGE_BYTES
+from fusion.hosts.compute.processors import Processors
+from fusion.hosts.compute.sharing import EXACTNESS_MHZ
+from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.spec import HostSpec, VmSpec
 from fusion.units import format_mhz, format_size
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class Room:

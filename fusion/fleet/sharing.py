@@ -9,8 +9,8 @@ import numpy as np
 
 from fusion.arrays import Ints
 from fusion.fleet.view import FleetView
-from fusion.memory.sharing import LinkedMemory, MemoryOrigin, share, written_pages
-from fusion.memory.spec import PAGE_BYTES, GuestMemory
+from fusion.hosts.memory.sharing import LinkedMemory, MemoryOrigin, share, written_pages
+from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory
 
 #: Row of a host, and number of a VM there.
 Place: TypeAlias = tuple[int, int]

@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
-from fusion.compute.processors import Guest
 from fusion.errors import Refused
 from fusion.fleet.domains import Domains
 from fusion.fleet.suspension import Suspension
-from fusion.vm import VmAction, VmState, vm_id
+from fusion.hosts.compute.processors import Guest
+from fusion.vms.states import VmAction, VmState, vm_id
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from fusion.compute.processors import Guest
 from fusion.errors import Refused
-from fusion.vm import VmAction, VmState
+from fusion.hosts.compute.processors import Guest
+from fusion.vms.states import VmAction, VmState
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 from fusion.arrays import Bools, Codes, Floats, Ints, same, sums
 from fusion.fleet.vm_table import VmTable
-from fusion.vm import ON_HOST, VmState
+from fusion.vms.states import ON_HOST, VmState
 
 _Scalar = TypeVar("_Scalar", bound=np.generic)
 

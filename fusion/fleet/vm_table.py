@@ -26,7 +26,7 @@ class VmTable:
     number: Ints
     host_row: Ints
     state: Codes  # index into fusion.fleet.view.STATES
-    guest: Codes  # fusion.compute.processors.Guest
+    guest: Codes  # fusion.hosts.compute.processors.Guest
     realtime: Codes  # 1 where its vCPUs interrupt others when they wake
     boot: Ints  # number of the boot of its guest: its memory dates from that boot
     workload: Ints  # slot in the bank, -1 where the VM is stopped
@@ -45,7 +45,7 @@ class VmTable:
     vcpu_mhz: Floats
     memory_bytes: Ints
     reserved_bytes: Ints  # of its memory
-    zero_share: Floats  # of its memory; see ``fusion.memory.spec.GuestMemory``
+    zero_share: Floats  # of its memory; see ``fusion.hosts.memory.spec.GuestMemory``
     idle_need: Floats
     busy_need: Floats
     shares: Floats
@@ -130,7 +130,7 @@ class VmTable:
         self.used_mhz_s[row], self.ready_s[row] = used_mhz_s, ready_s
 
     def reconfigure(self, row: int, spec: VmSpec) -> None:
-        """Apply the fields that change on a running VM; see ``fusion.vm_rules.CHANGEABLE``."""
+        """Apply the fields that change on a running VM; see ``fusion.vms.rules.CHANGEABLE``."""
         self.vcpus[row], self.work_vcpus[row] = spec.vcpus, spec.work_vcpus
         self.memory_bytes[row] = spec.memory_bytes
         self.shares[row] = spec.cpu.shares

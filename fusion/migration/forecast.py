@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from fusion.memory.ram import GuestRam, PageBatch
-from fusion.memory.spec import GuestMemory
+from fusion.hosts.memory.ram import GuestRam, PageBatch
+from fusion.hosts.memory.spec import GuestMemory
 from fusion.migration.goodput import goodput_bytes_s
 from fusion.migration.precopy import GiveUp, Precopy, RoundFacts, SendRound, Step
 from fusion.migration.settings import HANDOVER_S, Compression, MigrationSettings

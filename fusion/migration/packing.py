@@ -1,8 +1,8 @@
 """Compression of pages: ratios and speeds by content and compressor, from measurements.
 
-The ratios are those of generated pages (``fusion.memory.content``) with the compressors of the live
-world, the same on any machine. The speeds are of one thread of the machine that is named beside
-them. ``scripts/measure_packing.py`` measures and writes both.
+The ratios are those of generated pages (``fusion.hosts.memory.content``) with the compressors of
+the live world, the same on any machine. The speeds are of one thread of the machine that is named
+beside them. ``scripts/measure_packing.py`` measures and writes both.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.memory.spec import CONTENTS, PAGE_BYTES, Content
+from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.migration.packing_figures import PACKED_SHARES, PACKING_BYTES_S
 from fusion.migration.settings import Compression
 

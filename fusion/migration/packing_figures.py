@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from fusion.memory.spec import Content
+from fusion.hosts.memory.spec import Content
 from fusion.migration.settings import Compression
 
 #: Other versions give slightly different ratios.

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from fusion.memory.ram import PageBatch
-from fusion.memory.spec import CONTENTS, PAGE_BYTES, Content
+from fusion.hosts.memory.ram import PageBatch
+from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.migration.packing import packed
 from fusion.migration.settings import Compression
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fusion.devices.cards import VnicKind
+from fusion.hosts.devices.cards import VnicKind
 from fusion.spec import HostSpec, VmSpec
 
 #: Functions of one physical card.

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import count
 from typing import Protocol, TypeVar
 
-from fusion.violation import Violation
+from fusion.base.violation import Violation
 
 
 class Card(Protocol):

@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from fusion.base.names import closest
+from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
-from fusion.names import closest
 from fusion.networks.addresses import parse_range
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.shaping.limits import violations
@@ -22,7 +23,6 @@ from fusion.networks.switching.config import (
 )
 from fusion.networks.switching.limits import port_group_limits, subnet_limits
 from fusion.networks.switching.vlans import HIGHEST, UNTAGGED, Vlans, parse_vlans
-from fusion.violation import Violation
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,62}", re.ASCII)
 _PORTS = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?", re.ASCII)

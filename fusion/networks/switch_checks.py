@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
+from fusion.base.names import closest
+from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
-from fusion.names import closest
 from fusion.networks.checks import name_violations
 from fusion.networks.switching.config import DistributedSwitch
 from fusion.networks.switching.vlans import parse_vlans
-from fusion.violation import Violation
 
 
 def switch_violations(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from fusion.base.violation import Violation
 from fusion.networks.card_numbers import by_number
 from fusion.networks.checks import unknown
 from fusion.networks.gateway import GATEWAY
@@ -13,7 +14,6 @@ from fusion.networks.switching.config import DEFAULT_GROUP, NetworkConfig
 from fusion.networks.switching.limits import MOST_CARDS, port_limits
 from fusion.networks.switching.ports import Port
 from fusion.spec import VmSpec, Vnic
-from fusion.violation import Violation
 
 #: Network card of a VM for which none is configured.
 _DEFAULT_CARDS = (Vnic(""),)

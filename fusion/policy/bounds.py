@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from fusion.gpus.room import has_gpu, listed
-from fusion.numa.room import can_bind
-from fusion.numa.spec import VmNuma
+from fusion.hosts.gpus.room import has_gpu, listed
+from fusion.hosts.numa.room import can_bind
+from fusion.hosts.numa.spec import VmNuma
 from fusion.policy.cpu_models import has_all_of
 from fusion.policy.placement import Mask, PlacementRequest
 from fusion.spec import AdmissionKind, ClusterSpec, HostSpec, VmSpec

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
+from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
-from fusion.violation import Violation
 
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 DAY_MINUTES = 24 * 60

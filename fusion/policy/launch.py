@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import some
-from fusion.gpus.room import gpus_of
-from fusion.host import HostState
+from fusion.hosts.gpus.room import gpus_of
+from fusion.hosts.numa.room import placing_nodes
+from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
-from fusion.numa.room import placing_nodes
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import Bounds, spares

@@ -7,14 +7,14 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from fusion.host import HostState
+from fusion.hosts.numa.room import placing_nodes
+from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
-from fusion.numa.room import placing_nodes
 from fusion.policy.placement import HOST_STATES, HostsSnapshot, Mask, PlacementRequest
 from fusion.policy.rules import Tenancy, sentence
 from fusion.policy.vcpu_limits import most_vcpus
 from fusion.spec import HostSpec, VmSpec
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 
 
 @dataclass(frozen=True, slots=True)

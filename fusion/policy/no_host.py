@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from fusion.arrays import some
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.rules import sentence
 from fusion.policy.snapshot import HOST_STATES, NORMAL, HostsSnapshot, Mask, PlacementRequest

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from fusion.names import closest
+from fusion.base.names import closest
+from fusion.base.violation import Violation
 from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
 from fusion.policy.rules import is_pattern, matches
-from fusion.violation import Violation
 
 #: Longest name of a rule, as in FusionCompute.
 MOST_CHARACTERS = 255

@@ -15,7 +15,7 @@ from fnmatch import fnmatchcase, translate
 import numpy as np
 
 from fusion.arrays import Bools, Ints, some
-from fusion.names import format_names
+from fusion.base.names import format_names
 from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.spec import HostSpec
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from fnmatch import fnmatchcase
 
+from fusion.base.names import suggestion
 from fusion.errors import InvalidInput
-from fusion.names import suggestion
 
 #: Shortest and longest interval between two copies, in emulated seconds.
 SHORTEST_S, LONGEST_S = 10.0, 7 * 86_400.0

@@ -4,8 +4,8 @@ Each change of site has a number, higher than all before. Odd ones belong to the
 group was protected, even ones to the other, so that no number can be given twice. Both sites store
 their *seat*, and state it to each other.
 
-Everything here is a pure function of seats. ``tests/models/sites.py`` searches all orders in which
-they can be called.
+Everything here is a pure function of seats. ``tests/protocol_models/sites.py`` searches all orders
+in which they can be called.
 """
 
 from __future__ import annotations

@@ -12,15 +12,15 @@ import numpy as np
 from numpy.typing import NDArray
 
 from fusion.arrays import some
-from fusion.gpus.room import gpus_needed
-from fusion.guest.expected import expected_mhz
-from fusion.host import HostState
+from fusion.hosts.gpus.room import gpus_needed
+from fusion.hosts.numa.room import fits_node
+from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_needed
-from fusion.numa.room import fits_node
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import NOWHERE, Tenancy
 from fusion.spec import VmSpec
+from fusion.vms.guest.expected import expected_mhz
 
 #: Host states by their code in ``HostsSnapshot.state``.
 HOST_STATES: tuple[HostState, ...] = tuple(HostState)

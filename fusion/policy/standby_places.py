@@ -8,8 +8,8 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Bools, some
-from fusion.fault_tolerance.best_hosts import avoided_hosts
-from fusion.fault_tolerance.host_limits import ProtectedVms
+from fusion.availability.fault_tolerance.best_hosts import avoided_hosts
+from fusion.availability.fault_tolerance.host_limits import ProtectedVms
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.cpu_models import has_all_of
 from fusion.policy.no_host import why_none

@@ -4,8 +4,8 @@ The *active* node runs the VRM. The *standby* stores its transactions, and can t
 has a record of the present *term*: its number, the node that is active, and whether that is alone.
 Roles change only with the term.
 
-Everything here is a pure function of the state of a node. ``tests/models/vrm_pair.py`` searches all
-orders in which they can be called.
+Everything here is a pure function of the state of a node. ``tests/protocol_models/vrm_pair.py``
+searches all orders in which they can be called.
 """
 
 from __future__ import annotations

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from fusion.errors import InvalidInput, NotFound, Refused
+from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume, Volumes
 from fusion.units import MAX_SIZE_BYTES
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 
 class Attachment(NamedTuple):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
-from fusion.names import suggestion
 from fusion.spec import ArraySpec, VolumeSpec
 
 

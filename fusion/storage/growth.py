@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from fusion import plausible
+from fusion.base import plausible
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec, DatastoreSpec, DeviceSpec, Expansion
 from fusion.units import MAX_SIZE_BYTES, distinct_sizes

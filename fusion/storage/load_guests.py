@@ -9,7 +9,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, grown
-from fusion.devices.disks import RELATIVE_WORK
+from fusion.hosts.devices.disks import RELATIVE_WORK
 from fusion.spec import VmSpec, VolumeSpec
 from fusion.storage.entry_limits import Written
 from fusion.storage.load_spec import DiskLoad, VolumeQos, most_operations_s

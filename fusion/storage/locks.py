@@ -14,7 +14,7 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, every
 from fusion.errors import InvalidInput, Refused
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 _NEVER = -math.inf
 

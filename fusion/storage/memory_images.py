@@ -9,7 +9,7 @@ from typing import NamedTuple
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.storage.datastores import Datastore
 from fusion.units import MAX_SIZE_BYTES
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class MemoryImageKey(NamedTuple):

@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from fusion.errors import InvalidInput, ReservationConflict
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 MAX_KEY = (1 << 63) - 1
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.reservations import Reservation
+from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volumes
 from fusion.units import MAX_SIZE_BYTES
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 #: Most VMs that have one volume, and the number of its partitions.
 MAX_MEMBERS = 32

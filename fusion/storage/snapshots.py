@@ -21,10 +21,10 @@ from fusion.storage.layers import (
     tidy,
     visible,
 )
+from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume, Volumes
 from fusion.units import MAX_SIZE_BYTES, format_size
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 
 class LayerRow(NamedTuple):

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.storage.layers import Changes, Freed, Layer
 from fusion.storage.snapshots import Snapshots
+from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 
 class VolumeSnapshots:

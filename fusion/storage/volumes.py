@@ -10,9 +10,9 @@ from fusion.spec import DatastoreSpec
 from fusion.storage.blocks import Blocks
 from fusion.storage.datastores import Datastore, DatastoreUse
 from fusion.storage.layers import Freed, Layer, allocated_bytes, write_over
+from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES, format_size
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,7 +23,7 @@ def with_assumed_power(kinds: Sequence[HostSpec]) -> Sequence[HostSpec]:
     """
     if all(kind.power_watts for kind in kinds):
         return kinds
-    from fusion.compute.power_classes import assumed_watts, is_class  # most files do without
+    from fusion.hosts.compute.power_classes import assumed_watts, is_class  # most files do without
 
     unknown = {
         kind.cluster for kind in kinds if not (kind.power_watts or is_class(kind.cpu_generation))

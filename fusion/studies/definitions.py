@@ -1,4 +1,6 @@
-"""Constants of the measures of consolidation studies; ``fusion.measures`` defines these."""
+"""Constants of the measures of consolidation studies; ``fusion.studies.fleet_measures`` defines
+these.
+"""
 
 #: Energy of one kWh.
 JOULES_PER_KWH = 3.6e6

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.seeds import generator
+from fusion.base.seeds import generator
 from fusion.studies.estate import Estate
 
 

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
-from fusion.capacity.survival import fullest_first, replaced
-from fusion.capacity.table import Table
-from fusion.capacity.units import NOWHERE, scales
 from fusion.policy.amounts import AMOUNTS
+from fusion.studies.capacity.survival import fullest_first, replaced
+from fusion.studies.capacity.table import Table
+from fusion.studies.capacity.units import NOWHERE, scales
 
 #: Resources that fill up, unlike places that rules demand.
 _FILLING = frozenset(amount.resource for amount in AMOUNTS)

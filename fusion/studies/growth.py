@@ -11,11 +11,11 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.capacity.bisection import last
-from fusion.capacity.fewest import FewestHosts as Search
-from fusion.capacity.limits import VCPUS_PER_CORE
-from fusion.capacity.table import Table
-from fusion.capacity.units import NOWHERE, Units, sizes
+from fusion.studies.capacity.bisection import last
+from fusion.studies.capacity.fewest import FewestHosts as Search
+from fusion.studies.capacity.limits import VCPUS_PER_CORE
+from fusion.studies.capacity.table import Table
+from fusion.studies.capacity.units import NOWHERE, Units, sizes
 
 #: Months that are studied. Nobody plans hosts for longer.
 MOST_MONTHS = 120

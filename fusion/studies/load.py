@@ -12,8 +12,8 @@ from numpy.typing import NDArray
 from fusion.arrays import Floats, Ints
 
 if TYPE_CHECKING:  # studies of traces need neither workloads nor random generators
-    from fusion.guest.workload import Loads
     from fusion.spec import Workload
+    from fusion.vms.guest.workload import Loads
 
 #: Evaluations of the shortest wave during its period, at least; ticks can be longer than that.
 WAVE_STEPS = 256
@@ -35,7 +35,7 @@ class LoadPart(Protocol):
         ...
 
     def expected(self) -> Floats:
-        """Return the expected loads ``[N]``, as ``fusion.guest.expected`` defines them."""
+        """Return the expected loads ``[N]``, as ``fusion.vms.guest.expected`` defines them."""
         ...
 
     def sources(self) -> Ints:
@@ -146,8 +146,8 @@ class Formulas:
     def __init__(
         self, workloads: Sequence[Workload], which: Ints, seeds: Sequence[int], tick_s: float
     ) -> None:
-        from fusion.guest.workload import WorkloadBank
         from fusion.spec import Sine
+        from fusion.vms.guest.workload import WorkloadBank
 
         bank = WorkloadBank()
         slots = [bank.add(each, seed) for each, seed in zip(workloads, seeds, strict=True)]
@@ -197,7 +197,7 @@ class Formulas:
         return np.array(numbers, dtype=np.int64)[self._which]
 
     def expected(self) -> Floats:
-        from fusion.guest.expected import expected_percent
+        from fusion.vms.guest.expected import expected_percent
 
         loads = [expected_percent(each) / 100.0 for each in self._workloads]
         return np.array(loads, dtype=np.float64)[self._which]

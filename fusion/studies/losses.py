@@ -14,13 +14,13 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints, places, some
-from fusion.host import HostState
+from fusion.base.shared_reasons import SharedReason, grouped
+from fusion.hosts.states import HostState
 from fusion.policy.availability.restarts import Waiting, next_turns, rank
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.launch import Launch
 from fusion.policy.placement import HOST_STATES, POLICIES, PlacementPolicy, place_all
 from fusion.policy.snapshot import NORMAL, PlacementRequest, companions
-from fusion.shared_reasons import SharedReason, grouped
 from fusion.spec import Datacenter, VmSpec
 
 FAULTY = HOST_STATES.index(HostState.FAULTY)

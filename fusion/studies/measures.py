@@ -1,4 +1,6 @@
-"""Measures of a study, accumulated on columns. ``fusion.measures`` has the definitions."""
+"""Measures of a study, accumulated on columns. ``fusion.studies.fleet_measures`` has the
+definitions.
+"""
 
 from __future__ import annotations
 

@@ -9,17 +9,17 @@ from functools import cache, partial
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, filled, some
-from fusion.capacity.bisection import last
-from fusion.capacity.limits import NO_LIMITS, HostLimits
-from fusion.capacity.survival import fullest_first, replaced
-from fusion.capacity.table import Table, Vm, table
-from fusion.capacity.units import NOWHERE, Units
 from fusion.policy.costs import balance_cost, memory_share
 from fusion.policy.launch import Launch
 from fusion.policy.no_host import why_none
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, possible
 from fusion.spec import ClusterSpec, Placement
+from fusion.studies.capacity.bisection import last
+from fusion.studies.capacity.limits import NO_LIMITS, HostLimits
+from fusion.studies.capacity.survival import fullest_first, replaced
+from fusion.studies.capacity.table import Table, Vm, table
+from fusion.studies.capacity.units import NOWHERE, Units
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.capacity.table import Table, Vm, table
-from fusion.capacity.units import NOWHERE
 from fusion.policy.snapshot import NORMAL
 from fusion.studies.assumed_power import hosts_with_assumed_power
+from fusion.studies.capacity.table import Table, Vm, table
+from fusion.studies.capacity.units import NOWHERE
 from fusion.studies.demands import demand_of
 from fusion.studies.estate import NO_HOST, Estate
 from fusion.studies.filling import Filling, Share, fatal_host
@@ -66,7 +66,7 @@ def overview(estate: Estate, until_s: float) -> list[ClusterOverview]:
 
 
 class _Launch:
-    """Hosts and VMs of the launch, as ``fusion.capacity`` takes them."""
+    """Hosts and VMs of the launch, as ``fusion.studies.capacity`` takes them."""
 
     def __init__(self, estate: Estate, until_s: float) -> None:
         placement = InitialPlacement(estate)

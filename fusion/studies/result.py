@@ -34,11 +34,11 @@ class Result:
     """Measures of each cluster ``[C]``, of VMs ``[V]`` and hosts ``[H]``, and the course.
 
     ``energy_kwh`` includes the factor of the building, and is NaN where a host has no power curve.
-    ``slatah``, ``pdm``, ``slav`` and ``esv`` are those of ``fusion.measures``. ``ready_s`` are the
-    vCPU-seconds for which VMs waited for a core, and ``ready_share`` the share of their demand that
-    they did not get. ``vm_host`` are the hosts at the end (-1: none). The VMs in ``without_room``
-    found no host when they were to start, for the reasons ``why``. ``failures`` is the number of
-    times that agents failed to decide, by reason; packaged policies decided then.
+    ``slatah``, ``pdm``, ``slav`` and ``esv`` are those of ``fusion.studies.fleet_measures``.
+    ``ready_s`` are the vCPU-seconds for which VMs waited for a core, and ``ready_share`` the share
+    of their demand that they did not get. ``vm_host`` are the hosts at the end (-1: none). The VMs
+    in ``without_room`` found no host when they were to start, for the reasons ``why``. ``failures``
+    is the number of times that agents failed to decide, by reason; packaged policies decided then.
     """
 
     energy_kwh: Floats

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints, sums
-from fusion.compute.sharing import share_cpu
+from fusion.hosts.compute.sharing import share_cpu
 from fusion.studies.estate import NO_HOST, Estate
 from fusion.studies.shares import limits_mhz
 

@@ -10,7 +10,7 @@ from operator import attrgetter
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.gpus.room import gpus_needed
+from fusion.hosts.gpus.room import gpus_needed
 from fusion.networks.card_functions import functions_needed
 from fusion.policy.availability.admission import ClusterLoad, Member
 from fusion.policy.bounds import Bounds, spares

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from fusion.arrays import Codes, Floats, Ints, sums
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import spares
 from fusion.policy.placement import HOST_STATES, NORMAL, HostsSnapshot, PlacementRequest
 from fusion.policy.rules import Tenancy

@@ -16,20 +16,20 @@ import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from cluster import datacenter_file
-from cluster.chaos.file import Loaded
-from cluster.chaos.settled_datacenter import settled_datacenter
+from cluster.files import datacenter as datacenter_file
 from cluster.simulated.runs.campaign import Campaign
 from cluster.simulated.runs.outcome import RunFailure
-from cluster.survey.causes import Cause, causes_of
-from cluster.survey.moves import shifts_of
-from cluster.survey.rates import HOUR_S, YEAR_S
-from cluster.survey.services import services_of
-from cluster.survey.survey import Survey
-from cluster.survey.trials import trials
-from cluster.survey.year import lost_within
-from fusion.experiment.spec import Experiment
-from fusion.services.clients import with_service_clients
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.settled_datacenter import settled_datacenter
+from cluster.tools.survey.causes import Cause, causes_of
+from cluster.tools.survey.moves import shifts_of
+from cluster.tools.survey.rates import HOUR_S, YEAR_S
+from cluster.tools.survey.services import services_of
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.trials import trials
+from cluster.tools.survey.year import lost_within
+from fusion.availability.services.clients import with_service_clients
+from fusion.chaos.experiment.spec import Experiment
 from fusion.spec import Datacenter
 
 

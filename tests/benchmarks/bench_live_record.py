@@ -18,7 +18,7 @@ from typing import Any
 
 import grpc
 
-from cluster import datacenter_file
+from cluster.files import datacenter as datacenter_file
 from cluster.live.network.clock import LiveClock
 from cluster.rpc.methods import method_of
 from cluster.simulated.runs.changes import AddedFault, Change, SentRequest

@@ -25,22 +25,22 @@ from typing import Any
 import grpc
 import structlog
 
-from cluster.agent.agent import Agent
-from cluster.agent.host.surroundings import Surroundings
-from cluster.agent.migration.pages import MESSAGE_BYTES
 from cluster.live.actors.allocator import keep_freed_memory
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import CHANNEL_OPTIONS, LiveNetwork
 from cluster.live.network.server import SERVER_OPTIONS
-from cluster.network import Plane
-from cluster.parties import PARTIES
-from cluster.role import Endpoint, Role
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.migration.pages import MESSAGE_BYTES
+from cluster.roles.storage.array import StorageArray
 from cluster.rpc.convert import migration_to_message, vm_to_message
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, storage_pb2, storage_pb2_grpc
-from cluster.storage.array import StorageArray
-from fusion import seeds
-from fusion.memory.spec import PAGE_BYTES, GuestMemory, Mix
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import PARTIES
+from cluster.runtime.role import Endpoint, Role
+from fusion.base import seeds
+from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory, Mix
 from fusion.migration.settings import Compression, MigrationSettings
 from fusion.spec import (
     GIB,
@@ -53,7 +53,7 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 SOURCE, DESTINATION, ARRAY, BARE = "cna-01", "cna-02", "san-1", "bare"
 LEASE_S, RENEWAL_S = 60.0, 20.0

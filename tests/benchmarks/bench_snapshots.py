@@ -15,8 +15,8 @@ from statistics import median
 import numpy as np
 
 from cluster.live.actors.stores import LiveStores
-from cluster.storage.controller import Controller
-from cluster.storage.store import ArrayStore, StoredBlock, Write
+from cluster.roles.storage.controller import Controller
+from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
 from fusion.spec import GIB, ArraySpec, DatastoreSpec
 from fusion.storage.volumes import Disk
 

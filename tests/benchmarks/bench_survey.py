@@ -14,10 +14,10 @@ from pathlib import Path
 
 import yaml
 
-from cluster import datacenter_file
-from cluster.survey.harm import Case
-from cluster.survey.survey import Survey
-from cluster.survey.trials import trials
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.harm import Case
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.trials import trials
 
 #: Each service: web servers, applications and a pair of databases.
 TIERS = {"web": (4, "4GiB", "5s"), "app": (2, "8GiB", "10s"), "db": (2, "16GiB", "20s")}

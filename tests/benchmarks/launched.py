@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.run.processes import processes_of
 from cluster.live.run.progress import LaunchStep
 from cluster.live.run.run_state import RunState

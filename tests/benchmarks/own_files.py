@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-from fusion.guest.trace import format_trace, synthetic_traces
+from fusion.vms.guest.trace import format_trace, synthetic_traces
 
 _TRACES = "planetlab-20110303"
 
@@ -25,7 +25,9 @@ def own_planetlab(folder: Path) -> Path:
         traces.mkdir()
         for row, trace in enumerate(synthetic_traces(1_052, 288, np.random.default_rng(1))):
             (traces / f"{row:04d}").write_text(format_trace(trace))
-    text = (resources.files("cluster.scenarios") / "planetlab.yaml").read_text(encoding="utf-8")
+    text = (resources.files("cluster.files.scenarios") / "planetlab.yaml").read_text(
+        encoding="utf-8"
+    )
     file = folder / "mine.yaml"
     file.write_text(text.replace(_TRACES, traces.name), encoding="utf-8")
     return file

@@ -13,11 +13,11 @@ from unittest import mock
 import pytest
 
 from cluster.live.network.network import LiveNetwork
-from cluster.network import Network, Plane
-from cluster.replicas.replication import Replication
+from cluster.roles.active_standby.replication import Replication
 from cluster.rpc.v1 import replicas_pb2
 from cluster.rpc.v1 import storage_pb2 as pb
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
+from cluster.runtime.network import Network, Plane
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import GIB
 from tests.benchmarks.launched import launched

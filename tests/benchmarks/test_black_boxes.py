@@ -17,15 +17,15 @@ from typing import Any
 import pytest
 
 import cluster
-from cluster.agent.black_box import build
-from cluster.agent.black_box.recorder import Recorder
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
+from cluster.roles.agent.black_box import build
+from cluster.roles.agent.black_box.recorder import Recorder
+from cluster.roles.storage.black_boxes import ArrayBlackBoxes
 from cluster.rpc.v1.storage_pb2 import RenewRequest
 from cluster.simulated.invariants import Watch
 from cluster.simulated.time.guard import off_guard
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.storage.black_boxes import ArrayBlackBoxes
 from fusion.spec import Datacenter
 from tests.simulated.bugs.replacing import replaced
 
@@ -37,7 +37,7 @@ RECORDING = ("__init__", "note_views", "note_vrm_answer", "note_renewed", "add_t
 
 
 def thousand(hosts_per_actor: int) -> Datacenter:
-    found = load(Path(cluster.__file__).parent / "scenarios" / "thousand.yaml")
+    found = load(Path(cluster.__file__).parent / "files" / "scenarios" / "thousand.yaml")
     return replace(found, hosts_per_actor=hosts_per_actor)
 
 

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from cluster.branches.branching import UNCHANGED, Branch, follow
-from cluster.branches.past import repeated
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.simulated.runs.provenance import current_origin
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
+from cluster.tools.branches.branching import UNCHANGED, Branch, follow
+from cluster.tools.branches.past import repeated
 from tests.support.single_role import alone
 
 RUN_S = 360.0

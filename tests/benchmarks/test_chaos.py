@@ -5,9 +5,9 @@ from __future__ import annotations
 import os
 import time
 
-from cluster.chaos.file import load
-from cluster.chaos.seeds import run_seeds
-from fusion.experiment.evidence import Judgement
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.seeds import run_seeds
+from fusion.chaos.experiment.evidence import Judgement
 
 SEEDS = range(1, 201)
 

@@ -20,11 +20,11 @@ import numpy as np
 import pytest
 import uvicorn
 
-from cluster.console.access import Access
-from cluster.console.app import build
-from cluster.console.live import LivePicture
-from cluster.pictures.recorder import Recorder
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
+from cluster.telemetry.state_history.recorder import Recorder
+from cluster.tools.console.access import Access
+from cluster.tools.console.app import build
+from cluster.tools.console.live import LivePicture
 from fusion.spec import Datacenter
 
 HOSTS, VMS, LOOKS = 1000, 10_000, 120

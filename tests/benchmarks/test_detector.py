@@ -13,13 +13,13 @@ import numpy as np
 import pytest
 import structlog
 
+from cluster.roles.vrm.agents.registry import Registry
 from cluster.rpc.v1 import registry_pb2
 from cluster.simulated.network.wires import Quality
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.agents.registry import Registry
 from fusion.arrays import Bools
+from fusion.base.seeds import generator
 from fusion.policy.availability.detector import Detector, FixedCount, PhiAccrual
-from fusion.seeds import generator
 from fusion.spec import GIB, ClusterSpec, Datacenter, HostSpec
 
 HOSTS = 40

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter
 from fusion.storage.load_spec import DiskLoad, DiskRate

@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 
 from fusion.fleet.fleet import Fleet
-from fusion.guest.trace import synthetic_traces
 from fusion.spec import (
     GIB,
     NO_DOM0,
@@ -22,6 +21,7 @@ from fusion.spec import (
     VmSpec,
     Workload,
 )
+from fusion.vms.guest.trace import synthetic_traces
 from tests.benchmarks.stopwatch import best_s, median_s
 
 TICK_ALLOWED_S = 0.002

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from cluster.datacenter_file import load
-from fusion.memory.profiles import PROFILES
+from cluster.files.datacenter import load
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import HostSpec
 from tests.benchmarks.test_disk_load import took_s
 

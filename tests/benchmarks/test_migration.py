@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 import grpc
 
-from cluster.datacenter_file import load
-from cluster.parties import VRM
+from cluster.files.datacenter import load
 from cluster.rpc.convert import COMPRESSIONS
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.migration.settings import Compression
 from tests.benchmarks.launched import launched

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 import structlog
 
-from cluster.network import Plane
-from cluster.parties import VRM
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.networks.switching.config import PortGroup
 from fusion.spec import (

@@ -11,7 +11,7 @@ from itertools import pairwise
 import numpy as np
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.networks.traffic.specification import RequestSpec, Traffic, TransferSpec
 from fusion.spec import Datacenter

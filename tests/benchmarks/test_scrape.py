@@ -4,8 +4,8 @@ import time
 
 from prometheus_client import CollectorRegistry
 
-from cluster.metrics.exposition import page
-from cluster.metrics.hosts import HostMetrics
+from cluster.telemetry.metrics.exposition import page
+from cluster.telemetry.metrics.hosts import HostMetrics
 from fusion.fleet.fleet import Fleet
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 

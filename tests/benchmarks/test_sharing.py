@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from fusion.arrays import Floats, Ints, sums
-from fusion.compute.sharing import EXACTNESS_MHZ, Sharing, share_cpu
+from fusion.hosts.compute.sharing import EXACTNESS_MHZ, Sharing, share_cpu
 from tests.benchmarks.stopwatch import best_s, median_s
 from tests.support.sharing_reference import VmDemand, shared_exactly
 

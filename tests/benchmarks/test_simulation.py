@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 import pytest
 import structlog
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import (
     GIB,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from fusion.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind
 from tests.support.paired_sites import GROUP, paired_sites, small_shop
 from tests.support.site import SUCCEEDED
 from tests.support.site_trial import run_site_trial

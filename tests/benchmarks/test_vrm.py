@@ -17,12 +17,12 @@ import numpy as np
 
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.clock import LiveClock
-from cluster.role import Endpoint
+from cluster.roles.vrm.vrm import Vrm
 from cluster.rpc.convert import host_to_message
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.figures import to_message
 from cluster.rpc.v1 import agent_pb2, registry_pb2, registry_pb2_grpc, vrm_pb2, vrm_pb2_grpc
-from cluster.vrm.vrm import Vrm
+from cluster.runtime.role import Endpoint
 from fusion.policy.placement import NORMAL, POLICIES, HostsSnapshot, PlacementRequest, place_all
 from fusion.spec import (
     GIB,
@@ -35,7 +35,7 @@ from fusion.spec import (
     PlannedVm,
     VmSpec,
 )
-from fusion.vm import VmState, vm_number
+from fusion.vms.states import VmState, vm_number
 from tests.support.virtual_time import until
 
 HOSTS, VMS, PROCESSES = 1_000, 10_000, 4

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.simulated.runs.run import RunRequest, opened
 from tests.support.trial import trials
 from tests.support.vrm_pair_faults import disturb

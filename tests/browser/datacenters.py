@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from fusion.spec import Datacenter
 
 #: Hosts start at once, and VMs within seconds, so that a failover is over soon.

@@ -12,11 +12,11 @@ from types import SimpleNamespace
 
 import numpy as np
 
-from cluster.console.app import build
-from cluster.console.live import LivePicture
-from cluster.pictures.frames import Frame
-from cluster.pictures.recorder import Look
-from cluster.pictures.sections.section import Patch
+from cluster.telemetry.state_history.frames import Frame
+from cluster.telemetry.state_history.recorder import Look
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.tools.console.app import build
+from cluster.tools.console.live import LivePicture
 from tests.browser.server import Server
 
 #: Updates that may wait for a page.

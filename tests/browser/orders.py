@@ -10,22 +10,22 @@ from typing import Any, TypeVar
 
 import grpc
 
-from cluster.chaos.injector import Health
-from cluster.chaos.live.fault_service import StartedFault, running_vms
-from cluster.console.desk import Desk
-from cluster.console.faults import FaultDesk
 from cluster.live.run.fault_book import WrittenFault
-from cluster.parties import VRM
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.parties import VRM
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.experiment.selection import Parties, candidates
-from fusion.experiment.spec import Selector
-from fusion.faults.kinds import ENDS, FaultKind
-from fusion.faults.parameters import LinkFault, Parameters
-from fusion.faults.reach import Reach, RunningVm, reach
-from fusion.faults.schedule import Fault
+from cluster.tools.chaos.injector import Health
+from cluster.tools.chaos.live.fault_service import StartedFault, running_vms
+from cluster.tools.console.desk import Desk
+from cluster.tools.console.faults import FaultDesk
+from fusion.chaos.experiment.selection import Parties, candidates
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import ENDS, FaultKind
+from fusion.chaos.faults.parameters import LinkFault, Parameters
+from fusion.chaos.faults.reach import Reach, RunningVm, reach
+from fusion.chaos.faults.schedule import Fault
 
 T = TypeVar("T")
 

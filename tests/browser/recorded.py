@@ -7,19 +7,19 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from cluster.console.app import build
-from cluster.console.recorded import routes
-from cluster.console.shelf import Shelf
-from cluster.parties import VRM
 from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.parties import VRM
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.pictures import Pictures
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import DatastoreFill
-from fusion.faults.schedule import Fault
+from cluster.tools.console.app import build
+from cluster.tools.console.recorded import routes
+from cluster.tools.console.shelf import Shelf
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import DatastoreFill
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
 from tests.browser.server import Server
 

@@ -11,9 +11,9 @@ from typing import Any, TypeVar
 import uvicorn
 from starlette.applications import Starlette
 
-from cluster.console.access import Access, Visitor
-from cluster.console.listener import listener
-from cluster.rest.rights import Right
+from cluster.frontends.rest.rights import Right
+from cluster.tools.console.access import Access, Visitor
+from cluster.tools.console.listener import listener
 
 T = TypeVar("T")
 TOKEN = "a-token-of-tests"

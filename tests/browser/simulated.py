@@ -11,16 +11,16 @@ from contextlib import contextmanager
 from datetime import timedelta
 from typing import TypeVar
 
-from cluster.console.app import build
-from cluster.console.live import LivePicture
-from cluster.pictures.recorder import Recorder, about
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import Parameters
-from fusion.faults.schedule import Fault
+from cluster.telemetry.state_history.recorder import Recorder, about
+from cluster.tools.console.app import build
+from cluster.tools.console.live import LivePicture
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import Parameters
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
 from tests.browser.orders import desk_of
 from tests.browser.server import Server

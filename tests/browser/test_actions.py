@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from fusion.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.datacenters import halle
 from tests.browser.simulated import LiveDatacenter, launched

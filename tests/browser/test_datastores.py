@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from cluster.datacenter_file import load
-from cluster.parties import VRM
+from cluster.files.datacenter import load
+from cluster.roles.vrm.agents.datastore_log import DatastoreLog
 from cluster.rpc.v1 import common_pb2, shared_volumes_pb2, volumes_pb2
 from cluster.rpc.v1.datastores_pb2 import DatastoreOrder
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ReservationsStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
-from cluster.vrm.agents.datastore_log import DatastoreLog
+from cluster.runtime.parties import VRM
 from fusion.spec import GIB
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.simulated import LiveDatacenter, launched

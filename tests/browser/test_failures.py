@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from tests.browser import recorded
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.datacenters import halle

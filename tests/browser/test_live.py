@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.parties import VRM
-from fusion.faults.kinds import FaultKind
+from cluster.runtime.parties import VRM
+from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.simulated import LiveDatacenter
 

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from starlette.applications import Starlette
 
-from cluster.console.access import Access
-from cluster.console.app import build
+from cluster.tools.console.access import Access
+from cluster.tools.console.app import build
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.feeder import Feeder
 from tests.browser.server import Server
-from tests.cluster.console.test_users import Site
+from tests.cluster.tools.console.test_users import Site
 
 pytestmark = needs_chromium
 

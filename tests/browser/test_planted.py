@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.console import app
+from cluster.tools.console import app
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.test_views import FAILOVER_S, check_views
 

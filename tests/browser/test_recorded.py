@@ -7,16 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from cluster.console.app import build
-from cluster.console.recorded import routes
-from cluster.console.shelf import Shelf
-from cluster.console.single_file import page_of
 from cluster.simulated.runs.changes import AddedFault
 from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from cluster.tools.console.app import build
+from cluster.tools.console.recorded import routes
+from cluster.tools.console.shelf import Shelf
+from cluster.tools.console.single_file import page_of
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.datacenters import halle
 from tests.browser.server import Server

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file import load
-from fusion.faults.kinds import FaultKind
+from cluster.files.datacenter import load
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 from tests.browser import recorded
 from tests.browser.browser import Page, needs_chromium

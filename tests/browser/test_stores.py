@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from cluster.parties import VRM
 from cluster.rpc.v1 import network_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import DatastoreFill
+from cluster.runtime.parties import VRM
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import DatastoreFill
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.simulated import LiveDatacenter
 

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 import fusion_gym  # noqa: F401 - registers the environments
-from cluster import policy
+from cluster.runtime.policies import loading as policy
 from cluster.studies.policies import PolicyRunner
 from fusion.studies.variants import Variant
 from tests.fusion_gym.test_decisions_as_actions import assert_same

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 import yaml
 
-from cluster.datacenter_file import load
-from cluster.observe.prometheus import alerts_yaml, recordings_yaml
-from cluster.observe.timing import Timing
+from cluster.files.datacenter import load
+from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
+from cluster.telemetry.observe.timing import Timing
 from tests.helm.chart import (
     CHART,
     CUSTOM_DATACENTER,

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.run import ports
 from cluster.live.run.layout import lay_out
 from fusion.spec import Datacenter
@@ -28,7 +28,7 @@ from tests.helm.chart import (
     rendered,
 )
 
-SCENARIOS = sorted((ROOT / "cluster" / "scenarios").glob("*.yaml"))
+SCENARIOS = sorted((ROOT / "cluster/files/scenarios").glob("*.yaml"))
 
 
 def loaded_from(manifests: list[Manifest], folder: Path) -> Datacenter:

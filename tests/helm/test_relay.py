@@ -21,7 +21,7 @@ from prometheus_client.registry import CollectorRegistry
 
 from cluster.live.actors.exporter import Exporter
 from cluster.live.network.tls import COMMON_NAME, Tls
-from cluster.metrics.discovery import Target, discovery
+from cluster.telemetry.metrics.discovery import Target, discovery
 from tests.helm.scripts import program
 from tests.helm.test_certificates import written
 from tests.support.exporters import stop, stopped_afterwards

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.black_boxes.run_folder import FOLDER
 from cluster.live.network.clock import LiveClock
+from cluster.telemetry.black_boxes.run_folder import FOLDER
 from tests.support.live_launch import brought_up, eventually, power
 
 pytestmark = [pytest.mark.live, pytest.mark.long]

@@ -15,18 +15,18 @@ from typing import TypeVar
 
 import pytest
 
-from cluster import datacenter_file
-from cluster.chaos.file import load
-from cluster.chaos.live.experiment import carry_out, difference
-from cluster.chaos.live.injector import LiveInjector
-from cluster.chaos.runner import ignore_progress, never_interrupted
 from cluster.cli.chaos.launch import carry_out_live, client_entries
 from cluster.cli.terminal.exits import ExitCode
+from cluster.files import datacenter as datacenter_file
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.process_table import alive
-from fusion.experiment.evidence import Evidence, Judgement, Run, World
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.live.experiment import carry_out, difference
+from cluster.tools.chaos.live.injector import LiveInjector
+from cluster.tools.chaos.runner import ignore_progress, never_interrupted
+from fusion.chaos.experiment.evidence import Evidence, Judgement, Run, World
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from tests.support.live_launch import (
     Launched,
     assert_nothing_is_left,
@@ -92,10 +92,10 @@ hypotheses:
 #: Hangs a host and is killed before it can end the fault.
 KILLED_RUNNER = """
 import asyncio, os, signal
-from cluster.chaos.live.injector import LiveInjector
+from cluster.tools.chaos.live.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import find
-from fusion.faults.schedule import Fault, FaultKind
+from fusion.chaos.faults.schedule import Fault, FaultKind
 
 async def play():
     run = find()

@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 
 from cluster.live.actors.stores import LiveStores
-from cluster.parties import GATEWAY
 from cluster.rpc.enumerations import HOST_STATE_OF
-from fusion.guest.client_log import Outcome
-from fusion.vm import VmState
+from cluster.runtime.parties import GATEWAY
+from fusion.vms.guest.client_log import Outcome
+from fusion.vms.states import VmState
 from tests.released.interfaces import DATA, metrics
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 

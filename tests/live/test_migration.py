@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.actors.stores import LiveStores
-from cluster.parties import GATEWAY
+from cluster.runtime.parties import GATEWAY
 from cluster.simulated.runs.availability import bound_s
-from fusion.guest.client_log import Outcome
+from fusion.vms.guest.client_log import Outcome
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
 pytestmark = [pytest.mark.live, pytest.mark.timed]

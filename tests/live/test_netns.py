@@ -16,7 +16,7 @@ from typing import Any
 import grpc
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.run import netns
 from cluster.live.run.process_table import listed
 from cluster.live.run.processes import shut_down
@@ -54,12 +54,12 @@ clients:
 #: Cuts a host off from all others and is killed before it can end the fault.
 KILLED_RUNNER = """
 import asyncio, os, signal
-from cluster.chaos.live.injector import LiveInjector
+from cluster.tools.chaos.live.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import find
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LinkCut
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut
+from fusion.chaos.faults.schedule import Fault
 
 async def play():
     run = find()

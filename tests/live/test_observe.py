@@ -20,16 +20,16 @@ from typing import Any
 import pytest
 
 from cluster.cli.main import run
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.run.experiment_book import ExperimentBook
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import find
-from cluster.observe.alerts import alerts
-from cluster.observe.dashboard import Dashboard, Variable
-from cluster.observe.dashboards import ALL
-from cluster.observe.recordings import recordings
-from cluster.observe.timing import Timing
+from cluster.telemetry.observe.alerts import alerts
+from cluster.telemetry.observe.dashboard import Dashboard, Variable
+from cluster.telemetry.observe.dashboards import ALL
+from cluster.telemetry.observe.recordings import recordings
+from cluster.telemetry.observe.timing import Timing
 from tests.live import planted_grafana
 from tests.support import shared_ray
 from tests.support.live_launch import (

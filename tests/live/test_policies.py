@@ -15,7 +15,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.policies import decider, process
 from cluster.live.policies.policies import LivePolicies, check
 from cluster.live.run.process_table import listed

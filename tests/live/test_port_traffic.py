@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from fusion.memory.spec import PAGE_BYTES
+from fusion.hosts.memory.spec import PAGE_BYTES
 from tests.support.live_launch import Launched, brought_up, eventually
 from tests.support.tshark import TSHARK, read_valid
 

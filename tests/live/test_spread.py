@@ -14,15 +14,15 @@ from typing import Any
 
 import pytest
 
-from cluster.chaos.file import load
-from cluster.chaos.seeds import SeedOutcome, run_seeds
 from cluster.cli.main import run as fusion
 from cluster.simulated.runs.campaign import Campaign, Nodes
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.run import RunRequest
-from cluster.spread.ray_nodes import RayNodes, ray_nodes
-from tests.cluster.spread.test_survey import survey
-from tests.cluster.survey.test_survey import FILE
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.seeds import SeedOutcome, run_seeds
+from cluster.tools.ray_campaigns.ray_nodes import RayNodes, ray_nodes
+from tests.cluster.tools.ray_campaigns.test_survey import survey
+from tests.cluster.tools.survey.test_survey import FILE
 from tests.live.conftest import LIVE_S
 from tests.live.test_ray_cluster import ray_cluster
 from tests.support.single_role import begin_alone

@@ -61,7 +61,7 @@ import os, pathlib, sys, threading, time
 def plant():
     while not (pathlib.Path(__file__).parent / str(os.getpid())).exists():
         time.sleep(0.5)
-    reporter = sys.modules["cluster.agent.reporting.reporter"].Reporter
+    reporter = sys.modules["cluster.roles.agent.reporting.reporter"].Reporter
     real = reporter._report
 
     async def broken_report(*_, **__):

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 import grpc
 import pytest
 
-from cluster.parties import BMC
 from cluster.rpc.callers import generation_metadata
 from cluster.rpc.v1.power_pb2 import PowerListRequest
 from cluster.rpc.v1.power_pb2_grpc import PowerLogStub
+from cluster.runtime.parties import BMC
 from tests.support.live_launch import Launched, becomes, brought_up, datacenter_file
 
 pytestmark = pytest.mark.live

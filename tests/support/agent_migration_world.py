@@ -7,22 +7,22 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Any
 
-from cluster.agent.agent import Agent
-from cluster.agent.host.surroundings import Surroundings
-from cluster.agent.vms.vm_copy import VmCopy
-from cluster.parties import GATEWAY
-from cluster.role import Endpoint
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.convert import migration_to_message, vm_to_message
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import service_pb2, service_pb2_grpc
+from cluster.runtime.parties import GATEWAY
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
-from fusion.memory.spec import GuestMemory, Mix, WriteSet
+from fusion.hosts.memory.spec import GuestMemory, Mix, WriteSet
 from fusion.migration.settings import Compression, MigrationSettings
 from fusion.spec import GIB, ArraySpec, HostSpec, VmSpec
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 from tests.support.agent_world import INTERVAL_S, host
 from tests.support.storage_world import (
     LEASE_S,

@@ -8,11 +8,8 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
-from cluster.agent.agent import NOTHING_AROUND, Agent
-from cluster.agent.host.surroundings import Surroundings
-from cluster.clock import Clock
-from cluster.network import Network, Server
-from cluster.role import Endpoint
+from cluster.roles.agent.agent import NOTHING_AROUND, Agent
+from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.services import add_services
@@ -23,6 +20,9 @@ from cluster.rpc.v1 import (
     registry_pb2,
     registry_pb2_grpc,
 )
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Server
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires
@@ -31,7 +31,7 @@ from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 from tests.support.virtual_time import until, virtual_loop
 
 INTERVAL_S = 4.0

@@ -7,9 +7,9 @@ from contextlib import AbstractContextManager
 from typing import Any
 from unittest import mock
 
-from cluster.storage.array import Pairing
-from cluster.storage.logged_store import _LoggedBatch
-from cluster.storage.write_batch import WriteBatch
+from cluster.roles.storage.array import Pairing
+from cluster.roles.storage.logged_store import _LoggedBatch
+from cluster.roles.storage.write_batch import WriteBatch
 
 
 def _keeps_to_itself(table: str) -> AbstractContextManager[object]:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 
-from cluster.simulated.runs.operations import MIXES
+from cluster.simulated.operators.operations import MIXES
 from fusion.spec import Datacenter
 from tests.support import (
     clone_trial,

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.simulated.world.world import SimulatedWorld
-from fusion import seeds
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import Recurrence
+from fusion.base import seeds
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import Recurrence
 from fusion.spec import ClientSpec, Datacenter
 from fusion.storage.pairs import least_lease_s
 from tests.support.ha_world import disk_vm, stored

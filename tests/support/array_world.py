@@ -10,10 +10,12 @@ from dataclasses import replace
 import grpc
 import pytest
 
-from cluster.network import Plane
-from cluster.role import Endpoint
+from cluster.roles.storage.array import StorageArray
+from cluster.roles.storage.inspection import ArrayInspection
 from cluster.rpc.v1 import images_pb2_grpc, storage_pb2_grpc
 from cluster.rpc.v1 import storage_pb2 as pb
+from cluster.runtime.network import Plane
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires
@@ -21,9 +23,7 @@ from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
-from cluster.storage.array import StorageArray
-from cluster.storage.inspection import ArrayInspection
-from fusion import seeds
+from fusion.base import seeds
 from fusion.spec import GIB, ArraySpec, DatastoreSpec
 from tests.support.virtual_time import virtual_loop
 

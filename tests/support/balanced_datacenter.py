@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from fusion.networks.traffic.specification import Traffic
 from fusion.spec import Datacenter
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from fusion.experiment.evidence import (
+from fusion.availability.services.outages import Step
+from fusion.chaos.experiment.evidence import (
     BlastRadius,
     ClientResult,
     Evidence,
@@ -24,7 +25,7 @@ from fusion.experiment.evidence import (
     Verdict,
     World,
 )
-from fusion.experiment.spec import (
+from fusion.chaos.experiment.spec import (
     Comparison,
     Condition,
     Experiment,
@@ -33,8 +34,7 @@ from fusion.experiment.spec import (
     Selector,
     When,
 )
-from fusion.faults.kinds import FaultKind
-from fusion.services.outages import Step
+from fusion.chaos.faults.kinds import FaultKind
 
 LASTS_S = 120.0
 STRUCK_S, HEALED_S = 20.0, 60.0

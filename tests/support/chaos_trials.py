@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from cluster.chaos.report import ReportedCampaign, Trials
-from fusion.experiment.evidence import Judgement
-from fusion.experiment.statistics import Outcomes, differences, distributions
-from fusion.seeds import generator
+from cluster.tools.chaos.report import ReportedCampaign, Trials
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.evidence import Judgement
+from fusion.chaos.experiment.statistics import Outcomes, differences, distributions
 
 SEEDS = range(1, 201)
 FAST, SLOW = "fixed-detector", "phi-detector"

@@ -23,9 +23,9 @@ from cluster.rpc.v1 import services_pb2
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmServicer
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.migration.settings import MigrationSettings
-from fusion.vm import VmAction, VmState, next_state
+from fusion.vms.states import VmAction, VmState, next_state
 
 GIB = 1 << 30
 DONE = vrm.TASK_STATUS_SUCCEEDED

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.simulated.runs.clone_orders import CloneOrders
+from cluster.simulated.operators.clone_orders import CloneOrders
 from tests.support.trial import STORED_PLAN, stored_datacenter
 
 #: Operator actions: mostly clones and templates.

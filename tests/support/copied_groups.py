@@ -7,17 +7,17 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
-from cluster.parties import VRM, at_site
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.site_replication.copies import Copy, GroupCopies
+from cluster.roles.vrm.site_replication.peers import Peer, SiteLink
+from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
+from cluster.runtime.parties import VRM, at_site
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.copies.copies import Copy, GroupCopies
-from cluster.vrm.copies.peers import Peer, SiteLink
-from cluster.vrm.inventory.records import Vm
-from cluster.vrm.sites.group_log import GroupLog
-from fusion.guest.ledger import encoded
-from fusion.second_site import LineSpec, SecondSite
+from fusion.availability.second_site import LineSpec, SecondSite
 from fusion.spec import ClientSpec, Datacenter, Durability, VmSpec
+from fusion.vms.guest.ledger import encoded
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
 from tests.support.site import Site
 

@@ -7,12 +7,12 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import patch
 
+from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.site_replication.hosts import HoldingHosts
+from cluster.roles.vrm.site_replication.incoming import IncomingCopies
+from cluster.roles.vrm.site_replication.outgoing import OutgoingCopies
+from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
 from cluster.rpc.v1 import copies_pb2 as pb
-from cluster.vrm.copies.hosts import HoldingHosts
-from cluster.vrm.copies.incoming import IncomingCopies
-from cluster.vrm.copies.outgoing import OutgoingCopies
-from cluster.vrm.inventory.records import Host
-from cluster.vrm.snapshots.snapshot_log import VmSnapshot
 
 
 @contextmanager

@@ -8,14 +8,14 @@ from contextvars import copy_context
 from dataclasses import dataclass, field
 
 from cluster.simulated.chaos import FaultRunner
-from cluster.simulated.runs.operations import Operations
+from cluster.simulated.operators.operations import Operations
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from fusion import seeds
+from fusion.base import seeds
+from fusion.chaos.faults.drawing import draw
 from fusion.errors import FusionError
-from fusion.faults.drawing import draw
-from fusion.guest.client_log import Outcome
-from fusion.guest.ledger import encoded
+from fusion.vms.guest.client_log import Outcome
+from fusion.vms.guest.ledger import encoded
 from tests.support.copied_groups import GROUP, CopyingSite, both, unpair
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm
 from tests.support.trial import STORED_PLAN

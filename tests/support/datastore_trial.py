@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from cluster.simulated.runs.datastore_orders import GROWTH
+from cluster.simulated.operators.datastore_orders import GROWTH
 from fusion.spec import GIB, Datacenter, DeviceSpec
 from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from cluster.chaos.file import Loaded, load
+from cluster.tools.chaos.file import Loaded, load
 
 #: A migration of v-1 takes about 9 s; its guest boots for 3 s.
 BOOT_S = 3.0

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from fusion.fault_tolerance.settings import PairSettings
-from fusion.faults.kinds import FaultKind
+from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import ClientSpec, ClusterSpec, Datacenter, Durability, StorageFault
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

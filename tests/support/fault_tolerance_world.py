@@ -7,17 +7,17 @@ from contextlib import asynccontextmanager
 
 import grpc
 
-from cluster.agent.fault_tolerance.primary import Primary
-from cluster.agent.fault_tolerance.standby import Standby
-from cluster.agent.vms.vm_copy import VmCopy
-from cluster.network import Plane
+from cluster.roles.agent.fault_tolerance.primary import Primary
+from cluster.roles.agent.fault_tolerance.standby import Standby
+from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.convert import migration_to_message, vm_to_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1.service_pb2_grpc import GuestStub
+from cluster.runtime.network import Plane
 from cluster.simulated.network.network import SimulatedNetwork
-from fusion.fault_tolerance.primary import Phase
+from fusion.availability.fault_tolerance.primary import Phase
 from tests.support.agent_migration_world import (
     DESTINATION,
     PLAIN,

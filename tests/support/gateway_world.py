@@ -9,15 +9,15 @@ from typing import Any
 
 import grpc
 
-from cluster.clock import Clock
-from cluster.gateway.gateway import Gateway
-from cluster.gateway.inspection import GatewayInspection
-from cluster.network import Plane, Server
-from cluster.parties import GATEWAY, VRM
-from cluster.role import Endpoint
+from cluster.roles.gateway.gateway import Gateway
+from cluster.roles.gateway.inspection import GatewayInspection
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc, vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Plane, Server
+from cluster.runtime.parties import GATEWAY, VRM
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires
@@ -26,7 +26,7 @@ from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from fusion.spec import ClientSpec, Durability
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 from tests.support.virtual_time import virtual_loop
 
 INTERVAL_S = 1.0

@@ -15,12 +15,12 @@ from typing import Any
 
 import grpc
 
-from cluster.datacenter_file.loader import CheckedFile, check_file
+from cluster.files.datacenter.loader import CheckedFile, check_file
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import common_pb2, pairs_pb2, pairs_pb2_grpc, vrm_pb2
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.studies.answers import FEWEST_HOSTS, HEADROOM, answers
-from fusion import seeds
+from fusion.base import seeds
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter, VmSpec
 from fusion.studies.headroom import FewestHosts, Headroom

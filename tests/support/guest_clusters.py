@@ -8,18 +8,18 @@ from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
-from cluster.datacenter_file.loader import load
-from cluster.gateway.member_calls import AVOID_S
-from cluster.network import Plane
-from cluster.parties import GATEWAY
+from cluster.files.datacenter.loader import load
+from cluster.roles.gateway.member_calls import AVOID_S
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1 import service_pb2, service_pb2_grpc
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY
 from cluster.simulated.chaos import FaultRunner
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import Recurrence
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import Recurrence
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
 from tests.support.site import Site, site
 from tests.support.trial import STORED_PLAN, Trial, run_trial

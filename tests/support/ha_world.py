@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from cluster.network import Plane
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.runtime.network import Plane
 from fusion.spec import (
     GIB,
     ArraySpec,

@@ -6,8 +6,8 @@ import socket
 from pathlib import Path
 from typing import Any
 
-from cluster.libvirt.protocol import errors
-from cluster.libvirt.protocol.procedures import EVENTS, PROCEDURES
+from cluster.frontends.libvirt.protocol import errors
+from cluster.frontends.libvirt.protocol.procedures import EVENTS, PROCEDURES
 from cluster.live.libvirt.frames import (
     BODY,
     CALL,

@@ -8,15 +8,15 @@ from dataclasses import replace
 from itertools import count
 from typing import Any
 
+from cluster.roles.vrm.volumes.audit import VolumeAudit
+from cluster.roles.vrm.volumes.corrections import CORRECTED, VolumeCorrections
 from cluster.rpc.v1 import common_pb2, volume_audit_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
-from cluster.simulated.runs.disk_load_orders import LIMITING
-from cluster.vrm.volumes.audit import VolumeAudit
-from cluster.vrm.volumes.corrections import CORRECTED, VolumeCorrections
-from fusion.faults.distributions import Exponential
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import Recurrence
+from cluster.simulated.operators.disk_load_orders import LIMITING
+from fusion.chaos.faults.distributions import Exponential
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import Recurrence
 from fusion.spec import GIB, Datacenter, DatastoreSpec
 from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.bugs.replacing import replaced

@@ -13,18 +13,18 @@ import numpy as np
 from cluster.live.run.ending import save_end
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.saved_datacenter import save_datacenter
-from cluster.live_record.comparison import FinalPlaces, LiveComparison, compare
-from cluster.live_record.record import LiveRecord, read_vrm, repetition
-from cluster.parties import VRM
+from cluster.roles.vrm.tasks.store import NAME
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.runtime.parties import VRM
 from cluster.simulated.network.wires import Quality
 from cluster.simulated.runs.changes import AddedFault, Change, SentRequest, in_order
 from cluster.simulated.runs.disturbances import Disturbances
 from cluster.simulated.runs.run import RunRequest, run
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.tasks.store import NAME
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from cluster.tools.live_replay.comparison import FinalPlaces, LiveComparison, compare
+from cluster.tools.live_replay.record import LiveRecord, read_vrm, repetition
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import GIB, Datacenter
 from tests.support.logged_requests import requests_in
 

@@ -31,8 +31,8 @@ from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, vrm_pb2, vrm_pb2_grpc
-from fusion.host import HostState
-from fusion.vm import VmState
+from fusion.hosts.states import HostState
+from fusion.vms.states import VmState
 from tests.support import shared_ray
 
 T = TypeVar("T")

@@ -9,10 +9,10 @@ from contextlib import contextmanager, suppress
 from multiprocessing import Pipe
 from multiprocessing.connection import Connection
 
-from cluster.spread.code_version import CodeVersion, code_version
-from cluster.spread.messages import Ended, FromNode, Gone, NodeInfo, ToNode
-from cluster.spread.node_actor import NodeActor
-from cluster.spread.ray_nodes import RayNodes
+from cluster.tools.ray_campaigns.code_version import CodeVersion, code_version
+from cluster.tools.ray_campaigns.messages import Ended, FromNode, Gone, NodeInfo, ToNode
+from cluster.tools.ray_campaigns.node_actor import NodeActor
+from cluster.tools.ray_campaigns.ray_nodes import RayNodes
 
 
 class LocalNodes:

@@ -6,9 +6,9 @@ import sqlite3
 from collections.abc import Mapping
 from contextlib import closing
 
-from cluster.parties import VRM
+from cluster.roles.vrm.request_log.log import NAME, AcceptedRequest, read_requests
+from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.request_log.log import NAME, AcceptedRequest, read_requests
 
 
 def logged_requests(world: SimulatedWorld) -> list[AcceptedRequest]:

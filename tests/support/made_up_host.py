@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from cluster.libvirt.machines import (
+from cluster.frontends.libvirt.machines import (
     Card,
     Change,
     Disk,
@@ -23,7 +23,7 @@ from cluster.libvirt.machines import (
     Wanted,
     WantedVolume,
 )
-from cluster.libvirt.uuids import uuid_named
+from cluster.frontends.libvirt.uuids import uuid_named
 
 GIB = 1 << 30
 STORE = "/fusion/ds-01"

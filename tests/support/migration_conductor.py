@@ -6,7 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from cluster.rpc.v1 import agent_pb2, vrm_pb2
-from fusion.vm import VmState, vm_number
+from fusion.vms.states import VmState, vm_number
 from tests.support.virtual_time import until
 from tests.support.vrm_migration_world import STAYED, Stage
 

@@ -15,7 +15,7 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 
 PRODUCTION = ClusterSpec("production")
 

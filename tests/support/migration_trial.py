@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LinkCut, LinkImpairment
-from fusion.faults.plan import Between, FaultPlan, Recurrence
-from fusion.memory.profiles import PROFILES
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut, LinkImpairment
+from fusion.chaos.faults.plan import Between, FaultPlan, Recurrence
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import (
     GIB,
     NO_DOM0,

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 
-from cluster.simulated.runs.move_orders import MOVES
+from cluster.simulated.operators.move_orders import MOVES
 from fusion.spec import GIB, Datacenter, DatastoreSpec
 from tests.support.array_pairs import with_standby_arrays
 from tests.support.trial import STORED_PLAN, Trial, run_trial

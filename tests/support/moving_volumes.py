@@ -12,14 +12,14 @@ from typing import Any
 
 import numpy as np
 
-from cluster.agent.volumes.copying import VolumeCopier
-from cluster.agent.volumes.moving import VolumeMove
-from cluster.network import Plane
-from cluster.parties import VRM
+from cluster.roles.agent.volumes.copying import VolumeCopier
+from cluster.roles.agent.volumes.moving import VolumeMove
+from cluster.roles.vrm.volumes.clients import VolumeArrays
+from cluster.roles.vrm.volumes.move_clients import MoveHosts
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.volumes.clients import VolumeArrays
-from cluster.vrm.volumes.move_clients import MoveHosts
 from fusion.spec import GIB, ArraySpec, ClientSpec, Datacenter, DatastoreSpec
 from tests.simulated.bugs.replacing import replaced
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored

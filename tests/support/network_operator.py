@@ -9,7 +9,7 @@ import grpc
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from fusion.guest.client_log import Outcome
+from fusion.vms.guest.client_log import Outcome
 from tests.support.site import Site
 
 

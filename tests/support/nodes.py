@@ -8,7 +8,7 @@ from typing import Any
 
 import grpc
 
-from cluster.network import Plane
+from cluster.runtime.network import Plane
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires

@@ -13,8 +13,6 @@ from typing import Any
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
 
-from cluster.network import Plane
-from cluster.parties import VRM
 from cluster.rpc.v1 import clones_pb2, common_pb2, pairs_pb2, snapshots_pb2, vrm_pb2
 from cluster.rpc.v1 import volumes_pb2 as volumes
 from cluster.rpc.v1.clones_pb2_grpc import ClonesStub, TemplatesStub
@@ -24,11 +22,13 @@ from cluster.rpc.v1.transfers_pb2 import ExportVmRequest
 from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
 from cluster.simulated.invariants import Violation
 from cluster.simulated.network.wires import Quality
-from fusion.clones import clone_names
-from fusion.memory.profiles import PROFILES
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import GIB, Constant, Datacenter, DatastoreSpec, VmSpec
+from fusion.vms.clones import clone_names
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
 from tests.support.site import Site, site
 

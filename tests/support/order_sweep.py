@@ -12,13 +12,13 @@ from typing import Any
 
 import grpc
 
-from cluster.network import Plane
-from cluster.parties import VRM
 from cluster.rpc.v1 import clones_pb2, common_pb2, snapshots_pb2, vrm_pb2
 from cluster.rpc.v1.clones_pb2_grpc import ClonesStub
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
 from cluster.simulated.runs.availability import measure, read_back
-from fusion.memory.profiles import PROFILES
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import GIB, ClientSpec, Datacenter, Durability
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
 from tests.support.site import Site, site

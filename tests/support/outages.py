@@ -8,12 +8,12 @@ import numpy as np
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.drawing import draw
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import FaultPlan, Recurrence
-from fusion.guest.client_log import Gaps
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.drawing import draw
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import FaultPlan, Recurrence
 from fusion.spec import ClientSpec, ClusterSpec, Datacenter, Durability
+from fusion.vms.guest.client_log import Gaps
 from tests.support.trial import stored_datacenter
 
 #: Time between two requests of a client.

@@ -8,9 +8,7 @@ from typing import Any
 
 import grpc
 
-from cluster.datacenter_file.loader import load
-from cluster.network import Plane
-from cluster.parties import GATEWAY, VRM
+from cluster.files.datacenter.loader import load
 from cluster.rpc.v1 import alarms_pb2, recoveries_pb2, service_pb2, vrm_pb2
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -18,10 +16,12 @@ from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY, VRM
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
 from tests.support.site import RUNNING, Site
 

@@ -8,10 +8,10 @@ from contextvars import Context
 from typing import Any
 from unittest.mock import patch
 
+from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
+from cluster.roles.vrm.hosts.operations import HostOperations
 from cluster.rpc.v1 import vrm_pb2
 from cluster.simulated.time.party import PARTY
-from cluster.vrm.hosts.actions import HostAction, VmsOfHost
-from cluster.vrm.hosts.operations import HostOperations
 from fusion.errors import Refused
 from tests.support.site import Site
 

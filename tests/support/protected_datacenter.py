@@ -6,14 +6,14 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
-from cluster.network import Plane
-from cluster.parties import PARTIES
 from cluster.rpc.v1 import agent_pb2, pairs_pb2, pairs_pb2_grpc, vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import PARTIES
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.availability import measure, read_back
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.fault_tolerance.settings import PairSettings
-from fusion.memory.profiles import PROFILES
+from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import (
     GIB,
     ArraySpec,

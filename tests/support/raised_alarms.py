@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from unittest.mock import patch
 
-from cluster.vrm.alarms.alarm_log import AlarmLog, AlarmRecord
+from cluster.roles.vrm.alarms.alarm_log import AlarmLog, AlarmRecord
 
 
 @dataclass

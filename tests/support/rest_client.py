@@ -12,8 +12,8 @@ from typing import Any
 
 from starlette.applications import Starlette
 
-from cluster.rest.app import build
-from cluster.rest.settings import RestSettings
+from cluster.frontends.rest.app import build
+from cluster.frontends.rest.settings import RestSettings
 from fusion.spec import Datacenter
 from tests.support.virtual_time import in_virtual_time, virtual_loop
 from tests.support.vrm_world import World, launched

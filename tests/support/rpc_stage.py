@@ -12,7 +12,7 @@ from typing import Any
 
 import grpc
 
-from cluster.network import Network, Server
+from cluster.runtime.network import Network, Server
 
 SERVICE = "test.Calls"
 KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")

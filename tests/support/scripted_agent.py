@@ -8,8 +8,6 @@ from typing import Any
 
 import grpc
 
-from cluster.network import Network, Plane
-from cluster.role import Endpoint
 from cluster.rpc.convert import host_to_message
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.figures import to_message
@@ -22,8 +20,10 @@ from cluster.rpc.v1 import (
     storage_pb2,
     storage_pb2_grpc,
 )
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.role import Endpoint
 from fusion.spec import HostSpec
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 
 
 class Puppet(agent_pb2_grpc.AgentServicer):

@@ -7,12 +7,12 @@ from pathlib import Path
 import grpc
 
 from cluster.live.actors.stores import LiveStores
+from cluster.roles.vrm.alarms.alarm_log import AlarmLog, AlarmObject
+from cluster.roles.vrm.alarms.service import AlarmsService
+from cluster.roles.vrm.alarms.threshold_table import ThresholdTable
+from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.services import add_services
-from cluster.vrm.alarms.alarm_log import AlarmLog, AlarmObject
-from cluster.vrm.alarms.service import AlarmsService
-from cluster.vrm.alarms.threshold_table import ThresholdTable
-from cluster.vrm.tasks.store import VrmStore
-from fusion.alarms import ALARMS
+from fusion.availability.alarms import ALARMS
 from tests.support.stopped_clock import StoppedClock
 
 HOST = AlarmObject("cna-02", "production", "cna-02")

@@ -10,11 +10,11 @@ import grpc
 import pytest
 
 from cluster.live.actors.stores import LiveStores
+from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.networks.build import build
+from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.services import add_services
-from cluster.vrm.annotations.book import AnnotationBook
-from cluster.vrm.core import Core
-from cluster.vrm.networks.build import build
-from cluster.vrm.tasks.store import VrmStore
 from fusion.spec import Datacenter
 from tests.support.cli_vrm import ServedVrm, a_run
 from tests.support.stopped_clock import StoppedClock

@@ -11,14 +11,14 @@ from typing import Any
 import grpc
 import pytest
 
-from cluster.network import Plane
+from cluster.roles.storage.inspection import ArrayInspection
 from cluster.rpc.reservations import command_to_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1 import storage_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub, ReservationsStub
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
-from cluster.storage.inspection import ArrayInspection
+from cluster.runtime.network import Plane
 from fusion.spec import GIB, ClientSpec, Datacenter, DatastoreSpec, Durability
 from fusion.storage.reservations import Action, ReservationCommand, ReservationType
 from fusion.storage.shared_volumes import SharedVolume

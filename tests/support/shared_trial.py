@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from cluster.simulated.runs.shared_orders import NAMES, WITH_SHARING
+from cluster.simulated.operators.shared_orders import NAMES, WITH_SHARING
 from fusion.spec import Datacenter
 from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
 

@@ -10,7 +10,9 @@ PATIENCE_S = 60.0
 
 #: Forks processes from one that has already loaded slow modules.
 _COPIES = multiprocessing.get_context("forkserver")
-_COPIES.set_forkserver_preload(["pytest", "cluster.chaos.seeds", "tests.support.small_worlds"])
+_COPIES.set_forkserver_preload(
+    ["pytest", "cluster.tools.chaos.seeds", "tests.support.small_worlds"]
+)
 
 
 def begin_alone(work: Callable[..., object], *arguments: object) -> ForkServerProcess:

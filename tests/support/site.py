@@ -8,8 +8,8 @@ from contextlib import contextmanager
 
 import grpc
 
-from cluster.parties import VRM
 from cluster.rpc.v1 import common_pb2, vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.parties import VRM
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter

@@ -7,10 +7,10 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import patch
 
-from cluster.vrm.sites import group_log
-from cluster.vrm.sites.replication import Replication
-from cluster.vrm.sites.starting import OrderedStart
-from cluster.vrm.sites.stopping import GroupStop
+from cluster.roles.vrm.sites import group_log
+from cluster.roles.vrm.sites.replication import Replication
+from cluster.roles.vrm.sites.starting import OrderedStart
+from cluster.roles.vrm.sites.stopping import GroupStop
 from fusion.policy.sites import SiteRole
 
 

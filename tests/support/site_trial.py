@@ -7,16 +7,16 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, replace
 
+from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.invariants import Violation, Watch, settling_s
 from cluster.simulated.invariants.site_history import groups_at
+from cluster.simulated.operators.operations import Operations
+from cluster.simulated.operators.site_orders import SiteOrders
 from cluster.simulated.runs.journal import silence
-from cluster.simulated.runs.operations import Operations
-from cluster.simulated.runs.site_orders import SiteOrders
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.sites.recovery_log import RecoveryLog
-from fusion import seeds
-from fusion.faults.drawing import draw
+from fusion.base import seeds
+from fusion.chaos.faults.drawing import draw
 from fusion.policy.sites import SiteRole
 from fusion.spec import Datacenter
 from tests.support.come_to_rest import _at_rest

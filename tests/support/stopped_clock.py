@@ -6,7 +6,7 @@ from asyncio import TimerHandle
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 
-from cluster.clock import Clock
+from cluster.runtime.clock import Clock
 from tests.support.stand_ins import stands_in_for
 
 

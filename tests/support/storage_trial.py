@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cluster.simulated.runs.operations import MIXES
-from cluster.simulated.runs.shared_orders import NAMES
-from fusion.faults.distributions import Exponential
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import Recurrence
+from cluster.simulated.operators.operations import MIXES
+from cluster.simulated.operators.shared_orders import NAMES
+from fusion.chaos.faults.distributions import Exponential
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import Recurrence
 from fusion.spec import Datacenter
 from tests.support.guest_clusters import PLAN, VM, datacenter_of
 from tests.support.trial import Trial, run_trial

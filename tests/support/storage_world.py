@@ -7,16 +7,16 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TypeVar
 
-from cluster.agent.host.surroundings import Surroundings
-from cluster.agent.vms.vm_copy import VmCopy
-from cluster.network import Plane
-from cluster.role import Endpoint
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.vms.vm_copy import VmCopy
+from cluster.roles.storage.array import StorageArray
 from cluster.rpc.v1 import registry_pb2, storage_pb2, storage_pb2_grpc
+from cluster.runtime.network import Plane
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
-from cluster.storage.array import StorageArray
-from fusion import seeds
+from fusion.base import seeds
 from fusion.spec import (
     GIB,
     ArraySpec,

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
 from typing import Any
 
-from cluster.agent.host.background import Background
-from cluster.agent.host.host_group import HostGroup
-from cluster.agent.host.notices import NoticeQueue
-from cluster.agent.networks.parts import NetworkContext
-from cluster.agent.networks.port_rates import PortRates
+from cluster.roles.agent.host.background import Background
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.host.notices import NoticeQueue
+from cluster.roles.agent.networks.parts import NetworkContext
+from cluster.roles.agent.networks.port_rates import PortRates
 from cluster.rpc.services import Services
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.simulated.network.fabric import Fabric

@@ -6,11 +6,11 @@ import io
 from collections.abc import AsyncIterator, Callable, Iterable
 from typing import Any
 
-from cluster.export_file import ExportFile, ExportWriter
-from cluster.parties import VRM
+from cluster.files.vm_export import ExportFile, ExportWriter
 from cluster.rpc.v1 import transfers_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
+from cluster.runtime.parties import VRM
 from tests.support.site import Site
 
 Change = Callable[[list[pb.TransferPiece]], Iterable[pb.TransferPiece]]

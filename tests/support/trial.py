@@ -14,15 +14,15 @@ from cluster.simulated.chaos.aimed_faults import AimedFaults
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.invariants.invariant import Invariant
 from cluster.simulated.invariants.watch import INVARIANTS
-from cluster.simulated.runs.operations import Operations
+from cluster.simulated.operators.operations import Operations
 from cluster.simulated.time.loop import RunFailed
 from cluster.simulated.world.world import SimulatedWorld
-from fusion import seeds
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.drawing import draw
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import ExtraLoad, LinkCut, LinkImpairment
-from fusion.faults.plan import Between, FaultPlan, Recurrence
+from fusion.base import seeds
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.drawing import draw
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import ExtraLoad, LinkCut, LinkImpairment
+from fusion.chaos.faults.plan import Between, FaultPlan, Recurrence
 from fusion.spec import (
     GIB,
     NO_DOM0,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LateActivation, LostBandwidth, UplinkFlapping, WrongVlan
-from fusion.faults.plan import Recurrence
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LateActivation, LostBandwidth, UplinkFlapping, WrongVlan
+from fusion.chaos.faults.plan import Recurrence
 from fusion.networks.gateway import gateway_uplink
 from fusion.networks.switching.config import Cable, HostSwitch, Uplink, Wiring
 from fusion.spec import Datacenter, Nic

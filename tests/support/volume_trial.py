@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cluster.simulated.runs.volume_orders import COPIES, VolumeOrders
+from cluster.simulated.operators.volume_orders import COPIES, VolumeOrders
 from fusion.spec import Datacenter
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

@@ -10,11 +10,11 @@ from typing import Any
 
 import grpc
 
-from cluster.network import Plane
 from cluster.rpc.v1 import agent_pb2, common_pb2, storage_pb2, storage_pb2_grpc, vrm_pb2
+from cluster.runtime.network import Plane
 from fusion.migration.settings import MigrationSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement, VmSpec
-from fusion.vm import VmState, vm_number
+from fusion.vms.states import VmState, vm_number
 from tests.support.ha_world import INTERVAL_S, disk_vm, stored
 from tests.support.scripted_agent import Puppet
 from tests.support.virtual_time import in_virtual_time, until

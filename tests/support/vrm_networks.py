@@ -6,17 +6,17 @@ from collections.abc import Coroutine
 from dataclasses import replace
 from typing import Any
 
+from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.networks.build import Networks, build
+from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
-from cluster.vrm.annotations.book import AnnotationBook
-from cluster.vrm.core import Core
-from cluster.vrm.inventory.records import Vm
-from cluster.vrm.networks.build import Networks, build
-from cluster.vrm.tasks.store import VrmStore
 from fusion.networks.switching.config import HostSwitch, NetworkConfig, Uplink
 from fusion.networks.switching.ports import Port
 from fusion.spec import Datacenter
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 from tests.support.stopped_clock import StoppedClock
 
 

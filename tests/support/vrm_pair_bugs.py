@@ -7,11 +7,11 @@ from contextlib import contextmanager
 from typing import Any
 from unittest import mock
 
-from cluster.replicas import held, node
-from cluster.replicas.replica import Replica
-from cluster.replicas.replication import Replication
-from cluster.replicas.seat_store import SeatStore
-from cluster.replicas.witness import WitnessClient
+from cluster.roles.active_standby import held, node
+from cluster.roles.active_standby.replica import Replica
+from cluster.roles.active_standby.replication import Replication
+from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.roles.active_standby.witness import WitnessClient
 from cluster.rpc.callers import generation_metadata
 from cluster.simulated.world.stores import SimulatedStores
 from fusion.policy import vrm_pair
@@ -121,7 +121,8 @@ async def _trusts_store(self: Any, seats: Any, witness: Any) -> None:
 
 _ACCEPT = Replica._accept
 
-#: What takes the place of each function, by the name of the rule in ``tests/models/vrm_pair.py``.
+#: What takes the place of each function, by the name of the rule in
+#: ``tests/protocol_models/vrm_pair.py``.
 BUGS: Mapping[str, tuple[Any, str, Callable[..., Any]]] = {
     "reply-after-ack": (held, "_held", lambda behaviour, gate: behaviour),
     "command-after-ack": (held.HeldChannel, "_held", _calls_at_once),

@@ -5,14 +5,14 @@ from __future__ import annotations
 from contextlib import AbstractContextManager, suppress
 from unittest import mock
 
-from cluster.parties import VRM_NODES
-from cluster.replicas import copying, seat_store
+from cluster.roles.active_standby import copying, seat_store
+from cluster.runtime.parties import VRM_NODES
 from cluster.simulated.world.world import SimulatedWorld
-from fusion import seeds
+from fusion.base import seeds
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import Recurrence
 from fusion.errors import FusionError
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import Recurrence
 
 #: In pauses between them, the pair may or may not recover.
 NODE_FAULTS = {

@@ -9,16 +9,16 @@ from itertools import count
 
 import grpc
 
-from cluster.network import Plane
-from cluster.parties import ARBITER, VRM, VRM_NODES
-from cluster.replicas.node import PairTimes
-from cluster.replicas.switchover import PairClient, PairState
+from cluster.roles.active_standby.node import PairTimes
+from cluster.roles.active_standby.switchover import PairClient, PairState
 from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import ARBITER, VRM, VRM_NODES
 from cluster.simulated.invariants import Violation
 from cluster.simulated.network.wires import Quality
-from cluster.simulated.runs.vrm_pair_orders import AcceptedOrders
+from cluster.simulated.operators.vrm_pair_orders import AcceptedOrders
 from fusion.policy.vrm_pair import PairRole, Seat
 from fusion.spec import Datacenter
 from tests.support.site import Site, site

@@ -7,10 +7,12 @@ import sqlite3
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 
-from cluster.agent.agent import Agent
-from cluster.agent.host.surroundings import Surroundings
-from cluster.role import Endpoint, Role
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.storage.array import StorageArray
+from cluster.roles.vrm.vrm import Vrm
 from cluster.rpc.v1 import common_pb2, registry_pb2_grpc, vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.role import Endpoint, Role
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.names import names_of
 from cluster.simulated.network.network import SimulatedNetwork
@@ -18,9 +20,7 @@ from cluster.simulated.network.wires import Quality, Wires
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
-from cluster.storage.array import StorageArray
-from cluster.vrm.vrm import Vrm
-from fusion import seeds
+from fusion.base import seeds
 from fusion.errors import FusionError
 from fusion.spec import (
     GIB,
@@ -101,7 +101,7 @@ def datacenter(
 
 
 class World:
-    """Power, addresses and roles of one datacenter; implements ``cluster.power.Power``.
+    """Power, addresses and roles of one datacenter; implements ``cluster.runtime.power.Power``.
 
     ``broken`` has hosts that cannot be switched on, and ``frozen`` hosts that come on only after
     ``thawed`` is set. The agents of ``puppets`` are controlled by the test.

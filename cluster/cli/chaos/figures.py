@@ -6,11 +6,11 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from cluster.chaos.report import ReportedCampaign, Trials
-from cluster.chaos.report.charts.values import short_difference, short_value
 from cluster.cli.terminal.text import paragraph, table_width
-from fusion.experiment.formatting import NOTHING, FigureKey
-from fusion.experiment.statistics import Difference, Distribution
+from cluster.files.reports.charts.values import short_difference, short_value
+from cluster.tools.chaos.report import ReportedCampaign, Trials
+from fusion.chaos.experiment.formatting import NOTHING, FigureKey
+from fusion.chaos.experiment.statistics import Difference, Distribution
 
 GAP = "  "
 

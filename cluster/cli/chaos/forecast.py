@@ -12,14 +12,14 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.text import paragraph
-from cluster.forecast.effects import ServiceEffect, VmEffect
-from cluster.forecast.forecast import Forecast, forecast
-from cluster.forecast.present import Present
-from cluster.forecast.running import read_running
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import Parameters
-from fusion.faults.schedule import Fault
-from fusion.names import format_names
+from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
+from cluster.tools.fault_forecast.forecast import Forecast, forecast
+from cluster.tools.fault_forecast.present import Present
+from cluster.tools.fault_forecast.running import read_running
+from fusion.base.names import format_names
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import Parameters
+from fusion.chaos.faults.schedule import Fault
 from fusion.units import format_duration
 
 #: Limit of the VMs that a line on a reason names.

@@ -14,9 +14,9 @@ from cluster.cli.terminal.options import (
     duration,
     percentage,
 )
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import PLANES, Direction
 from fusion.errors import InvalidInput
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import PLANES, Direction
 
 chaos_live = typer.Typer(no_args_is_help=True)
 

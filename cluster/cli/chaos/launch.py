@@ -11,26 +11,26 @@ from itertools import count, groupby
 from pathlib import Path
 from typing import Any
 
-from cluster import datacenter_file
-from cluster.chaos.file import Loaded
-from cluster.chaos.live.clients import choose_clients
-from cluster.chaos.live.experiment import carry_out, difference
-from cluster.chaos.live.site_checks import check_sites
-from cluster.chaos.runner import ExperimentProgress
 from cluster.cli.chaos.by_hand import injecting
 from cluster.cli.launch.launcher_process import LauncherProcess
 from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.terminal import output
+from cluster.files import datacenter as datacenter_file
 from cluster.live.launch import ray_address
 from cluster.live.run import processes
 from cluster.live.run.experiment_book import ExperimentBook
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.live.clients import choose_clients
+from cluster.tools.chaos.live.experiment import carry_out, difference
+from cluster.tools.chaos.live.site_checks import check_sites
+from cluster.tools.chaos.runner import ExperimentProgress
+from fusion.availability.services.clients import MARK
+from fusion.chaos.experiment.evidence import Evidence
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import FusionError, Refused
-from fusion.experiment.evidence import Evidence
-from fusion.faults.kinds import FaultKind
-from fusion.services.clients import MARK
 from fusion.spec import ClientSpec
 
 #: Interval between two checks whether a launch was interrupted.

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from cluster.chaos import fault_parameters
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import Parameters
+from cluster.tools.chaos import fault_parameters
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import Parameters
 
 #: Options with several values, which are named in the singular.
 _OPTIONS = {"peers": "--peer", "planes": "--plane"}

@@ -7,14 +7,14 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from cluster.chaos.pictures import CONTROL, DISTURBED
-from cluster.chaos.report import write
 from cluster.cli.terminal.console_page import saved_page
 from cluster.cli.terminal.exits import Unreachable
+from cluster.files.output_files import write_text
 from cluster.live.run.run_state import RunState
-from cluster.output_files import write_text
+from cluster.tools.chaos.pictures import CONTROL, DISTURBED
+from cluster.tools.chaos.report import write
+from fusion.chaos.experiment.evidence import Evidence, World
 from fusion.errors import InvalidInput, Refused
-from fusion.experiment.evidence import Evidence, World
 
 #: Name of the page in the folder of the report.
 NAME = "run.html"
@@ -32,8 +32,8 @@ class RunPage:
 
     def read_albums(self) -> None:
         """Make the page of a simulated experiment, with its control."""
-        from cluster.console.shelf import read
-        from cluster.console.single_file import page_of
+        from cluster.tools.console.shelf import read
+        from cluster.tools.console.single_file import page_of
 
         runs = {}
         for name in (DISTURBED, CONTROL):

@@ -61,7 +61,7 @@ def survey(
     from cluster.cli.chaos.survey_output import deliver_surveys
     from cluster.cli.chaos.survey_runs import Design, survey_designs
     from cluster.cli.terminal.nodes import ray_nodes
-    from cluster.survey.report.page import CHANGED
+    from cluster.tools.survey.report.page import CHANGED
 
     if bool(source) == bool(now):
         raise InvalidInput("FILE: write a datacenter file, or else --now and a running datacenter")

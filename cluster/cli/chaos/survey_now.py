@@ -10,11 +10,11 @@ from tempfile import TemporaryDirectory
 
 from cluster.cli.chaos.by_hand import running
 from cluster.cli.terminal import output
-from cluster.datacenter_file.resolved import resolved_text
-from cluster.forecast.running import read_running
-from cluster.forecast.survey_start import survey_start
-from cluster.output_files import write_text
-from cluster.survey.services import services_of
+from cluster.files.datacenter.resolved import resolved_text
+from cluster.files.output_files import write_text
+from cluster.tools.fault_forecast.running import read_running
+from cluster.tools.fault_forecast.survey_start import survey_start
+from cluster.tools.survey.services import services_of
 from fusion.errors import Refused
 
 

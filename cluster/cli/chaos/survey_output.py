@@ -11,15 +11,15 @@ from cluster.cli.chaos.survey_runs import Design
 from cluster.cli.terminal import output
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.text import table_width, wrapped
-from cluster.output_files import reported, write_text
+from cluster.files.output_files import reported, write_text
 from cluster.simulated.runs import provenance
-from cluster.survey import files
-from cluster.survey.comparison import Comparison, compared
-from cluster.survey.comparison_text import comparison_lines
-from cluster.survey.report.page import CHANGED, PAGE, page
-from cluster.survey.result import Surveyed
-from cluster.survey.survey import Finding
-from cluster.survey.text import Line, lines
+from cluster.tools.survey import files
+from cluster.tools.survey.comparison import Comparison, compared
+from cluster.tools.survey.comparison_text import comparison_lines
+from cluster.tools.survey.report.page import CHANGED, PAGE, page
+from cluster.tools.survey.result import Surveyed
+from cluster.tools.survey.survey import Finding
+from cluster.tools.survey.text import Line, lines
 
 _FINDING = re.compile(r"finding-([0-9]+)\.yaml")
 

@@ -9,25 +9,25 @@ from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 
-from cluster import datacenter_file
 from cluster.cli.chaos.survey_progress import SurveyProgress
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
-from cluster.datacenter_file.room import vms_without_room
-from cluster.output_files import title_of
+from cluster.files import datacenter as datacenter_file
+from cluster.files.datacenter.room import vms_without_room
+from cluster.files.output_files import title_of
 from cluster.simulated.runs.campaign import Nodes
-from cluster.survey import files
-from cluster.survey.answers import check_answers
-from cluster.survey.result import Surveyed, SurveyResult, Verdict, nothing_tried, surveyed
-from cluster.survey.services import services_of
-from cluster.survey.survey import Survey
-from cluster.survey.trials import trials
-from cluster.survey.weak_spots import weak_spots
-from cluster.survey.words import span
+from cluster.tools.survey import files
+from cluster.tools.survey.answers import check_answers
+from cluster.tools.survey.result import Surveyed, SurveyResult, Verdict, nothing_tried, surveyed
+from cluster.tools.survey.services import services_of
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.trials import trials
+from cluster.tools.survey.weak_spots import weak_spots
+from cluster.tools.survey.words import span
+from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
-from fusion.shared_reasons import sentences
 from fusion.spec import Datacenter
 
 #: Shares of the time that are left after single failures, for the forecast, and after pairs, also

@@ -8,16 +8,17 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from cluster.chaos.blast_radius import planned_radius, vms_on_planned_hosts
-from cluster.chaos.expected_targets import ExpectedTargets, expected_targets
-from cluster.chaos.file import Loaded
-from cluster.chaos.report.findings import ON_ITS_OWN, judges_tiers
-from cluster.chaos.report.relevant_findings import condition_of, relevant_findings
-from cluster.chaos.report.service_lanes import periods
-from cluster.chaos.runner import ExperimentProgress
 from cluster.cli.terminal import output
 from cluster.cli.terminal.text import paragraph
-from fusion.experiment.evidence import (
+from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
+from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
+from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
+from cluster.tools.chaos.report.service_lanes import periods
+from cluster.tools.chaos.runner import ExperimentProgress
+from fusion.base.names import format_names
+from fusion.chaos.experiment.evidence import (
     Evidence,
     Finding,
     Judgement,
@@ -25,17 +26,16 @@ from fusion.experiment.evidence import (
     ServiceResult,
     Verdict,
 )
-from fusion.experiment.formatting import (
+from fusion.chaos.experiment.formatting import (
     FigureKey,
     format_count,
     format_finding,
     format_hypothesis,
     format_seconds,
 )
-from fusion.experiment.selection import Parties
-from fusion.experiment.spec import Hypothesis
-from fusion.faults.kinds import PartyRole
-from fusion.names import format_names
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.faults.kinds import PartyRole
 from fusion.units import format_duration
 
 COLOURS = {

@@ -12,13 +12,13 @@ import typer
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import Json
-from cluster.output_files import STANDARD_OUTPUT, title_of, whole_file
+from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from fusion.errors import InvalidInput
 from fusion.units import format_size
 
 if TYPE_CHECKING:
-    from cluster.imports.importing import Imported
-    from cluster.imports.inventory import Inventory
+    from cluster.files.importers.importing import Imported
+    from cluster.files.importers.inventory import Inventory
 
 
 def import_estate(
@@ -81,11 +81,11 @@ def import_estate(
         raise InvalidInput("--loads: traces are written beside the datacenter file; name a file")
     if load_unit is not None and not loads:
         raise InvalidInput("--load-unit: there are no loads; add --loads FILE")
-    from cluster.imports.importing import import_export
-    from cluster.imports.loads.files import LoadFiles
-    from cluster.imports.rvtools.reader import is_export
-    from cluster.imports.totals import warnings
-    from cluster.imports.trace_draft import draft, is_trace_set
+    from cluster.files.importers.importing import import_export
+    from cluster.files.importers.loads.files import LoadFiles
+    from cluster.files.importers.rvtools.reader import is_export
+    from cluster.files.importers.totals import warnings
+    from cluster.files.importers.trace_draft import draft, is_trace_set
 
     if source.exists() and not is_export(source) and is_trace_set(source):
         if table:
@@ -115,7 +115,7 @@ def _loads_recognised(source: Path, file: Path) -> Iterator[None]:
     try:
         yield
     except InvalidInput:
-        from cluster.imports.loads.files import are_loads_alone
+        from cluster.files.importers.loads.files import are_loads_alone
 
         if source.exists() and are_loads_alone(source):
             raise _without_hosts(source, file) from None
@@ -132,7 +132,7 @@ def _without_hosts(source: Path, file: Path) -> InvalidInput:
 def _write(file: Path, text: str, traces: Iterable[tuple[Path, str]] = (), *, force: bool) -> None:
     """Write a datacenter file after the ``traces`` to which it refers."""
     with whole_file(file, force=force) as stream:
-        from cluster.imports.loads.files import write_traces
+        from cluster.files.importers.loads.files import write_traces
 
         write_traces(traces, force=force)
         stream.write(text.encode())
@@ -151,7 +151,7 @@ def _report(file: Path, json: bool, document: dict[str, Any], sentences: Iterabl
 
 
 def _document(imported: Imported) -> dict[str, Any]:
-    from cluster.imports.totals import totals
+    from cluster.files.importers.totals import totals
 
     inventory = imported.inventory
     return {
@@ -168,7 +168,7 @@ def _document(imported: Imported) -> dict[str, Any]:
 
 
 def _sentences(imported: Imported) -> Iterator[str]:
-    from cluster.imports.totals import reduced, skipped
+    from cluster.files.importers.totals import reduced, skipped
 
     yield _summary(imported.inventory)
     if imported.joined is not None:
@@ -182,7 +182,7 @@ def _sentences(imported: Imported) -> Iterator[str]:
 
 
 def _summary(inventory: Inventory) -> str:
-    from cluster.imports.totals import totals
+    from cluster.files.importers.totals import totals
 
     found = totals(inventory)
     return (

@@ -10,8 +10,8 @@ from importlib import resources
 from pathlib import Path
 
 from cluster.cli.manual.pages import root
+from fusion.base.names import closest
 from fusion.errors import NotFound, Refused
-from fusion.names import closest
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,8 +44,8 @@ def examples() -> Iterator[Example]:
         if file.suffix in (".py", ".yaml"):
             yield Example(file.name, "policy" if file.suffix == ".py" else "tutorial", file)
     for kind, package in (
-        ("datacenter", "cluster.scenarios"),
-        ("experiment", "cluster.chaos.experiments"),
+        ("datacenter", "cluster.files.scenarios"),
+        ("experiment", "cluster.tools.chaos.experiments"),
     ):
         for file in sorted(Path(str(resources.files(package))).glob("*.yaml")):
             yield Example(file.stem, kind, file)

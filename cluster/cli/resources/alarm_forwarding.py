@@ -12,12 +12,12 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.alarm_rows import about
 from cluster.cli.terminal.client import VrmClient, connect
 from cluster.live.run import processes
-from cluster.notifications.changes import alarm_changes
-from cluster.notifications.forwarding import forward
-from cluster.notifications.notification import Notification
-from cluster.notifications.receiver import Receiver
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
+from cluster.telemetry.notifications.changes import alarm_changes
+from cluster.telemetry.notifications.forwarding import forward
+from cluster.telemetry.notifications.notification import Notification
+from cluster.telemetry.notifications.receiver import Receiver
 from fusion.errors import NothingRuns
 
 

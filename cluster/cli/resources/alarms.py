@@ -221,9 +221,9 @@ def forward_alarms(
 ) -> None:
     """Send active alarms and all changes to webhooks and syslog servers, until Ctrl-C."""
     from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
-    from cluster.notifications.receiver import Receiver
-    from cluster.notifications.syslog import Syslog
-    from cluster.notifications.webhook import Webhook
+    from cluster.telemetry.notifications.receiver import Receiver
+    from cluster.telemetry.notifications.syslog import Syslog
+    from cluster.telemetry.notifications.webhook import Webhook
 
     receivers: list[Receiver] = [
         *(_value("webhook", Webhook, url) for url in webhooks or ()),

@@ -13,8 +13,8 @@ from cluster.cli.terminal.client import killed
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find
+from fusion.base.names import format_names
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.names import format_names
 
 if TYPE_CHECKING:
     from fusion.spec import ArraySpec

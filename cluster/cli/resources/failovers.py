@@ -25,7 +25,7 @@ from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.names import format_names
+from fusion.base.names import format_names
 from fusion.units import format_duration
 
 failovers = typer.Typer(help="Restarts of VMs whose host was lost.", no_args_is_help=True)

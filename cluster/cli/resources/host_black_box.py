@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from cluster.black_boxes.journal import Source
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json, duration
 from cluster.live.run.run_state import find
+from cluster.telemetry.black_boxes.journal import Source
 from fusion.errors import NotFound
 
 if TYPE_CHECKING:
@@ -37,8 +37,8 @@ def show_black_box(
 
     Example: fusion host black-box cna-03
     """
-    from cluster.black_boxes import choice, rows, text
     from cluster.cli.terminal.black_box_search import search
+    from cluster.telemetry.black_boxes import choice, rows, text
 
     last_s = math.inf if last is None else duration(last, "--last")
     run = find(datacenter)

@@ -13,9 +13,9 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
-from fusion.numa.rules import format_numbers
+from fusion.hosts.numa.rules import format_numbers
 from fusion.units import format_mhz, format_size
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Share below which nothing is worth a figure.
 _LITTLE = 0.0005

@@ -13,7 +13,7 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.units import format_duration, format_mhz
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 def show_processors(

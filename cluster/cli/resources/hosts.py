@@ -30,13 +30,13 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.live.run.run_state import RunState
-from cluster.network import Plane
-from cluster.parties import BMC
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import BMC
+from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.names import closest
 from fusion.units import format_mhz, format_rate, format_size
 
 hosts = typer.Typer(help="Physical hosts.", no_args_is_help=True)

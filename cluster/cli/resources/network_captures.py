@@ -18,7 +18,7 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.writable_places import check_file
 from cluster.rpc.v1 import capture_pb2 as pb
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
-from fusion.calendar import DEFAULT_START
+from fusion.base.calendar import DEFAULT_START
 from fusion.errors import InvalidInput, NotFound
 from fusion.networks.switching.config import Direction
 from fusion.networks.switching.pcapng import Captured, beginning, packet_block

@@ -19,8 +19,8 @@ from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
-from fusion.devices.cards import VnicKind
 from fusion.errors import InvalidInput
+from fusion.hosts.devices.cards import VnicKind
 
 vm_hot_plug = typer.Typer()
 

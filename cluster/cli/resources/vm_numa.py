@@ -9,8 +9,8 @@ import typer
 from cluster.cli.terminal import output
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
-from fusion.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
-from fusion.numa.spec import VmNuma
+from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
+from fusion.hosts.numa.spec import VmNuma
 
 #: Value of each option that leaves the decision to the host.
 AUTO = "auto"

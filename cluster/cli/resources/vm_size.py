@@ -10,7 +10,7 @@ from cluster.cli.terminal.options import scale_bounds, size
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
 from fusion.units import parse_share
-from fusion.vm_properties import word_of
+from fusion.vms.properties import word_of
 
 #: Limit of the protocol.
 MAX_VCPUS = 4096

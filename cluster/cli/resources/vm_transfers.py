@@ -20,7 +20,7 @@ from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row, task_row
 from cluster.cli.terminal.submission import SubmissionOutcome
-from cluster.output_files import STANDARD_OUTPUT, title_of, whole_file
+from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.rpc.v1 import transfers_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
@@ -84,7 +84,7 @@ def export_vm(
 
 async def _export(vm: str, memory: bool, stream: BinaryIO, datacenter: str | None) -> Row:
     """Write ``vm`` to ``stream``; return facts about the export."""
-    from cluster.export_file import ExportWriter
+    from cluster.files.vm_export import ExportWriter
 
     writer, last = ExportWriter(stream, time.time()), pb.TransferPiece()
     task = vrm.Task(kind="vm.export", entity_name=vm)
@@ -163,7 +163,7 @@ async def _import(
     order: pb.ImportOrder, stream: BinaryIO, title: str, datacenter: str | None, *, start: bool
 ) -> Sequence[vrm.Task]:
     """Check the whole file, then send it; return the tasks."""
-    from cluster.export_file import ExportFile
+    from cluster.files.vm_export import ExportFile
 
     exported = ExportFile(stream, title)
     order.vm.CopyFrom(exported.vm)

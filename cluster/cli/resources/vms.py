@@ -81,15 +81,15 @@ from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, GUEST_FAULT_RESPON
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from fusion.devices.disks import DiskDevice
 from fusion.errors import FusionError, InvalidInput, NotFound
-from fusion.guest_faults.faults import GuestFault, GuestFaultResponse
-from fusion.numa.rules import numa_text
+from fusion.hosts.devices.disks import DiskDevice
+from fusion.hosts.numa.rules import numa_text
 from fusion.policy.hibernation_plan import format_plan
 from fusion.spec import SHARES_PER_VCPU, Constant, CpuQos, VmSpec
 from fusion.storage.load_spec import DISK_PROFILES, DiskLoad
 from fusion.units import format_duration, format_mhz, format_size
-from fusion.vm_properties import word_of
+from fusion.vms.guest_faults.faults import GuestFault, GuestFaultResponse
+from fusion.vms.properties import word_of
 
 #: Limit of the protocol.
 MAX_SHARES = (1 << 32) - 1

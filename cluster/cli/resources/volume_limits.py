@@ -15,8 +15,8 @@ from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.convert import disk_from_message, disk_to_message, qos_from_message
 from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import volumes_pb2 as pb
+from fusion.base.names import suggestion
 from fusion.errors import InvalidInput
-from fusion.names import suggestion
 from fusion.storage.load_spec import DISK_PROFILES, LIMITS, DiskLoad, DiskRate
 from fusion.storage.volume_audit import limits_text
 

@@ -12,7 +12,7 @@ from cluster.cli.terminal.client import VrmClient, ask, killed
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find
-from cluster.parties import VRM_NODES
+from cluster.runtime.parties import VRM_NODES
 from fusion.errors import FusionError, Refused
 
 #: Time for which hosts are awaited after a switchover, and the pause between two looks.

@@ -13,12 +13,6 @@ from typing import Any
 
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
-from cluster.branches.branching import UNCHANGED, Branch, follow
-from cluster.branches.comparison import BranchComparison, compared, to_json
-from cluster.branches.past import Interrupted, Past, repeated
-from cluster.branches.plan import BranchPlan, planned
-from cluster.branches.report import DOCUMENT, PAGE, page
-from cluster.branches.result import BranchResult
 from cluster.cli.sim.branch_runs import write_runs
 from cluster.cli.sim.branch_text import comparison_lines
 from cluster.cli.sim.progress import watched
@@ -28,15 +22,21 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.options import duration
 from cluster.cli.terminal.result_files import deliver
-from cluster.live_record.record import LiveRecord
-from cluster.output_files import write_text
+from cluster.files.output_files import write_text
 from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.simulated.runs.provenance import Provenance, current_origin
 from cluster.simulated.runs.record import new_folder
 from cluster.simulated.runs.replay import differences
 from cluster.simulated.runs.summary import document_of
+from cluster.tools.branches.branching import UNCHANGED, Branch, follow
+from cluster.tools.branches.comparison import BranchComparison, compared, to_json
+from cluster.tools.branches.past import Interrupted, Past, repeated
+from cluster.tools.branches.plan import BranchPlan, planned
+from cluster.tools.branches.report import DOCUMENT, PAGE, page
+from cluster.tools.branches.result import BranchResult
+from cluster.tools.live_replay.record import LiveRecord
+from fusion.chaos.experiment.evidence import OrderOutcome
 from fusion.errors import InvalidInput, Refused
-from fusion.experiment.evidence import OrderOutcome
 
 
 @dataclass(frozen=True, slots=True)

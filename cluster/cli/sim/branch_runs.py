@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from cluster.console.shelf import Recording, Shelf, is_run
-from cluster.console.single_file import page_of
-from cluster.output_files import write_text
-from cluster.pictures.album import FRAMES, TABLES
+from cluster.files.output_files import write_text
+from cluster.telemetry.state_history.album import FRAMES, TABLES
+from cluster.tools.console.shelf import Recording, Shelf, is_run
+from cluster.tools.console.single_file import page_of
 from fusion.errors import InvalidInput
 
 #: Name of the page in the folder of the report.

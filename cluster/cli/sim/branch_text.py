@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.branches.comparison import BranchComparison, ComparedFigure, rows
-from cluster.branches.words import (
+from cluster.cli.terminal.columns import GAP, Column, lines
+from cluster.cli.terminal.text import paragraph, table_width
+from cluster.tools.branches.comparison import BranchComparison, ComparedFigure, rows
+from cluster.tools.branches.words import (
     describe,
     ends,
     highlights,
@@ -13,10 +15,8 @@ from cluster.branches.words import (
     title,
     without_events,
 )
-from cluster.cli.terminal.columns import GAP, Column, lines
-from cluster.cli.terminal.text import paragraph, table_width
-from fusion.experiment.formatting import format_count
-from fusion.names import format_names
+from fusion.base.names import format_names
+from fusion.chaos.experiment.formatting import format_count
 
 #: Limits of what is shown of each branch; the page and the JSON document have more.
 MOST_EVENTS, MOST_VMS = 4, 4

@@ -131,10 +131,10 @@ class RunArguments:
 
     def request(self, seed: int | None) -> RunRequest:
         """Return the request for a run with ``seed``, or with that of the file."""
-        from cluster.datacenter_file import load
-        from cluster.simulated.runs.operations import MIXES
+        from cluster.files.datacenter import load
+        from cluster.simulated.operators.operations import MIXES
         from cluster.simulated.runs.run import RunRequest
-        from fusion.faults.plan import random_plan
+        from fusion.chaos.faults.plan import random_plan
 
         if self.faults not in (None, "random", "aimed", "none"):
             raise InvalidInput(

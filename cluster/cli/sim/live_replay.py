@@ -13,13 +13,13 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.text import paragraph
-from cluster.live_record.comparison import FinalPlaces, LiveComparison, compare
-from cluster.live_record.record import LiveRecord
 from cluster.simulated.runs.changes import AddedFault, SentRequest
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.record import record as write_record
 from cluster.simulated.runs.run import run
 from cluster.simulated.runs.summary import document_of
+from cluster.tools.live_replay.comparison import FinalPlaces, LiveComparison, compare
+from cluster.tools.live_replay.record import LiveRecord
 from fusion.units import format_count, format_duration
 
 

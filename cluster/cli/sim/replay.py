@@ -68,7 +68,7 @@ def replay(
     """
     from cluster.cli.sim.branch import BranchArguments, run_branches
     from cluster.cli.sim.live_replay import repeat_live
-    from cluster.live_record.finding import find_live_record
+    from cluster.tools.live_replay.finding import find_live_record
 
     live = find_live_record(run)
     arguments = BranchArguments(run, until, then or (), without or (), out, jobs)

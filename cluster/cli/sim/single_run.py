@@ -15,7 +15,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.result_files import deliver
-from cluster.output_files import Unwritten
+from cluster.files.output_files import Unwritten
 from cluster.simulated.runs.journal import Journal, JournalEntry
 from cluster.simulated.runs.outcome import RunFinding, RunOutcome
 from cluster.simulated.runs.record import record

@@ -9,9 +9,9 @@ from cluster.simulated.runs.availability import Availability
 from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
-from fusion.experiment.formatting import format_count
-from fusion.names import format_names
-from fusion.shared_reasons import sentences
+from fusion.base.names import format_names
+from fusion.base.shared_reasons import sentences
+from fusion.chaos.experiment.formatting import format_count
 from fusion.units import format_duration
 
 #: The summary omits what took a smaller share of the time.

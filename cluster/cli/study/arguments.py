@@ -70,7 +70,7 @@ class StudyArguments(NamedTuple):
     @property
     def begins_with_overview(self) -> bool:
         """Whether the text is about an estate of one's own first, and not about policies alone."""
-        from cluster.datacenter_file.loader import scenarios
+        from cluster.files.datacenter.loader import scenarios
 
         of_policies = self.policy or self.vary or self.rules
         return not of_policies and self.source not in scenarios()

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
 
-from fusion.capacity.limits import UNLIMITED, Limits
 from fusion.errors import InvalidInput
+from fusion.studies.capacity.limits import UNLIMITED, Limits
 from fusion.units import decimal_comma
 
 #: Names of limits, and others that people use for them.

@@ -20,8 +20,8 @@ from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.cli.terminal.writable_places import check_folder
-from cluster.datacenter_file.loader import load
-from cluster.output_files import write_text
+from cluster.files.datacenter.loader import load
+from cluster.files.output_files import write_text
 from cluster.studies.overview_phrases import format_filling
 from cluster.studies.relocation import relocation_of
 from cluster.studies.relocation_phrases import (
@@ -33,8 +33,8 @@ from cluster.studies.relocation_phrases import (
     wave_rows,
 )
 from cluster.studies.wave_table import parse_waves
+from fusion.base.shared_reasons import sentences as reasons
 from fusion.errors import InvalidInput
-from fusion.shared_reasons import sentences as reasons
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_size
 

@@ -8,7 +8,7 @@ from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import paragraph, table_width
-from cluster.datacenter_file.loader import CheckedFile
+from cluster.files.datacenter.loader import CheckedFile
 from cluster.studies.overview import Overview, overview_of
 from cluster.studies.overview_phrases import (
     after_loss,

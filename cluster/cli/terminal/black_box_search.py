@@ -8,17 +8,17 @@ from pathlib import Path
 
 import grpc
 
-from cluster.black_boxes.run_folder import read_files, read_stored
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
-from cluster.parties import VRM
 from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply, ReadBlackBoxesRequest
 from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesStub
+from cluster.runtime.parties import VRM
+from cluster.telemetry.black_boxes.run_folder import read_files, read_stored
+from fusion.base.names import suggestion
 from fusion.errors import NotFound
-from fusion.names import suggestion
 
 #: Time limit for a party; the VRM has a renewal interval more, for which it waits for others.
 ANSWER_S = 2.0

@@ -15,7 +15,6 @@ from cluster.cli.terminal.exits import Unreachable
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find, launched_by_other_version
-from cluster.parties import VRM
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import common_pb2 as common
@@ -23,6 +22,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.services_pb2 import ListServicesRequest, Service
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.parties import VRM
 from fusion.errors import FusionError, InvalidInput, NotFound, NothingRuns
 
 #: A VRM that was killed answers again after about 1.5 s.

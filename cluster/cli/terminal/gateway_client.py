@@ -12,11 +12,11 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version
 from cluster.live.run.site_gateway import gateway_address
-from cluster.network import Plane
-from cluster.parties import GATEWAY
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY
 
 #: Ledgers that cannot be read within this time are reported as not verified.
 CALL_TIMEOUT_S = 15.0

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from fusion.names import closest
+from fusion.base.names import closest
 
 #: Commands in place of words that there are not. The first one counts whose group has it.
 MEANT: Mapping[str, Sequence[str]] = {

@@ -22,7 +22,7 @@ def ray_nodes(address: str | None, jobs: int | None) -> Iterator[Nodes | None]:
     if address is None:
         yield None
         return
-    from cluster.spread import ray_nodes as spread
+    from cluster.tools.ray_campaigns import ray_nodes as spread
 
     with spread.ray_nodes(address, jobs, _warn) as nodes:
         yield nodes

@@ -10,7 +10,6 @@ from typing import Annotated, TypeVar
 import typer
 
 from fusion.errors import InvalidInput
-from fusion.hot_plug.spec import ScaleBounds, parse_bounds
 from fusion.units import (
     parse_byte_rate,
     parse_duration,
@@ -18,6 +17,7 @@ from fusion.units import (
     parse_percent,
     parse_size,
 )
+from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
 
 Number = TypeVar("Number", int, float)
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
-from cluster.output_files import Unwritten, reported
+from cluster.files.output_files import Unwritten, reported
 
 #: Writes a result to a file or folder.
 Write = Callable[[Path], object]

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.base.names import closest
 from fusion.errors import InvalidInput
-from fusion.names import closest
 
 ACTIONS, _PROTOCOLS = ("allow", "refuse"), ("tcp", "udp", "icmp")
 #: Words before a peer, with the direction that they stand for.

@@ -7,7 +7,7 @@ from typing import Any
 
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.v1 import services_pb2 as pb
-from fusion.names import format_names
+from fusion.base.names import format_names
 from fusion.units import format_duration
 
 Row = dict[str, Any]

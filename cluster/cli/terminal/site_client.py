@@ -13,8 +13,8 @@ from cluster.live.run.run_state import RunState, find, running
 from cluster.live.run.site_record import other_site, update_site_record
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from fusion.base.names import suggestion
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.names import suggestion
 from fusion.policy.sites import SiteRole
 
 

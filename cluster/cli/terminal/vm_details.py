@@ -7,11 +7,11 @@ from cluster.rpc.convert import RESTART_PRIORITY_OF
 from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF, WAKE_ON_REQUEST_OF
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.gpus.spec import gpu_text
-from fusion.guest_faults.faults import GuestFault
+from fusion.hosts.gpus.spec import gpu_text
 from fusion.policy.hibernation_plan import format_times
 from fusion.units import format_size
-from fusion.vm_properties import PLAIN, WORDS
+from fusion.vms.guest_faults.faults import GuestFault
+from fusion.vms.properties import PLAIN, WORDS
 
 
 def vm_details(vm: vrm.Vm) -> Row:

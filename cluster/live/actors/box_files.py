@@ -13,11 +13,11 @@ from pathlib import Path
 
 import structlog
 
-from cluster.black_boxes.journal import INCARNATIONS
-from cluster.black_boxes.mapped_file import MappedFile, read_journal
-from cluster.black_boxes.run_folder import ENDING, FOLDER
-from cluster.box_files import Recording
 from cluster.live.network.clock import LiveClock
+from cluster.runtime.black_box_files import Recording
+from cluster.telemetry.black_boxes.journal import INCARNATIONS
+from cluster.telemetry.black_boxes.mapped_file import MappedFile, read_journal
+from cluster.telemetry.black_boxes.run_folder import ENDING, FOLDER
 from fusion.errors import InvalidInput
 
 log = structlog.get_logger()
@@ -31,7 +31,9 @@ SHORTEST_PAUSE_S = 0.5
 
 
 class LiveBoxFiles:
-    """``cluster.box_files.BoxFiles`` of the process ``name``. A host goes on if writes fail."""
+    """``cluster.runtime.black_box_files.BoxFiles`` of the process ``name``. A host goes on if
+    writes fail.
+    """
 
     def __init__(self, run: Path, name: str, clock: LiveClock) -> None:
         self._folder = run / FOLDER

@@ -11,8 +11,8 @@ import structlog
 
 from cluster.live.run.fault_book import FaultBook
 from cluster.live.run.fault_watch import POLL_S
+from fusion.chaos.faults.kinds import ROLE_CRASHES
 from fusion.errors import FusionError
-from fusion.faults.kinds import ROLE_CRASHES
 
 log = structlog.get_logger()
 

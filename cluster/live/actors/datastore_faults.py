@@ -6,8 +6,8 @@ from collections.abc import Callable, Container, Sequence
 
 from cluster.live.network.fault_totals import FaultTotals
 from cluster.live.run.fault_book import WrittenFault
-from fusion.faults.guests import StruckTargets
-from fusion.faults.parameters import DatastoreFill
+from fusion.chaos.faults.guests import StruckTargets
+from fusion.chaos.faults.parameters import DatastoreFill
 
 #: Fills a datastore up to a percentage of its capacity.
 Fill = Callable[[str, float], None]

@@ -11,7 +11,7 @@ from prometheus_client import CollectorRegistry, ProcessCollector
 from prometheus_client.registry import Collector
 
 from cluster.live.network.tls import Tls
-from cluster.metrics import exposition
+from cluster.telemetry.metrics import exposition
 from fusion.errors import FusionError
 
 _IDLE_S = 60.0  # connections without a request for this time are closed

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from cluster.live.run.fault_book import WrittenFault
-from fusion.faults import guests
-from fusion.faults.guests import GuestControl, NetworkLoad, StruckTargets
+from fusion.chaos.faults import guests
+from fusion.chaos.faults.guests import GuestControl, NetworkLoad, StruckTargets
 
 
 class LiveGuestFaults:
-    """``fusion.faults.guests.GuestFaults`` for recorded faults."""
+    """``fusion.chaos.faults.guests.GuestFaults`` for recorded faults."""
 
     def __init__(
         self,

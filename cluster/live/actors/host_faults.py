@@ -7,8 +7,8 @@ from typing import Protocol
 
 from cluster.live.network.fault_totals import FaultTotals
 from cluster.live.run.fault_book import WrittenFault
-from fusion.faults.hosts import HOST_EFFECTS, HostControl, total
-from fusion.faults.kinds import FaultKind
+from fusion.chaos.faults.hosts import HOST_EFFECTS, HostControl, total
+from fusion.chaos.faults.kinds import FaultKind
 
 
 class PoweredHosts(HostControl, Protocol):

@@ -8,13 +8,13 @@ from functools import cached_property
 from typing import Protocol
 
 from cluster.live.run.fault_book import WrittenFault
-from cluster.parties import ARBITER, GATEWAY, VRM
-from fusion.faults.guests import StruckTargets
-from fusion.faults.kinds import FaultKind, FaultSort
-from fusion.faults.ports import PortMistake, port_mistakes
-from fusion.faults.schedule import Fault
-from fusion.faults.shared_planes import plane_cuts
-from fusion.faults.uplinks import (
+from cluster.runtime.parties import ARBITER, GATEWAY, VRM
+from fusion.chaos.faults.guests import StruckTargets
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.ports import PortMistake, port_mistakes
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.shared_planes import plane_cuts
+from fusion.chaos.faults.uplinks import (
     LinkState,
     Uplink,
     link_state,

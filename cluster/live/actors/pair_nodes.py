@@ -20,13 +20,13 @@ from cluster.live.run.layout import NodeLayout
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.saved_datacenter import load_datacenter
-from cluster.logged_stores import LoggedStore
-from cluster.metrics.discovery import Target
-from cluster.network import Network
-from cluster.replicas.gate import Gate
-from cluster.replicas.held import HeldNetwork
-from cluster.replicas.node import ActiveRole, NodeNames, PairNode, PairTimes
-from fusion import seeds
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.active_standby.held import HeldNetwork
+from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network
+from cluster.telemetry.metrics.discovery import Target
+from fusion.base import seeds
 
 Follow = Callable[[LoggedStore], None]
 
@@ -114,8 +114,8 @@ class VrmNodeActor(_NodeActor):
     def _start(self, setting: ProcessSettings) -> None:
         from cluster.live.actors.power import LivePower
         from cluster.live.policies.policies import LivePolicies
-        from cluster.replicas.vrm_node import VRM_NODE_NAMES, logged
-        from cluster.vrm.vrm import Vrm
+        from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
+        from cluster.roles.vrm.vrm import Vrm
 
         datacenter = load_datacenter(Path(setting.folder))
         policies = LivePolicies(datacenter, Path(setting.folder) / "logs")
@@ -151,7 +151,11 @@ class ArrayNodeActor(_NodeActor):
     """Process of a node of a storage array."""
 
     def _start(self, setting: ProcessSettings) -> None:
-        from cluster.replicas.array_node import array_node_names, array_pair_times, held_array
+        from cluster.roles.active_standby.array_node import (
+            array_node_names,
+            array_pair_times,
+            held_array,
+        )
 
         datacenter = load_datacenter(Path(setting.folder))
         spec = next(array for array in datacenter.arrays if array.name == setting.pair)

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 import grpc
 
-from cluster.network import Network, Plane
-from cluster.parties import BMC
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import BMC
 
 
 class LivePower:

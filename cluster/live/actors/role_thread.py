@@ -13,7 +13,7 @@ import structlog
 
 from cluster.live.actors import logs
 from cluster.live.actors.allocator import keep_freed_memory
-from cluster.role import Role
+from cluster.runtime.role import Role
 
 R = TypeVar("R", bound=Role)
 

@@ -22,16 +22,16 @@ from cluster.live.actors import logs
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.run_state import RunState
-from cluster.notifications.changes import alarm_changes
-from cluster.notifications.forwarding import forward
-from cluster.notifications.receiver import Receiver
-from cluster.notifications.syslog import Syslog
-from cluster.notifications.webhook import Webhook
-from cluster.observe.programs import Program
-from cluster.parties import VRM
 from cluster.rpc.alarms import LEVELS
 from cluster.rpc.v1 import alarms_pb2 as pb
-from fusion.alarm_rules.receivers import AlarmReceivers
+from cluster.runtime.parties import VRM
+from cluster.telemetry.notifications.changes import alarm_changes
+from cluster.telemetry.notifications.forwarding import forward
+from cluster.telemetry.notifications.receiver import Receiver
+from cluster.telemetry.notifications.syslog import Syslog
+from cluster.telemetry.notifications.webhook import Webhook
+from cluster.telemetry.observe.programs import Program
+from fusion.availability.alarm_rules.receivers import AlarmReceivers
 
 log = structlog.get_logger()
 

@@ -8,7 +8,7 @@ from datetime import datetime
 from pathlib import Path
 
 from cluster.live.run.ports import LOOPBACK, choose, is_free
-from cluster.observe.programs import Program
+from cluster.telemetry.observe.programs import Program
 
 NAME = "api"
 PRODUCT_PORT = 7443  # clients of FusionCompute use it unless told otherwise

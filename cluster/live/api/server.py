@@ -14,6 +14,8 @@ from pathlib import Path
 
 import uvicorn
 
+from cluster.frontends.rest.app import build
+from cluster.frontends.rest.settings import RestSettings
 from cluster.live.actors import logs
 from cluster.live.api import login
 from cluster.live.api.audit import AuditFile
@@ -23,9 +25,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.run_state import RunState
-from cluster.parties import VRM
-from cluster.rest.app import build
-from cluster.rest.settings import RestSettings
+from cluster.runtime.parties import VRM
 
 
 def main() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from cluster.live.console.place import LOCAL, Place
 from cluster.live.run.ports import LOOPBACK, choose, is_free
-from cluster.observe.programs import Program
+from cluster.telemetry.observe.programs import Program
 
 NAME = "console"
 USUAL_PORT = 7480
@@ -18,7 +18,7 @@ LATER = ("nice", "-n", "5")
 
 
 def console_program(run_file: Path, port: int, place: Place) -> Program:
-    module = ("-P", "-m", "cluster.console.server")
+    module = ("-P", "-m", "cluster.tools.console.server")
     arguments = (str(run_file), str(port), place.address, place.name)
     command = (*LATER, sys.executable, *module, *arguments)
     return Program(NAME, command, port, address=place.address)

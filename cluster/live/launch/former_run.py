@@ -9,8 +9,8 @@ from pathlib import Path
 
 from cluster.live.actors.stores import LiveStores
 from cluster.live.run.run_folder import runs_of
-from cluster.parties import VRM_NODES
-from cluster.vrm.tasks.store import NAME, VrmStore
+from cluster.roles.vrm.tasks.store import NAME, VrmStore
+from cluster.runtime.parties import VRM_NODES
 
 
 def former_counters(folder: Path) -> dict[str, int]:

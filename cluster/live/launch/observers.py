@@ -12,7 +12,7 @@ import structlog
 from cluster.live.launch import ray_token
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import RecordedProcess
-from cluster.observe.programs import Program
+from cluster.telemetry.observe.programs import Program
 
 log = structlog.get_logger()
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import grpc
 
-from cluster.agent.isolation.peer_service import answer_pings
 from cluster.live.actors.exporter import Exporter
 from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.placement import Placement
@@ -18,12 +17,13 @@ from cluster.live.run.fault_book import FaultBook
 from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
-from cluster.metrics.experiments import ExperimentMetrics
-from cluster.network import Plane, Registration
-from cluster.parties import ARBITER, BMC
-from cluster.replicas.witness import WitnessService
+from cluster.roles.active_standby.witness import WitnessService
+from cluster.roles.agent.isolation.peer_service import answer_pings
+from cluster.roles.storage.vrm_generation import VrmGeneration
 from cluster.rpc.services import add_services
-from cluster.storage.vrm_generation import VrmGeneration
+from cluster.runtime.network import Plane, Registration
+from cluster.runtime.parties import ARBITER, BMC
+from cluster.telemetry.metrics.experiments import ExperimentMetrics
 
 
 class OwnServices:

@@ -15,7 +15,7 @@ from cluster.live.network.tls import Tls
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.run_state import RunState
-from cluster.parties import ARBITER
+from cluster.runtime.parties import ARBITER
 from fusion.spec import Datacenter
 
 

@@ -15,12 +15,12 @@ import structlog
 
 from cluster.live.actors.power import LivePower
 from cluster.live.run.layout import ChassisLayout
-from cluster.network import Network
-from cluster.power import CUT_BY_OPERATOR, PowerLosses
 from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1 import power_pb2_grpc
+from cluster.runtime.network import Network
+from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import HostSpec
 
@@ -91,7 +91,7 @@ class _Slot:
 
 
 class PowerSupply:
-    """Implements ``cluster.power.Power`` by starting and ending processes.
+    """Implements ``cluster.runtime.power.Power`` by starting and ending processes.
 
     A host with a process of its own starts and ends with it. Packed hosts share a process, which
     starts with the first of them; the Power service of that process then switches each of them.

@@ -11,7 +11,6 @@ from typing import Any
 
 import structlog
 
-from cluster.agent.host.surroundings import Surroundings
 from cluster.live.actors.actors import ArrayActor, ChassisActor, GatewayActor, VrmActor
 from cluster.live.actors.pair_nodes import ArrayNodeActor, VrmNodeActor
 from cluster.live.launch.first_failure import first_failure
@@ -20,10 +19,11 @@ from cluster.live.launch.power_supply import ChassisProcess
 from cluster.live.launch.ray_connection import LiveActor, RayConnection, last_ray_error
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
-from cluster.metrics.discovery import Target
-from cluster.parties import GATEWAY, LAUNCHER
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.runtime.parties import GATEWAY, LAUNCHER
+from cluster.telemetry.metrics.discovery import Target
+from fusion.availability.services.spec import vms_of
 from fusion.errors import FusionError
-from fusion.services.spec import vms_of
 from fusion.spec import Datacenter, HostSpec
 
 log = structlog.get_logger()

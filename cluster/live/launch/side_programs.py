@@ -18,11 +18,11 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.processes import alive
 from cluster.live.run.run_state import RecordedProcess
-from cluster.observe import folder as observe_folder
-from cluster.observe import programs
-from cluster.observe.programs import Program
-from cluster.observe.prometheus import ScrapeTls, prometheus_yml
-from cluster.parties import VRM
+from cluster.runtime.parties import VRM
+from cluster.telemetry.observe import folder as observe_folder
+from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.programs import Program
+from cluster.telemetry.observe.prometheus import ScrapeTls, prometheus_yml
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()

@@ -12,9 +12,9 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.site_record import other_site, update_site_record
-from cluster.parties import VRM
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from cluster.runtime.parties import VRM
 from fusion.errors import Refused
 
 if TYPE_CHECKING:  # the command line starts faster without it

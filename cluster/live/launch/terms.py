@@ -7,7 +7,7 @@ import sqlite3
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
-from cluster.replicas.witness import WitnessService
+from cluster.roles.active_standby.witness import WitnessService
 from fusion.policy.vrm_pair import Term
 
 

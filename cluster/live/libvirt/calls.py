@@ -9,17 +9,17 @@ from typing import Any
 
 import structlog
 
-from cluster.libvirt.answers.answers import Answers
-from cluster.libvirt.answers.events import SendEvent
-from cluster.libvirt.machines import Host, Refused, Unreachable
-from cluster.libvirt.protocol.errors import Code, LibvirtError, unsupported
-from cluster.libvirt.protocol.procedures import (
+from cluster.frontends.libvirt.answers.answers import Answers
+from cluster.frontends.libvirt.answers.events import SendEvent
+from cluster.frontends.libvirt.machines import Host, Refused, Unreachable
+from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError, unsupported
+from cluster.frontends.libvirt.protocol.procedures import (
     PROCEDURES,
     REFUSED,
     REFUSED_OF_QEMU,
     Procedure,
 )
-from cluster.libvirt.protocol.xdr import XdrError
+from cluster.frontends.libvirt.protocol.xdr import XdrError
 from cluster.live.libvirt.frames import BODY, ERROR, OK, QEMU, REMOTE, Head, framed
 
 #: Calls that clients make before ``ConnectOpen``, and that one.

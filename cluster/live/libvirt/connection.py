@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from cluster.libvirt.machines import Host
-from cluster.libvirt.protocol.procedures import EVENTS
+from cluster.frontends.libvirt.machines import Host
+from cluster.frontends.libvirt.protocol.procedures import EVENTS
 from cluster.live.libvirt.calls import Calls, Order
 from cluster.live.libvirt.frames import (
     CALL,

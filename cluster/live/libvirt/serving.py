@@ -9,15 +9,15 @@ from pathlib import Path
 
 import structlog
 
-from cluster.agent.agent import Agent
-from cluster.clock import Clock
-from cluster.libvirt.emulated.host import EmulatedHost
-from cluster.libvirt.emulated.hosts import EmulatedHosts
-from cluster.libvirt.emulated.manager import Manager
+from cluster.frontends.libvirt.emulated.host import EmulatedHost
+from cluster.frontends.libvirt.emulated.hosts import EmulatedHosts
+from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.live.libvirt.sockets import HostSockets
 from cluster.live.libvirt.thread import SocketThread
 from cluster.live.run.libvirt_places import LibvirtPlaces
-from cluster.network import Network
+from cluster.roles.agent.agent import Agent
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network
 from fusion.spec import HostSpec
 
 _RETRY_S = 1.0

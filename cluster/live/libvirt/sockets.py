@@ -7,7 +7,7 @@ import socket
 from collections.abc import Iterable
 from pathlib import Path
 
-from cluster.libvirt.machines import Host
+from cluster.frontends.libvirt.machines import Host
 from cluster.live.libvirt.connection import Connection
 from cluster.live.run.ports import LOOPBACK
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from cluster.live.run.run_state import read
-from cluster.parties import SITE_MARK, VRM
+from cluster.runtime.parties import SITE_MARK, VRM
 from fusion.errors import FusionError, NotFound
 
 #: Socket in the folder of all datacenters that is never created: calls to it fail at once.

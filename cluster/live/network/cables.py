@@ -11,7 +11,7 @@ from cluster.live.run import netns
 from cluster.live.run.cabling import Cabling
 from cluster.live.run.fault_book import WrittenFault
 from cluster.live.run.layout import ProcessLayout
-from cluster.parties import ARBITER, BMC
+from cluster.runtime.parties import ARBITER, BMC
 from fusion.errors import FusionError, InvalidInput
 
 log = structlog.get_logger()

@@ -8,11 +8,11 @@ import time
 import grpc
 import numpy as np
 
-from cluster.agent.isolation.peer_service import answer_pings
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.ports import LOOPBACK
-from cluster.parties import ARBITER
+from cluster.roles.agent.isolation.peer_service import answer_pings
 from cluster.rpc.v1 import arbiter_pb2, arbiter_pb2_grpc
+from cluster.runtime.parties import ARBITER
 from fusion.errors import FusionError, InvalidInput
 from fusion.units import format_duration
 

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from math import prod
 from typing import TYPE_CHECKING
 
-from cluster.agent.migration.link import MigrationLink as Bandwidth
-from cluster.clock import Clock
-from fusion.faults.parameters import LinkImpairment
+from cluster.roles.agent.migration.link import MigrationLink as Bandwidth
+from cluster.runtime.clock import Clock
+from fusion.chaos.faults.parameters import LinkImpairment
 
 if TYPE_CHECKING:
     import numpy as np  # not loaded by the command line

@@ -17,9 +17,8 @@ import grpc
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.link_direction import PeerLink
 from cluster.live.run.fault_book import WrittenFault
-from cluster.network import Plane
-from fusion.errors import NotFound
-from fusion.faults.parameters import (
+from cluster.runtime.network import Plane
+from fusion.chaos.faults.parameters import (
     BandwidthLimit,
     Direction,
     LinkCut,
@@ -27,6 +26,7 @@ from fusion.faults.parameters import (
     LinkFlapping,
     LinkImpairment,
 )
+from fusion.errors import NotFound
 
 if TYPE_CHECKING:
     import numpy as np  # not loaded by the command line

@@ -10,9 +10,9 @@ import grpc
 
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.tls import COMMON_NAME, Tls
-from cluster.network import Plane, Registration
 from cluster.rpc.callers import Identity, identity_of
 from cluster.rpc.wrapped_channel import WrappedChannel
+from cluster.runtime.network import Plane, Registration
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:  # the command line needs none of them

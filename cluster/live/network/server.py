@@ -10,7 +10,7 @@ from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
 from cluster.live.network.scaled_time import ScaledTime
-from cluster.network import Registration
+from cluster.runtime.network import Registration
 
 #: Without so_reuseport=0, two servers could share a port without an error. With ping strikes, a
 #: server would close idle connections that clients ping, and fail the next call.

@@ -15,11 +15,11 @@ from cluster.live.run.fault_book import FaultBook
 from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.run_state import read
 from cluster.live.run.site_record import other_site, site_record, update_site_record
-from cluster.network import Plane
-from cluster.parties import GATEWAY, SITE_MARK
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY, SITE_MARK
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkImpairment
 from fusion.errors import FusionError
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LinkImpairment
 
 if TYPE_CHECKING:
     import numpy as np

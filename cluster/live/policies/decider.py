@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from cluster.live.policies.messages import Answer, Balance, Loaded, Place, Start
 from cluster.live.policies.process import NoAnswer, PolicyProcess
-from cluster.policy import references
+from cluster.runtime.policies.loading import references
 from fusion.policy.balancing.packaged import is_custom
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.settings import BalancingSettings

@@ -8,11 +8,11 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from cluster.custom_policies import Report
 from cluster.live.policies.decider import CHOICE_S, WAIT_S, Decider, sentence
 from cluster.live.policies.messages import Check, Setup
 from cluster.live.policies.process import NoAnswer, PolicyProcess
-from cluster.policy import references
+from cluster.runtime.policies.interface import Report
+from cluster.runtime.policies.loading import references
 from fusion.errors import InvalidInput, Refused
 from fusion.policy.balancing.packaged import chosen, is_custom
 from fusion.policy.balancing.planner import plan

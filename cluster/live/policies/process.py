@@ -16,7 +16,7 @@ from pathlib import Path
 
 import structlog
 
-from cluster import child_process
+from cluster.live import child_process
 from cluster.live.policies.messages import Answer, Loaded, Question, Setup
 from fusion.errors import FusionError
 from fusion.units import format_duration

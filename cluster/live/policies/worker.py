@@ -15,9 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from cluster import policy
-from cluster.child_process import pipe_to_parent
-from cluster.direct_policies import DirectPolicies
+from cluster.live.child_process import pipe_to_parent
 from cluster.live.policies.messages import (
     Answer,
     Balance,
@@ -28,6 +26,8 @@ from cluster.live.policies.messages import (
     Setup,
     Start,
 )
+from cluster.runtime.policies import loading as policy
+from cluster.runtime.policies.in_process import DirectPolicies
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.state import Plan
 from fusion.policy.placement import POLICIES, Decision

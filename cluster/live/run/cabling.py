@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cluster.live.run import netns
-from cluster.parties import BMC
+from cluster.runtime.parties import BMC
 from fusion.errors import NotFound
 
 if TYPE_CHECKING:
-    from fusion.faults.schedule import Fault
+    from fusion.chaos.faults.schedule import Fault
 
 #: Name under which the links between namespaces record their faults.
 CABLES = "cables"
@@ -63,7 +63,7 @@ class Cabling:
         empty.
         """
         # Most readers of a run's record, which has the cabling, need no faults.
-        from fusion.faults.parameters import PLANES, Direction, LinkCut
+        from fusion.chaos.faults.parameters import PLANES, Direction, LinkCut
 
         cut = fault.parameters
         if not isinstance(cut, LinkCut) or cut.direction is not Direction.BOTH:

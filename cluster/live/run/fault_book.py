@@ -17,9 +17,9 @@ from urllib.parse import quote, unquote
 from cluster.live.run.permissions import write_private
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RecordedProcess, RunState
+from fusion.chaos.faults.records import from_records, to_records
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, InvalidInput, NotFound
-from fusion.faults.records import from_records, to_records
-from fusion.faults.schedule import Fault
 
 _FOLDER = "faults"
 _PREFIX = "fault-"

@@ -12,10 +12,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from cluster.live.run.permissions import write_private
+from fusion.chaos.faults.kinds import FaultSort
+from fusion.chaos.faults.records import from_records, to_records
+from fusion.chaos.faults.schedule import Fault, Schedule, in_order
 from fusion.errors import FusionError, InvalidInput
-from fusion.faults.kinds import FaultSort
-from fusion.faults.records import from_records, to_records
-from fusion.faults.schedule import Fault, Schedule, in_order
 
 _FOLDER = "healed-faults"
 _PREFIX = "fault-"

@@ -7,9 +7,9 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
 
 from cluster.live.run.ports import choose
-from cluster.parties import ARBITER, BMC, GATEWAY, LAUNCHER, PARTIES, VRM, VRM_NODES
-from fusion.chassis import chassis_of
+from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, PARTIES, VRM, VRM_NODES
 from fusion.errors import InvalidInput
+from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter, HostSpec
 
 

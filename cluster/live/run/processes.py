@@ -15,12 +15,12 @@ from dataclasses import replace
 from enum import IntEnum
 from pathlib import Path
 
+from cluster.live.run.credentials import remove_credentials
 from cluster.live.run.ending import request_end
 from cluster.live.run.process_table import alive, gone, identify, listed, look_up, myself, stop
 from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
-from cluster.run_credentials import remove_credentials
 from fusion.errors import FusionError
 
 __all__ = [

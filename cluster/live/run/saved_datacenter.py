@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from cluster.datacenter_json import from_json, to_json
+from cluster.files.datacenter_json import from_json, to_json
 from cluster.live.run.run_state import launched_by_other_version
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter

@@ -14,7 +14,7 @@ from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import RecordedProcess, RunState, find, home
 from cluster.live.run.site_record import other_site
-from cluster.parties import GATEWAY
+from cluster.runtime.parties import GATEWAY
 from fusion.errors import NothingRuns
 
 _FILE = "site-gateway.json"

@@ -10,15 +10,15 @@ from typing import NamedTuple
 
 import numpy as np
 
-from cluster.agent.agent import Agent
-from cluster.agent.migration.progress import Phase
-from cluster.parties import VRM
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.migration.progress import Phase
+from cluster.runtime.parties import VRM
 from cluster.simulated.chaos.chaos import FaultRunner
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.fault_tolerance.primary import Phase as PairPhase
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import Direction, LinkCut, Parameters
-from fusion.faults.schedule import Fault
+from fusion.availability.fault_tolerance.primary import Phase as PairPhase
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import Direction, LinkCut, Parameters
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import VmSpec
 
 #: Shares of the migrations that are hit at their start, and at their hand-over; of the pairs at

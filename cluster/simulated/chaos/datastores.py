@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import Context
 
+from cluster.roles.storage.array import StorageArray
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.storage.array import StorageArray
-from fusion.faults.parameters import DatastoreFill
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.parameters import DatastoreFill
+from fusion.chaos.faults.schedule import Fault
 
 
 class SimulatedDatastoreFaults:

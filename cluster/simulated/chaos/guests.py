@@ -8,12 +8,12 @@ from contextlib import contextmanager, suppress
 from contextvars import Context
 from dataclasses import dataclass, field
 
-from cluster.agent.agent import Agent
+from cluster.roles.agent.agent import Agent
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.arrays import Codes
-from fusion.faults.guests import GuestFaults
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.guests import GuestFaults
+from fusion.chaos.faults.schedule import Fault
 from fusion.fleet.view import FleetView
 
 #: Time that a crash waits for its guests to work after the end of the fault.
@@ -85,7 +85,7 @@ class SimulatedGuestFaults:
                 for each in [each for each in self._under_way.values() if each.fault is fault]:
                     await each.complete.wait()
 
-    # Interface ``fusion.faults.guests.StruckTargets``
+    # Interface ``fusion.chaos.faults.guests.StruckTargets``
 
     def struck(self, fault: str) -> frozenset[str]:
         return frozenset(self._under_way[fault].struck)

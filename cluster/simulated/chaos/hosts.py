@@ -8,9 +8,9 @@ from contextvars import Context
 
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.hosts import HOST_EFFECTS, total
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.hosts import HOST_EFFECTS, total
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 
 
 class SimulatedHostFaults:

@@ -14,11 +14,10 @@ from contextlib import (
 from dataclasses import replace
 from math import prod
 
-from cluster.network import Plane
+from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import LinkKey, Quality
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.errors import NotFound
-from fusion.faults.parameters import (
+from fusion.chaos.faults.parameters import (
     BandwidthLimit,
     Direction,
     LinkCut,
@@ -26,7 +25,8 @@ from fusion.faults.parameters import (
     LinkFlapping,
     LinkImpairment,
 )
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import NotFound
 
 #: Context in which a fault is active.
 FaultContext = AbstractContextManager[None] | AbstractAsyncContextManager[None]

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 
-from cluster.clock import Clock
+from cluster.runtime.clock import Clock
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import FusionError

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 from typing import Any
 
-from cluster.clock import Clock
+from cluster.runtime.clock import Clock
 from cluster.simulated.chaos.machines import RETRY_S, SimulatedHangs
 from cluster.simulated.world.pair import SimulatedPair
 from fusion.errors import FusionError

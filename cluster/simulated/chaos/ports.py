@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.ports import port_mistakes
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.ports import port_mistakes
+from fusion.chaos.faults.schedule import Fault
 
 #: Interval of attempts while the VRM is down or hangs.
 RETRY_S = 0.5

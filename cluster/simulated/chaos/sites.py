@@ -10,11 +10,11 @@ from contextlib import (
     contextmanager,
 )
 
+from cluster.runtime.site_loss import faults_of_parts
 from cluster.simulated.chaos.links import FaultContext
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.site_loss import faults_of_parts
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 
 #: Applies a fault at one site as long as a context lasts.
 Apply = Callable[[Fault], AbstractAsyncContextManager[None]]

@@ -8,16 +8,16 @@ from contextlib import asynccontextmanager, suppress
 from contextvars import Context
 from dataclasses import dataclass, replace
 
-from cluster.agent.agent import Agent
-from cluster.parties import ARBITER, GATEWAY, VRM
+from cluster.roles.agent.agent import Agent
+from cluster.runtime.parties import ARBITER, GATEWAY, VRM
 from cluster.simulated.chaos.links import SimulatedLinkFaults
 from cluster.simulated.network.wires import LinkKey
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.faults.parameters import UplinkFlapping
-from fusion.faults.schedule import Fault
-from fusion.faults.shared_planes import plane_cuts
-from fusion.faults.uplinks import LinkState, link_state, struck_hosts, uplinks_of
+from fusion.chaos.faults.parameters import UplinkFlapping
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.shared_planes import plane_cuts
+from fusion.chaos.faults.uplinks import LinkState, link_state, struck_hosts, uplinks_of
 from fusion.networks.switching.config import Wiring
 
 

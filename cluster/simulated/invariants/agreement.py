@@ -6,13 +6,13 @@ import math
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import InventorySnapshot, VrmInspection
 from cluster.rpc.enumerations import HOST_STATES, VM_STATE_OF, VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
-from cluster.vrm.api.inspection import InventorySnapshot, VrmInspection
 from fusion.arrays import Bools, Floats, Ints, filled, places, some
-from fusion.host import HostState
-from fusion.vm import ON_HOST, VmState, vm_id
+from fusion.hosts.states import HostState
+from fusion.vms.states import ON_HOST, VmState, vm_id
 
 _STATES = max(VM_STATES.values()) + 1
 #: Whether a host holds the VM, by number of state.

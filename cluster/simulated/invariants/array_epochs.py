@@ -9,13 +9,13 @@ from typing import Any
 
 import numpy as np
 
-from cluster.replicas.gate import Gate
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.world.pair import SimulatedPair
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
 from fusion.arrays import Ints, places
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class _ShownEpochs:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+from cluster.roles.vrm.balancing.recommendations import EXPIRED, FAILED
+from cluster.roles.vrm.inventory.migration_log import MOVED, Migration
 from cluster.rpc.v1.balancing_pb2 import Recommendation
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.balancing.recommendations import EXPIRED, FAILED
-from cluster.vrm.inventory.migration_log import MOVED, Migration
 from fusion.policy.balancing.returns import COMPELLING, SETTLED_INTERVALS
 
 #: Kinds of events with which a host or its storage is lost, and the number of last events that are

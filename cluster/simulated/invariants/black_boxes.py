@@ -5,15 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from cluster.agent.agent import Agent
-from cluster.agent.black_box.recorder import Recorder
-from cluster.black_boxes.journal import Source, copies_in
-from cluster.black_boxes.rows import Document, row_at
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.black_box.recorder import Recorder
+from cluster.roles.vrm.availability.black_box_log import KEPT
+from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
+from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.availability.black_box_log import KEPT
-from cluster.vrm.availability.black_boxes import LostBlackBoxes
-from cluster.vrm.inventory.failover_log import Cause
-from fusion.vm import vm_id
+from cluster.telemetry.black_boxes.journal import Source, copies_in
+from cluster.telemetry.black_boxes.rows import Document, row_at
+from fusion.vms.states import vm_id
 
 #: Heartbeat intervals between two checks, each of another host.
 EVERY = 20

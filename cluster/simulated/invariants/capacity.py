@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import InventorySnapshot
 from cluster.simulated.invariants.granted import Frame, Frames, Granted, Published, granted
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess
-from cluster.vrm.api.inspection import InventorySnapshot
 from fusion.arrays import Bools, Floats, Ints, places, some
-from fusion.compute.spec import BOTH_THREADS
+from fusion.hosts.compute.spec import BOTH_THREADS
 from fusion.units import format_mhz, format_size
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Views are checked in groups, since they never change: single checks would double the run time.
 GROUP_SIZE = 128

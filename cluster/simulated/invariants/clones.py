@@ -7,13 +7,13 @@ from typing import TypeAlias
 
 import numpy as np
 
+from cluster.roles.storage.inspection import ArrayInspection, LinkedVolume
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import changing_snapshots
-from cluster.storage.inspection import ArrayInspection, LinkedVolume
-from cluster.vrm.api.inspection import VrmInspection
 from fusion.arrays import Bools, places
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 
 CREATING = VM_STATES[VmState.CREATING]
 

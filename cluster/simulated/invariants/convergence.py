@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VmFact, VrmInspection
+from cluster.roles.vrm.inventory.records import Desired
 from cluster.simulated.invariants.array_pairs import check_standby_arrays
 from cluster.simulated.invariants.fault_tolerance import check_pairs
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -13,14 +15,12 @@ from cluster.simulated.invariants.networks import check_networks
 from cluster.simulated.invariants.settling import settling_s
 from cluster.simulated.invariants.site_history import copied_vms
 from cluster.simulated.invariants.vrm_pair import check_standby_vrm
-from cluster.vrm.api.inspection import VmFact, VrmInspection
-from cluster.vrm.inventory.records import Desired
 from fusion.fleet.view import FleetView
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.balancing.settings import Automation
 from fusion.spec import CpuQos
 from fusion.units import format_size
-from fusion.vm import ON_HOST, TRANSIENT, VmState, vm_id
+from fusion.vms.states import ON_HOST, TRANSIENT, VmState, vm_id
 
 #: Kinds of tasks that balancing and power management begin.
 BALANCING = ("vm.migrate", "host.power-on", "host.power-off")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.agents.datastore_log import DatastoreLog
+from cluster.roles.vrm.datastores.procedure import BEING_DELETED, LayoutProcedure
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.agents.datastore_log import DatastoreLog
-from cluster.vrm.datastores.procedure import BEING_DELETED, LayoutProcedure
 from fusion.spec import ArraySpec, Datacenter
 from fusion.storage.growth import ChangeKind
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class DiskLoads(Invariant):

@@ -7,14 +7,14 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TypeAlias
 
-from cluster.gateway.inspection import Acknowledged
+from cluster.roles.gateway.inspection import Acknowledged
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import periods_at_risk
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from fusion.guest.ledger import encoded
 from fusion.spec import VmSpec
-from fusion.vm import vm_id
+from fusion.vms.guest.ledger import encoded
+from fusion.vms.states import vm_id
 
 #: Index of the volume that has the ledger.
 LEDGER = 0

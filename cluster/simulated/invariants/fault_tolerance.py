@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_PROTECTED
 from cluster.simulated.invariants.scene import Scene
 from cluster.simulated.invariants.violation import Report
-from cluster.vrm.api.inspection import VrmInspection
 
 
 def check_pairs(scene: Scene, facts: VrmInspection, report: Report) -> None:

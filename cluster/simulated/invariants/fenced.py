@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.inventory.image_orders import image_task
 
 
 class FencedCopies(Invariant):

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VmFact, VrmInspection
+from cluster.roles.vrm.inventory.history import UNDER_WAY
+from cluster.roles.vrm.inventory.migration_log import Migration
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.api.inspection import VmFact, VrmInspection
-from cluster.vrm.inventory.history import UNDER_WAY
-from cluster.vrm.inventory.migration_log import Migration
 from fusion.arrays import Bools, places, some
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 
 CREATING = VM_STATES[VmState.CREATING]
 

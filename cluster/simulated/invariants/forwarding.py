@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Sequence
 from functools import partial
 
-from cluster.agent.agent import Agent
-from cluster.agent.traffic.batch import Ends
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.traffic.batch import Ends
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.networks.switching.addressing import parse_address, parse_network
 from fusion.networks.switching.config import Direction, NetworkConfig, PortMode, SecurityRule

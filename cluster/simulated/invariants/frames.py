@@ -9,9 +9,9 @@ from cluster.simulated.invariants.scene import HELD, HostProcess
 from fusion.arrays import Ints, places
 from fusion.fleet.frames import MemoryUse
 from fusion.fleet.view import FleetView
-from fusion.memory.spec import PAGE_BYTES
+from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.units import format_size
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class FramesAddUp(Invariant):

@@ -13,7 +13,7 @@ import numpy as np
 from cluster.simulated.invariants.scene import HELD, Scene
 from fusion.arrays import Bools, Floats, Ints, joined, some, sums
 from fusion.fleet.view import CODE_OF, STATES, FleetView
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 
 #: Code of the state in which a VM may get less than its reservation, so that it can migrate.
 MIGRATING = CODE_OF[VmState.MIGRATING]

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from cluster.gateway.inspection import Acknowledged
+from cluster.roles.gateway.inspection import Acknowledged
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
+from cluster.roles.vrm.volumes.copies import COPY
+from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from cluster.vrm.volumes.copies import COPY
-from cluster.vrm.volumes.volume_log import VolumeLog
+from fusion.availability.guest_clusters.roles import Role
+from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.errors import NotFound
-from fusion.guest.ledger import encoded
-from fusion.guest_clusters.roles import Role
-from fusion.guest_clusters.spec import GuestClusterSpec
 from fusion.spec import Datacenter
-from fusion.volume_id import VolumeId
+from fusion.storage.volume_id import VolumeId
+from fusion.vms.guest.ledger import encoded
 
 
 class ClusterEntries(Invariant):

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.guest_faults.faults import GuestFaultResponse
-from fusion.vm import vm_id
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.states import vm_id
 
 
 class GuestResponses(Invariant):

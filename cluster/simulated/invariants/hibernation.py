@@ -7,21 +7,21 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from cluster.agent.hibernation.memory_image import MemoryImageReader
+from cluster.roles.agent.hibernation.memory_image import MemoryImageReader
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.inventory.image_orders import HIBERNATE, WAKE
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import copied_vms
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.inventory.image_orders import HIBERNATE, WAKE
 from fusion.arrays import Ints, places
 from fusion.errors import FusionError
-from fusion.guest.client_log import Outcome
-from fusion.guest.ledger import Ledger, encoded, unpack
 from fusion.spec import VmSpec
 from fusion.units import MAX_SIZE_BYTES
-from fusion.vm import VmState, vm_id
+from fusion.vms.guest.client_log import Outcome
+from fusion.vms.guest.ledger import Ledger, encoded, unpack
+from fusion.vms.states import VmState, vm_id
 
 #: Kinds of tasks that take a VM from its image.
 _LEAVING = (WAKE, "vm.snapshot-restore")

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from cluster.rpc.enumerations import VM_STATE_OF
 from cluster.simulated.invariants.scene import Instances, Scene
 from fusion.arrays import places
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Number of changes at agents that are kept.
 KEPT = 4096

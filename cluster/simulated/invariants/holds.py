@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class Holds(Invariant):

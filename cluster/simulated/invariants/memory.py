@@ -6,13 +6,13 @@ from collections import deque
 
 import numpy as np
 
-from cluster.agent.hibernation.memory_image import image_name
-from cluster.agent.migration.memory_digest import MemoryDigest, MemoryDigests
+from cluster.roles.agent.hibernation.memory_image import image_name
+from cluster.roles.agent.migration.memory_digest import MemoryDigest, MemoryDigests
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import migration_pb2
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import places
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 
 #: States in which a VM may have an image: a restore wakes it in the instant in which it gets one.
 _WITH_IMAGE = [VM_STATES[state] for state in (VmState.HIBERNATED, VmState.RESUMING)]

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.inventory.image_orders import WAKE
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import copied_vms
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.inventory.image_orders import WAKE
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Kinds of tasks that take a VM from its image, or delete it.
 _LEAVING = frozenset({WAKE, "vm.snapshot-restore", "vm.delete", "vm.import"})

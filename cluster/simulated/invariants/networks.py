@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.invariants.scene import Scene
 from cluster.simulated.invariants.violation import Report
-from cluster.vrm.api.inspection import VrmInspection
 from fusion.networks.switching.ports import Port
 
 

@@ -9,9 +9,9 @@ from cluster.simulated.invariants.scene import HELD, HostProcess
 from fusion.arrays import places
 from fusion.fleet.numa import NumaUse
 from fusion.fleet.view import FleetView
-from fusion.memory.spec import PAGE_BYTES
+from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.units import format_size
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Deviation of sums of shares from 1 by rounding.
 _ROUNDING = 1e-6

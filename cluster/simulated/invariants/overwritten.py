@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from cluster.gateway.inspection import Acknowledged
+from cluster.roles.gateway.inspection import Acknowledged
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from fusion.guest.ledger import decoded
-from fusion.vm import VmState, vm_id
+from fusion.vms.guest.ledger import decoded
+from fusion.vms.states import VmState, vm_id
 
 #: Index of the volume with the entries.
 LEDGER = 0

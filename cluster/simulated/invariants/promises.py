@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
+from cluster.roles.vrm.inventory.migration_log import CANCELLED, MOVED, STAYED
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.inventory.migration_log import CANCELLED, MOVED, STAYED
 from fusion.arrays import Ints, places
 
 

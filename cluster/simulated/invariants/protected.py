@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 
-from cluster.agent.vms.ledgers import FLUSH_S
-from cluster.gateway.inspection import Acknowledged
+from cluster.roles.agent.vms.ledgers import FLUSH_S
+from cluster.roles.gateway.inspection import Acknowledged
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.guest.ledger import encoded
-from fusion.vm import VmState, vm_id
+from fusion.vms.guest.ledger import encoded
+from fusion.vms.states import VmState, vm_id
 
 #: Time after which an entry in memory is on its volume, if the array serves it.
 WRITTEN_S = 2 * FLUSH_S

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from cluster.roles.vrm.api.inspection import InventorySnapshot, VrmInspection
+from cluster.roles.vrm.inventory.records import Desired
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.vrm.api.inspection import InventorySnapshot, VrmInspection
-from cluster.vrm.inventory.records import Desired
 from fusion.arrays import places
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import ClusterLoad, Member, judge
 from fusion.spec import AdmissionKind, ClusterSpec
-from fusion.vm import ON_HOST, VmState, vm_id
+from fusion.vms.states import ON_HOST, VmState, vm_id
 
 _STARTING = VM_STATES[VmState.STARTING]
 

@@ -7,8 +7,8 @@ import numpy as np
 from cluster.rpc.enumerations import HOST_STATES, VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import places
-from fusion.host import HostState
-from fusion.vm import VmState, vm_id
+from fusion.hosts.states import HostState
+from fusion.vms.states import VmState, vm_id
 
 #: States of hosts that have lost their VMs.
 _LOST = [HOST_STATES[state] for state in (HostState.FAULTY, HostState.POWERED_OFF)]

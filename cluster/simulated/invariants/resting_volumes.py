@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class RestingVolumes(Invariant):

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
-from cluster.vrm.api.inspection import VrmInspection
 from fusion.arrays import Bools, Ints, some
 from fusion.policy.balancing.settings import Automation, Rule, RuleKind
 from fusion.policy.rules import Tenancy, rules_of, sentence, why_broken
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 #: Plans until a cluster that is balanced has repaired its rules: the first may be interrupted.
 PLANS = 2

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.invariants.agreement import grace_s
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HELD
-from cluster.vrm.api.inspection import VrmInspection
 from fusion.fleet.view import FleetView
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.spec import VmSpec
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class Settings(Invariant):

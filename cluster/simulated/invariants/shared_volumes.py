@@ -6,17 +6,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
+from cluster.roles.storage.write_order import Sender
+from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from cluster.storage.write_order import Sender
-from cluster.vrm.volumes.volume_log import VolumeState
 from fusion.spec import Datacenter
 from fusion.storage.attachments import Attachment
 from fusion.storage.reservations import Action, Reservation, ReservationCommand
 from fusion.storage.shared_volumes import SharedVolume
-from fusion.vm import vm_id
-from fusion.volume_id import VolumeId
+from fusion.storage.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 
 class _Seen(NamedTuple):

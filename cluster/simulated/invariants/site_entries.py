@@ -7,19 +7,19 @@ from collections import defaultdict
 from collections.abc import Collection
 from typing import NamedTuple
 
-from cluster.gateway.inspection import GatewayInspection
+from cluster.roles.gateway.inspection import GatewayInspection
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.site_replication.copies import GroupCopies
+from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.rpc.v1.copies_pb2 import StoredCopy
 from cluster.simulated.invariants.durable import LEDGER, has_own_first
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import groups_at, periods_at_risk, was_changed
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm.copies.copies import GroupCopies
-from cluster.vrm.inventory.records import Vm
-from cluster.vrm.sites.group_log import GroupLog
 from fusion.errors import NotFound
-from fusion.guest.ledger import encoded
 from fusion.policy.sites import SiteRole
 from fusion.spec import ClientSpec, Datacenter, Durability
+from fusion.vms.guest.ledger import encoded
 
 
 class _Answer(NamedTuple):

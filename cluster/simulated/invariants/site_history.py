@@ -5,13 +5,13 @@ from __future__ import annotations
 import math
 from typing import NamedTuple
 
+from cluster.roles.vrm.site_replication.copies import GroupCopies
+from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
+from cluster.roles.vrm.sites.recovery_log import RecoveryLog
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from cluster.simulated.invariants.scene import Scene
-from cluster.vrm.copies.copies import GroupCopies
-from cluster.vrm.sites.group_log import GroupLog, SiteGroup
-from cluster.vrm.sites.recovery_log import RecoveryLog
-from cluster.vrm.snapshots.snapshot_log import SnapshotState
-from fusion.second_site import RecoveryKind
+from fusion.availability.second_site import RecoveryKind
 
 
 class Period(NamedTuple):

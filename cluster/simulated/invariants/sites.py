@@ -7,16 +7,16 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import groups_at, takeovers_at
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.sites.group_log import GroupLog, SiteGroup
+from fusion.availability.second_site import RecoveryKind
 from fusion.policy.site_groups import start_steps
 from fusion.policy.sites import SiteRole
-from fusion.second_site import RecoveryKind
 from fusion.spec import Datacenter
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 
 _WORKING = [VM_STATES[VmState.RUNNING], VM_STATES[VmState.MIGRATING]]
 _ACTIVE = [*_WORKING, *(VM_STATES[each] for each in (VmState.STARTING, VmState.REBOOTING))]

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from cluster.agent.hibernation.memory_image import MemoryImageReader
+from cluster.roles.agent.hibernation.memory_image import MemoryImageReader
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState, VmSnapshot
 from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.hibernation import first_ledger, last_entries
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm.snapshots.snapshot_log import SnapshotState, VmSnapshot
 from fusion.errors import FusionError
-from fusion.guest.ledger import decoded
+from fusion.vms.guest.ledger import decoded
 
 
 class SnapshotMemory(Invariant):

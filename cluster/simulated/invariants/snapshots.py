@@ -5,14 +5,14 @@ from __future__ import annotations
 import hashlib
 from typing import TypeAlias
 
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState, VmSnapshot
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import changing_snapshots
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm.inventory.records import Vm
-from cluster.vrm.snapshots.snapshot_log import SnapshotState, VmSnapshot
-from fusion.attached_volumes import id_of, volumes_in
 from fusion.errors import NotFound
-from fusion.volume_id import VolumeId
+from fusion.storage.attached_volumes import id_of, volumes_in
+from fusion.storage.volume_id import VolumeId
 
 #: States in which a snapshot is whole.
 _WHOLE = (SnapshotState.READY, SnapshotState.RESTORING)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.api.inspection import InventorySnapshot
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
-from cluster.vrm.api.inspection import InventorySnapshot
 from fusion.policy.balancing.settings import Automation
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class StandbyHosts(Invariant):

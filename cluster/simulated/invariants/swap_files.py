@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.spec import Datacenter
 from fusion.storage.swap_files import SwapFile, swap_bytes, swap_file
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 
 
 class SwapFilesKept(Invariant):

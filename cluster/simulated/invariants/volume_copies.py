@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from functools import partial
 
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
+from cluster.roles.vrm.volumes.copies import CopyOrder
+from cluster.roles.vrm.volumes.volume_log import LooseVolume, VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.snapshots.snapshot_log import SnapshotState
-from cluster.vrm.volumes.copies import CopyOrder
-from cluster.vrm.volumes.volume_log import LooseVolume, VolumeState
-from fusion.volume_id import VolumeId
+from fusion.storage.volume_id import VolumeId
 
 _Content = dict[int, bytes]
 

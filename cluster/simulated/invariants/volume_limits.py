@@ -6,7 +6,7 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.spec import Datacenter
 from fusion.storage.load_spec import most_operations_s
 from fusion.storage.volume_audit import on_host
-from fusion.vm import VmState, vm_id
+from fusion.vms.states import VmState, vm_id
 
 
 class LimitsHold(Invariant):

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.volumes.move_order import MoveOrder
+from cluster.roles.vrm.volumes.moves import VolumeMoves
+from cluster.roles.vrm.volumes.volume_log import FoundVolume
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.volumes.move_order import MoveOrder
-from cluster.vrm.volumes.moves import VolumeMoves
-from cluster.vrm.volumes.volume_log import FoundVolume
 from fusion.errors import FusionError
-from fusion.guest.ledger import decoded, encoded
 from fusion.spec import Datacenter
-from fusion.vm import vm_id
+from fusion.vms.guest.ledger import decoded, encoded
+from fusion.vms.states import vm_id
 
 
 class MovedEntries(Invariant):

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from cluster.gateway.inspection import Acknowledged
+from cluster.roles.gateway.inspection import Acknowledged
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.store import Write
+from cluster.roles.vrm.volumes.copies import COPY
+from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.storage.inspection import ArrayInspection
-from cluster.storage.store import Write
-from cluster.vrm.volumes.copies import COPY
-from cluster.vrm.volumes.volume_log import VolumeState
-from fusion.attached_volumes import id_of
-from fusion.guest.ledger import encoded
 from fusion.spec import indexed
-from fusion.vm import VmState
-from fusion.volume_id import VolumeId
+from fusion.storage.attached_volumes import id_of
+from fusion.storage.volume_id import VolumeId
+from fusion.vms.guest.ledger import encoded
+from fusion.vms.states import VmState
 
 #: States in which a volume may stay, and those in which its array may have it or not.
 _LASTING = (VolumeState.FREE, VolumeState.ATTACHED)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.spec import Datacenter
-from fusion.vm import vm_id
+from fusion.vms.states import vm_id
 
 
 class OneActiveVrm(Invariant):

@@ -13,7 +13,7 @@ from cluster.simulated.network.exchange import OK, Exchange, Metadata, StatusCod
 from cluster.simulated.network.serving import as_metadata
 
 if TYPE_CHECKING:
-    from cluster.network import Plane
+    from cluster.runtime.network import Plane
     from cluster.simulated.network.fabric import Route
     from cluster.simulated.network.network import SimulatedNetwork
 

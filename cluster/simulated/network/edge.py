@@ -11,9 +11,9 @@ from collections.abc import Callable, Collection, MutableSequence, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from cluster.network import Plane
 from cluster.rpc.figures import from_message
 from cluster.rpc.v1 import agent_pb2, registry_pb2, storage_pb2
+from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import Wires
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from cluster.parties import SITE_MARK, at_site
 from cluster.rpc.callers import Identity, identity_of
+from cluster.runtime.parties import SITE_MARK, at_site
 from cluster.simulated.network.deadlines import Deadlines
 from cluster.simulated.network.edge import Edge
 from cluster.simulated.network.exchange import Exchange

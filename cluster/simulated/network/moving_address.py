@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.network import Plane, Registration
+from cluster.runtime.network import Plane, Registration
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.serving import Handlers, ServedMethods

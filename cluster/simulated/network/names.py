@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.parties import ARBITER, BMC, GATEWAY, VRM, VRM_NODES
-from fusion.chassis import chassis_of
+from cluster.runtime.parties import ARBITER, BMC, GATEWAY, VRM, VRM_NODES
+from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
 

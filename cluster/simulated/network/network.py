@@ -1,10 +1,10 @@
-"""``cluster.network.Network`` of one party of the simulated world."""
+"""``cluster.runtime.network.Network`` of one party of the simulated world."""
 
 from __future__ import annotations
 
 import asyncio
 
-from cluster.network import Plane, Registration
+from cluster.runtime.network import Plane, Registration
 from cluster.simulated.network.channel import SimulatedChannel
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.serving import Handlers, ServedMethods

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 
-from cluster.network import Plane
-from cluster.parties import GATEWAY, SITE_MARK
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY, SITE_MARK
 from cluster.simulated.network.fabric import Fabric, Route
 from cluster.simulated.network.wires import LinkKey, Quality, Wires
+from fusion.availability.second_site import LineSpec
 from fusion.errors import NotFound
-from fusion.second_site import LineSpec
 
 #: Parties that are at neither site. They have the delay of the line, and none of its faults.
 OUTSIDE = GATEWAY, "operator"

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from cluster.hooks import Event
-from cluster.network import Plane
+from cluster.runtime.hooks import Event
+from cluster.runtime.network import Plane
 from cluster.simulated.network.bandwidth import Flow, StreamShare
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.party import NO_PARTY
-from fusion import seeds
+from fusion.base import seeds
 
 #: A connection whose peer is silent for this long is closed, as in the live world
 #: (cluster/live/network/links.py).

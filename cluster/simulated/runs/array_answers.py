@@ -7,18 +7,18 @@ from typing import TypeVar
 
 import grpc
 
-from cluster.network import Plane
-from cluster.parties import VRM
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.vrm import messages
+from cluster.roles.vrm.agents.datastore_log import DatastoreLog
+from cluster.roles.vrm.volumes.reservations import ReservationService
 from cluster.rpc.v1 import snapshots_pb2, snapshots_pb2_grpc, storage_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.shared_volumes_pb2 import GetReservationQuery, ReservationEntry
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
 from cluster.simulated.network.direct import DirectChannel, Replaced, at_once, failure
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.storage.inspection import ArrayInspection
-from cluster.vrm import messages
-from cluster.vrm.agents.datastore_log import DatastoreLog
-from cluster.vrm.volumes.reservations import ReservationService
 from fusion.errors import FusionError
 from fusion.storage.catalog import Catalog
 from fusion.storage.reservations import Reservation

@@ -8,17 +8,17 @@ from dataclasses import dataclass
 import grpc
 import numpy as np
 
-from cluster.network import Plane
-from cluster.parties import GATEWAY
+from cluster.roles.vrm.inventory.failover_log import RUNNING
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.durable import has_own_first
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.inventory.failover_log import RUNNING
-from fusion.guest.client_log import Attempts, Outcome, by_outcome
+from fusion.availability.services.clients import own_clients
 from fusion.policy.availability.failover_times import failover_bound
-from fusion.services.clients import own_clients
 from fusion.spec import Datacenter
+from fusion.vms.guest.client_log import Attempts, Outcome, by_outcome
 
 #: Time limit for the check of all ledgers.
 READ_BACK_S = 60.0

@@ -17,10 +17,10 @@ from cluster.simulated.runs.changes import (
     SentRequest,
     in_order,
 )
+from fusion.chaos.faults.records import from_records as faults_from_records
+from fusion.chaos.faults.records import to_records as faults_to_records
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import InvalidInput
-from fusion.faults.records import from_records as faults_from_records
-from fusion.faults.records import to_records as faults_to_records
-from fusion.faults.schedule import Fault
 from fusion.policy.recorded_hosts import ChosenHost
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from google.protobuf.message import Message
 
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.schedule import Fault
 from fusion.policy.recorded_hosts import ChosenHost
 
 #: Fields with the name of the object of a request.

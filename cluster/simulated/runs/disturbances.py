@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.chaos.aimed_faults import AimedFaults
 from cluster.simulated.invariants import Violation, settling_s
+from cluster.simulated.operators.operations import MIXES, Operations
+from cluster.simulated.operators.site_orders import SiteOrders
 from cluster.simulated.runs.changes import (
     AddedFault,
     Change,
@@ -15,15 +17,13 @@ from cluster.simulated.runs.changes import (
     ReplacedPolicy,
     SentRequest,
 )
-from cluster.simulated.runs.operations import MIXES, Operations
 from cluster.simulated.runs.sent_requests import SentRequests
-from cluster.simulated.runs.site_orders import SiteOrders
 from cluster.simulated.world.world import SimulatedWorld
-from fusion import seeds
+from fusion.base import seeds
+from fusion.chaos.experiment.evidence import OperatorRequest
+from fusion.chaos.faults.drawing import draw
+from fusion.chaos.faults.schedule import Schedule
 from fusion.errors import Refused
-from fusion.experiment.evidence import OperatorRequest
-from fusion.faults.drawing import draw
-from fusion.faults.schedule import Schedule
 from fusion.spec import Datacenter
 
 if TYPE_CHECKING:

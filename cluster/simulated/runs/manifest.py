@@ -10,10 +10,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from cluster.datacenter_json import from_json, to_json
-from cluster.output_files import reported, write_text
-from cluster.policy import all_sources, is_reference, with_references
-from cluster.policy import read as read_policy
+from cluster.files.datacenter_json import from_json, to_json
+from cluster.files.output_files import reported, write_text
+from cluster.runtime.policies.loading import all_sources, is_reference, with_references
+from cluster.runtime.policies.loading import read as read_policy
 from cluster.simulated.runs.change_records import from_records, to_records
 from cluster.simulated.runs.changes import Change, ReplacedPolicy
 from cluster.simulated.runs.outcome import RunOutcome

@@ -11,16 +11,22 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.runs.migrations import MigrationCounts, migration_counts
 from cluster.simulated.runs.process_views import ProcessView, ProcessViews
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.api.inspection import VrmInspection
 from fusion.arrays import Bools, Codes, Ints, grown, joined, places, some
 from fusion.fleet.demand_totals import DemandTotals
 from fusion.fleet.view import CODE_OF, FleetView
-from fusion.measures import HostMeasures, HostTotals, MigrationTotals, ReadyTotals, StateTotals
-from fusion.vm import ON_HOST, VmState
+from fusion.studies.fleet_measures import (
+    HostMeasures,
+    HostTotals,
+    MigrationTotals,
+    ReadyTotals,
+    StateTotals,
+)
+from fusion.vms.states import ON_HOST, VmState
 
 #: State of a number without a VM, and cluster of a VM that is not yet known.
 NO_VM = NOWHERE = -1

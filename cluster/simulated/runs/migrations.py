@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from cluster.roles.vrm.balancing.recommendations import DONE, MIGRATE
+from cluster.roles.vrm.inventory.migration_log import MOVED
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.balancing.recommendations import DONE, MIGRATE
-from cluster.vrm.inventory.migration_log import MOVED
 from fusion.policy.balancing.returns import COMPELLING, Visit, returns
 
 

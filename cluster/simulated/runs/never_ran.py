@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.shared_reasons import SharedReason, grouped
-from fusion.vm import VmState
+from fusion.base.shared_reasons import SharedReason, grouped
+from fusion.vms.states import VmState
 
 #: Reasons by the state of the VM at the end of the run.
 _UNFINISHED = {

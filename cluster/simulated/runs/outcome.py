@@ -11,9 +11,9 @@ from cluster.simulated.runs.availability import Availability
 from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from cluster.simulated.time.loop import RunFailed
-from fusion.experiment.evidence import OperatorRequest
+from fusion.base.shared_reasons import SharedReason
+from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.policy.failures import PolicyFailure
-from fusion.shared_reasons import SharedReason
 
 
 @dataclass(frozen=True, slots=True)

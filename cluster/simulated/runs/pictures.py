@@ -10,19 +10,19 @@ from typing import Any
 
 import grpc
 
-from cluster.datacenter_json import to_json
-from cluster.gateway.service import attempts_answer
-from cluster.pictures.album import AlbumWriter
-from cluster.pictures.recorder import SECTIONS, Recorder, about
-from cluster.pictures.sections.clients import Clients
-from cluster.pictures.sections.faults import Faults
-from cluster.pictures.settings import settings
+from cluster.files.datacenter_json import to_json
+from cluster.roles.gateway.service import attempts_answer
 from cluster.rpc.v1 import service_pb2
 from cluster.simulated.network.direct import DirectChannel, at_once, failure
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.telemetry.state_history.album import AlbumWriter
+from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
+from cluster.telemetry.state_history.sections.clients import Clients
+from cluster.telemetry.state_history.sections.faults import Faults
+from cluster.telemetry.state_history.settings import settings
 
 #: Most frames of a run. Longer runs have fewer in a second.
 MOST_FRAMES = 3600

@@ -6,11 +6,11 @@ from typing import cast
 
 import grpc
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.network.direct import DirectChannel
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.array_answers import ArrayAnswers
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.api.inspection import VrmInspection
 
 
 class PresentVrm(DirectChannel):

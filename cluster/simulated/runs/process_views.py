@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from cluster.agent.agent import Agent
+from cluster.roles.agent.agent import Agent
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.arrays import Ints
-from fusion.chassis import chassis_of
 from fusion.fleet.view import FleetView
+from fusion.hosts.chassis import chassis_of
 
 
 def _no_vms() -> Ints:

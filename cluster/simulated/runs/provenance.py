@@ -11,7 +11,7 @@ from importlib import metadata, resources
 from pathlib import Path
 from typing import Any
 
-from cluster.policy import all_sources
+from cluster.runtime.policies.loading import all_sources
 from fusion.spec import Datacenter, Trace
 
 #: Libraries that could affect arithmetic, messages or the order of events.
@@ -81,7 +81,7 @@ def _files(places: Sequence[Path], written: str) -> Iterator[Path]:
 
 
 def _scenario(name: str) -> bytes:
-    return (resources.files("cluster.scenarios") / f"{name}.yaml").read_bytes()
+    return (resources.files("cluster.files.scenarios") / f"{name}.yaml").read_bytes()
 
 
 def _entry(path: str, content: bytes) -> dict[str, str]:

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
-from cluster.output_files import Unwritten
+from cluster.files.output_files import Unwritten
 from cluster.simulated.runs.journal import Journal
 from cluster.simulated.runs.manifest import write_manifest
 from cluster.simulated.runs.outcome import RunOutcome

@@ -7,15 +7,15 @@ from dataclasses import dataclass, replace
 import grpc
 from google.protobuf.message import Message
 
-from cluster.operator_requests import call_until_answered, refused, with_outcome
-from cluster.parties import VRM
 from cluster.rpc.methods import method_of
+from cluster.rpc.operator_requests import call_until_answered, refused, with_outcome
 from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
+from cluster.runtime.parties import VRM
 from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.changes import SentRequest
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.experiment.evidence import OperatorRequest, OrderOutcome
+from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
 
 #: Sender on the network. Its links are its own, so that its messages delay no others.
 SENDER = "branch"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.services.watch import ServiceWatch
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from typing import Any
 from cluster.simulated.runs.availability import Availability, merged
 from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.outcome import RunFailure, RunFinding, RunOutcome
-from fusion.experiment.evidence import OperatorRequest
+from fusion.chaos.experiment.evidence import OperatorRequest
 
 
 def document_of(outcome: RunOutcome) -> dict[str, Any]:

@@ -13,15 +13,15 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from cluster.output_files import Unwritten, reported
+from cluster.files.output_files import Unwritten, reported
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.runs.journal import JournalEntry
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.vrm.api.inspection import VrmInspection
-from fusion.chassis import chassis_of
 from fusion.fleet.view import FleetView
-from fusion.host import HostState
-from fusion.vm import vm_id
+from fusion.hosts.chassis import chassis_of
+from fusion.hosts.states import HostState
+from fusion.vms.states import vm_id
 
 #: Samples are taken at every heartbeat, up to this number in all.
 MOST_SAMPLES = 1440

@@ -8,7 +8,7 @@ from cluster.simulated.time.loop import VirtualLoop
 
 
 class SimulatedClock:
-    """``cluster.clock.Clock`` on a virtual loop. After ``cut`` it refuses every wait."""
+    """``cluster.runtime.clock.Clock`` on a virtual loop. After ``cut`` it refuses every wait."""
 
     def __init__(self, loop: VirtualLoop) -> None:
         self._loop = loop

@@ -8,18 +8,18 @@ from functools import partial
 
 import numpy as np
 
-from cluster.hooks import Event
-from cluster.logged_stores import LoggedStore
-from cluster.network import Network
-from cluster.replicas.array_node import array_node_names, array_pair_times, held_array
-from cluster.replicas.gate import Gate
-from cluster.replicas.witness import WitnessService
-from cluster.role import Endpoint
+from cluster.roles.active_standby.array_node import array_node_names, array_pair_times, held_array
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.active_standby.witness import WitnessService
+from cluster.roles.storage.array import StorageArray
+from cluster.runtime.hooks import Event
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.world.pair import SimulatedPair
 from cluster.simulated.world.process import SimulatedProcess
-from cluster.storage.array import StorageArray
-from fusion import seeds
+from fusion.base import seeds
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
 

@@ -6,14 +6,14 @@ content that writes at each tick would have left, and no timer keeps an idle hos
 
 from __future__ import annotations
 
-from cluster.black_boxes.journal import INCARNATIONS
-from cluster.box_files import Recording
-from cluster.clock import Clock
+from cluster.runtime.black_box_files import Recording
+from cluster.runtime.clock import Clock
 from cluster.simulated.world.stores import MemoryDisk
+from cluster.telemetry.black_boxes.journal import INCARNATIONS
 
 
 class SimulatedBoxFiles:
-    """``cluster.box_files.BoxFiles`` of one incarnation of the process ``name``."""
+    """``cluster.runtime.black_box_files.BoxFiles`` of one incarnation of the process ``name``."""
 
     def __init__(self, name: str, disk: MemoryDisk, clock: Clock) -> None:
         self._name = name

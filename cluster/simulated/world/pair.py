@@ -7,12 +7,12 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 from typing import Generic, NamedTuple, TypeVar
 
-from cluster.logged_stores import LoggedStore
-from cluster.network import Network
-from cluster.replicas.gate import Gate
-from cluster.replicas.held import HeldNetwork
-from cluster.replicas.node import ActiveRole, NodeNames, PairNode, PairTimes
-from cluster.replicas.witness import WitnessService
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.active_standby.held import HeldNetwork
+from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
+from cluster.roles.active_standby.witness import WitnessService
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network
 from cluster.simulated.network.moving_address import MovingAddress
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.errors import FusionError

@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
-from cluster import policy
-from cluster.clock import Clock
-from cluster.direct_policies import DirectPolicies
+from cluster.runtime.clock import Clock
+from cluster.runtime.policies import loading as policy
+from cluster.runtime.policies.in_process import DirectPolicies
 from cluster.simulated.time.guard import off_guard
 from fusion.policy.placement import POLICIES
 from fusion.policy.recorded_hosts import ChosenHost, RecordedHosts

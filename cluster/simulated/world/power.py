@@ -9,19 +9,19 @@ from typing import Any, NamedTuple
 
 import grpc
 
-from cluster.agent.agent import Agent
-from cluster.agent.host.surroundings import Surroundings
-from cluster.clock import Clock
-from cluster.network import Network, Plane
-from cluster.power import PowerLosses
-from cluster.role import Endpoint
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.power import PowerLosses
+from cluster.runtime.role import Endpoint
 from cluster.simulated.time.party import Party
 from cluster.simulated.world.process import SimulatedProcess
-from fusion.chassis import Chassis, chassis_of
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.heartbeats import POWER_ON_S, delays_s
+from fusion.hosts.chassis import Chassis, chassis_of
+from fusion.hosts.heartbeats import POWER_ON_S, delays_s
 from fusion.spec import Datacenter, HostSpec
 
 #: Longest delay of a host behind others that were switched on with it.
@@ -199,7 +199,7 @@ class SimulatedPowerSupply:
 
 
 class SimulatedPower:
-    """``cluster.power.Power`` for one incarnation of a role. Its requests outlive it."""
+    """``cluster.runtime.power.Power`` for one incarnation of a role. Its requests outlive it."""
 
     def __init__(
         self, supply: SimulatedPowerSupply, outside: Callable[..., asyncio.Task[int]], party: Party

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from contextvars import copy_context
 
-from cluster.role import Role
+from cluster.runtime.role import Role
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.time.clock import SimulatedClock

@@ -38,7 +38,7 @@ class _Store(sqlite3.Connection):
 
 
 class SimulatedStores:
-    """``cluster.stores.Stores`` of one incarnation, over the disk of its node."""
+    """``cluster.runtime.stores.Stores`` of one incarnation, over the disk of its node."""
 
     def __init__(self, disk: MemoryDisk) -> None:
         self._disk = disk

@@ -10,21 +10,24 @@ from typing import Any, TypeVar
 
 import grpc
 
-from cluster.agent.agent import Agent
-from cluster.agent.isolation.peer_service import answer_pings
-from cluster.direct_policies import DirectPolicies
-from cluster.gateway.gateway import Gateway
-from cluster.logged_stores import LoggedStore
-from cluster.network import Network, Server
-from cluster.parties import ARBITER, BMC, GATEWAY, VRM, at_site
-from cluster.power import Power
-from cluster.replicas.gate import Gate
-from cluster.replicas.held import HeldPower
-from cluster.replicas.node import PairTimes
-from cluster.replicas.vrm_node import VRM_NODE_NAMES, logged
-from cluster.replicas.witness import WitnessService
-from cluster.role import Endpoint
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.active_standby.held import HeldPower
+from cluster.roles.active_standby.node import PairTimes
+from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
+from cluster.roles.active_standby.witness import WitnessService
+from cluster.roles.agent.agent import Agent
+from cluster.roles.agent.isolation.peer_service import answer_pings
+from cluster.roles.gateway.gateway import Gateway
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.vrm import OpenStore, Vrm
 from cluster.rpc.services import add_services
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network, Server
+from cluster.runtime.parties import ARBITER, BMC, GATEWAY, VRM, at_site
+from cluster.runtime.policies.in_process import DirectPolicies
+from cluster.runtime.power import Power
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.names import names_of
 from cluster.simulated.network.network import SimulatedNetwork
@@ -40,15 +43,12 @@ from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
-from cluster.vrm.api.inspection import VrmInspection
-from cluster.vrm.tasks.store import VrmStore
-from cluster.vrm.vrm import OpenStore, Vrm
-from fusion.chassis import chassis_of
+from fusion.availability.second_site import SecondSite
+from fusion.availability.services.spec import vms_of
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
-from fusion.faults.schedule import Fault
-from fusion.faults.spans import FaultSpan
-from fusion.second_site import SecondSite
-from fusion.services.spec import vms_of
+from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
 T = TypeVar("T")

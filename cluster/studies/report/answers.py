@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from cluster.chaos.report.charts.elements import Child, Markup, element
-from cluster.chaos.report.page import document, provenance, section
-from cluster.chaos.report.tables import Cells, folded_table, grid
+from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.tables import Cells, folded_table, grid
 from cluster.studies.answers import Answers, TooLarge
 from cluster.studies.replacement import Replacement, format_watts
 from cluster.studies.report.tables import Row, write_table
-from fusion.experiment.formatting import NOTHING
-from fusion.shared_reasons import SharedReason
+from fusion.base.shared_reasons import SharedReason
+from fusion.chaos.experiment.formatting import NOTHING
 from fusion.studies.growth import FullWhen, shown_months, soonest_first
 from fusion.studies.headroom import FewestHosts, Headroom
 from fusion.studies.losses import Loss

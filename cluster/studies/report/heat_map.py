@@ -9,8 +9,8 @@ import zlib
 import numpy as np
 from numpy.typing import NDArray
 
-from cluster.chaos.report.charts.elements import Markup, element
-from fusion.experiment.formatting import format_count
+from cluster.files.reports.charts.elements import Markup, element
+from fusion.chaos.experiment.formatting import format_count
 from fusion.studies.courses import OFF, Course
 
 #: Colours at 0, 50 and 100 %, also in the style sheet. The lightness rises, so that they can be

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from cluster.chaos.report.charts.elements import Child, Markup, element, percent
-from cluster.chaos.report.page import section
-from cluster.chaos.report.tables import Cells, folded_table
+from cluster.files.reports.charts.elements import Child, Markup, element, percent
+from cluster.files.reports.page import section
+from cluster.files.reports.tables import Cells, folded_table
 from cluster.studies.overview import Overview
 from cluster.studies.overview_phrases import (
     Finding,

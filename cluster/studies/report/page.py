@@ -8,12 +8,12 @@ from importlib.resources import files
 
 import numpy as np
 
-from cluster.chaos.report.charts.axis import TimeAxis
-from cluster.chaos.report.charts.elements import Child, Markup, element
-from cluster.chaos.report.charts.lanes import group, lane
-from cluster.chaos.report.charts.plots import Curve, background, curves, scale
-from cluster.chaos.report.page import document, provenance, section
-from cluster.chaos.report.tables import Cells, folded_table
+from cluster.files.reports.charts.axis import TimeAxis
+from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.charts.lanes import group, lane
+from cluster.files.reports.charts.plots import Curve, background, curves, scale
+from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.tables import Cells, folded_table
 from cluster.studies.comparison import Compared, Request
 from cluster.studies.overview import Overview
 from cluster.studies.report.heat_map import heat_map, key
@@ -21,8 +21,8 @@ from cluster.studies.report.overview import overview_section
 from cluster.studies.report.tariff import energy_over_time
 from cluster.studies.report.tradeoff import tradeoff
 from fusion.arrays import Floats, Ints
-from fusion.experiment.formatting import NOTHING, format_count
-from fusion.shared_reasons import SharedReason
+from fusion.base.shared_reasons import SharedReason
+from fusion.chaos.experiment.formatting import NOTHING, format_count
 from fusion.studies.decisions.catalogue import USUAL
 from fusion.studies.figures import FIGURES, PRICES, PUBLISHED, TOLD, format_margin
 from fusion.studies.intervals import Estimate

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from cluster.chaos.report.charts.elements import Markup, element
-from cluster.chaos.report.page import document, provenance, section
-from cluster.chaos.report.tables import Cells, grid
-from cluster.datacenter_file.resolved import resolved_text
-from cluster.output_files import write_text
+from cluster.files.datacenter.resolved import resolved_text
+from cluster.files.output_files import write_text
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.tables import Cells, grid
 from cluster.studies.overview_phrases import format_filling
 from cluster.studies.relocation_phrases import (
     after_loss,
@@ -20,7 +20,7 @@ from cluster.studies.relocation_phrases import (
 )
 from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.tables import Row, write_table
-from fusion.capacity.limits import Limits
+from fusion.studies.capacity.limits import Limits
 from fusion.studies.relocation.result import Filled, Relocation
 from fusion.units import format_size
 

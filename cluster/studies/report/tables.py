@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from math import isnan
 from pathlib import Path
 
-from cluster.output_files import write_text
+from cluster.files.output_files import write_text
 from cluster.studies.comparison import Compared
 from fusion.studies.figures import FIGURES
 

@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 
 import numpy as np
 
-from cluster.chaos.report.charts.axis import TimeAxis
-from cluster.chaos.report.charts.elements import Markup
-from cluster.chaos.report.charts.lanes import group, lane
-from cluster.chaos.report.charts.plots import Curve, curves
+from cluster.files.reports.charts.axis import TimeAxis
+from cluster.files.reports.charts.elements import Markup
+from cluster.files.reports.charts.lanes import group, lane
+from cluster.files.reports.charts.plots import Curve, curves
 from cluster.studies.comparison import Compared
 from fusion.arrays import Floats, Ints
 from fusion.studies.tariff import Rate, Tariff

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from cluster.chaos.report.charts.axis import ValueAxis
-from cluster.chaos.report.charts.elements import Child, Markup, element, percent
-from cluster.chaos.report.charts.lanes import lane, picture
-from cluster.chaos.report.charts.plots import background, scale, scale_labels
-from cluster.chaos.report.charts.spread import COLOURS
+from cluster.files.reports.charts.axis import ValueAxis
+from cluster.files.reports.charts.elements import Child, Markup, element, percent
+from cluster.files.reports.charts.histograms import COLOURS
+from cluster.files.reports.charts.lanes import lane, picture
+from cluster.files.reports.charts.plots import background, scale, scale_labels
 from cluster.studies.comparison import Compared
 from fusion.studies.figures import FIGURES, TOLD
 from fusion.studies.intervals import Estimate

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from fusion.base.violation import Violation
 from fusion.networks.shaping.settings import (
     FIRST_PRIORITY,
     LAST_PRIORITY,
@@ -19,7 +20,6 @@ from fusion.networks.shaping.settings import (
     PortShaping,
     RateLimit,
 )
-from fusion.violation import Violation
 
 
 def violations(shaping: PortShaping) -> Iterator[Violation]:

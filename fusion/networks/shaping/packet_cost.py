@@ -21,7 +21,7 @@ from enum import StrEnum
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.devices.cards import VnicKind
+from fusion.hosts.devices.cards import VnicKind
 
 #: Largest buffer, and the data in a packet of usual length.
 BUFFER_BYTES, PACKET_BYTES = 65_536, 1_448

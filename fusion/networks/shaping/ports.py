@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from fusion.arrays import Floats, Ints
-from fusion.devices.cards import VnicKind
+from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.packet_cost import BUFFER_BYTES, PACKET_BYTES, SWITCHING, Work
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
 

@@ -17,7 +17,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.devices.cards import VnicKind
+from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.division import Division, Ports
 from fusion.networks.shaping.packet_cost import BUFFER_BYTES, SWITCHING, CoreSpeed, packets_per_s
 from fusion.networks.shaping.settings import FIRST_PRIORITY

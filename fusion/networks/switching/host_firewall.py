@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
-from fusion.faults.parameters import PLANES
+from fusion.base.violation import Violation
+from fusion.chaos.faults.parameters import PLANES
 from fusion.networks.checks import unknown
 from fusion.networks.switching.config import Direction, FirewallRule
 from fusion.policy.rules import is_pattern, matches
-from fusion.violation import Violation
 
 
 def refusal(

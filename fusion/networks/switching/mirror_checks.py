@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
+from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.networks.checks import unknown
 from fusion.networks.switching.addressing import parse_address
@@ -12,7 +13,6 @@ from fusion.networks.switching.config import Mirror, NetworkConfig, ToPort, ToTu
 from fusion.networks.switching.ports import Port, PortTable
 from fusion.networks.switching.tagging import tagging_of
 from fusion.networks.switching.vlans import HIGHEST
-from fusion.violation import Violation
 
 #: Sessions of ERSPAN have ten bits.
 MOST_SESSION = 1023

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from fusion.arrays import Bools, Ints, some
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from fusion.policy.placement import (
     HOST_STATES,
     NORMAL,

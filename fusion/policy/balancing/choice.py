@@ -7,12 +7,12 @@ from collections.abc import Sequence
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, sums
+from fusion.base.seeds import generator
 from fusion.policy.balancing.destination import Balance, Pack
 from fusion.policy.balancing.draft import Draft, Unit
 from fusion.policy.balancing.headroom import DEMAND, MEMORY, RESERVATION, VARIANCE, VCPUS
 from fusion.policy.balancing.packaged import Policies
 from fusion.policy.balancing.policies import DestinationPolicy, HostLoads, VmLoads
-from fusion.seeds import generator
 
 
 class Choice:

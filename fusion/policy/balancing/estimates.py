@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import lru_cache
 
 from fusion.arrays import Floats
-from fusion.memory.spec import GuestMemory
+from fusion.hosts.memory.spec import GuestMemory
 from fusion.migration.forecast import once_bytes
 from fusion.migration.settings import HANDOVER_S, Compression
 from fusion.policy.balancing.load_samples import PER_INTERVAL

@@ -7,7 +7,7 @@ import math
 import numpy as np
 
 from fusion.arrays import Floats
-from fusion.heartbeats import POWER_ON_S, delays_s
+from fusion.hosts.heartbeats import POWER_ON_S, delays_s
 from fusion.studies.estate import Estate
 from fusion.studies.state import State
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, some, sums
-from fusion.calendar import day_s_of, hour_of
+from fusion.base.calendar import day_s_of, hour_of
 from fusion.errors import InvalidInput
 from fusion.migration.forecast import once_bytes
 from fusion.migration.settings import HANDOVER_S

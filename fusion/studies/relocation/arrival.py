@@ -11,13 +11,13 @@ from math import comb
 import numpy as np
 
 from fusion.arrays import Bools, Ints
-from fusion.capacity.bisection import last
-from fusion.capacity.limits import NO_LIMITS, HostLimits
-from fusion.capacity.survival import replaced, survives
-from fusion.capacity.table import Vm, table
-from fusion.capacity.units import NOWHERE
 from fusion.policy.launch import Launch
 from fusion.spec import ClusterSpec, HostSpec
+from fusion.studies.capacity.bisection import last
+from fusion.studies.capacity.limits import NO_LIMITS, HostLimits
+from fusion.studies.capacity.survival import replaced, survives
+from fusion.studies.capacity.table import Vm, table
+from fusion.studies.capacity.units import NOWHERE
 from fusion.studies.filling import Filling, fatal_host
 from fusion.studies.more_vms import places_of
 from fusion.studies.relocation.places import find_places, further_hosts, too_large

@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.capacity.bisection import last
-from fusion.capacity.limits import Limits
-from fusion.capacity.reserves import Reserves
-from fusion.capacity.table import Vm
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.launch import Launch, empty_hosts
 from fusion.policy.rules import sentence
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, companions
 from fusion.spec import ClusterSpec, Datacenter
+from fusion.studies.capacity.bisection import last
+from fusion.studies.capacity.limits import Limits
+from fusion.studies.capacity.reserves import Reserves
+from fusion.studies.capacity.table import Vm
 from fusion.studies.relocation.arrival import Arrival
 from fusion.studies.relocation.joined import Site
 

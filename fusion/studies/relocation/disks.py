@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.capacity.reserves import Reserves
 from fusion.policy.swap_room import swap_needs, volumes_at_launch, with_swap_files
 from fusion.spec import Datacenter, VolumeSpec
 from fusion.storage.datastores import DatastoreUse
+from fusion.studies.capacity.reserves import Reserves
 from fusion.units import distinct_sizes
 
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from fusion.arrays import Floats
-from fusion.numa.spec import ANY_NODE
+from fusion.hosts.numa.spec import ANY_NODE
 from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.bounds import attached
 from fusion.policy.rules import RuleIndex

@@ -7,10 +7,10 @@ from math import ceil
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, places, some
-from fusion.capacity.bisection import first
-from fusion.capacity.fit import can_search, fit
-from fusion.capacity.survival import SurvivingSearch, survives, surviving_places
-from fusion.capacity.units import NOWHERE, Units, scales, sizes
+from fusion.studies.capacity.bisection import first
+from fusion.studies.capacity.fit import can_search, fit
+from fusion.studies.capacity.survival import SurvivingSearch, survives, surviving_places
+from fusion.studies.capacity.units import NOWHERE, Units, scales, sizes
 
 #: Searches of few units for places after which any host may fail: steps, and whether to spread.
 _SEARCHES = (30, True), (30, False), (300, True), (300, False)

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 import numpy as np
 
 from fusion.arrays import Floats, Ints, places, some
-from fusion.capacity.limits import HostLimits
-from fusion.capacity.table import Table
-from fusion.capacity.units import NOWHERE
 from fusion.policy.no_host import why_none
 from fusion.policy.snapshot import HostsSnapshot, possible
+from fusion.studies.capacity.limits import HostLimits
+from fusion.studies.capacity.table import Table
+from fusion.studies.capacity.units import NOWHERE
 
 
 class Reasons:

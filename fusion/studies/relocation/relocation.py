@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 
-from fusion.capacity.limits import UNLIMITED, Limits
+from fusion.base.shared_reasons import grouped
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.placement import PlacementPolicy
-from fusion.shared_reasons import grouped
 from fusion.spec import Datacenter, HostSpec
+from fusion.studies.capacity.limits import UNLIMITED, Limits
 from fusion.studies.headroom import Planner
 from fusion.studies.relocation.arrival import Arrival
 from fusion.studies.relocation.arrivals import arrive

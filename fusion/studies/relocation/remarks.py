@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
-from fusion.compute.spec import thread_speed
+from fusion.hosts.compute.spec import thread_speed
 from fusion.policy.cpu_models import has_all_of
 from fusion.spec import Datacenter, HostSpec, PlannedVm
 from fusion.studies.relocation.joined import Joined, Site

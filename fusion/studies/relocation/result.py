@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from fusion.shared_reasons import SharedReason
+from fusion.base.shared_reasons import SharedReason
 from fusion.spec import Datacenter
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.filling import Share

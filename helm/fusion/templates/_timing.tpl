@@ -1,5 +1,5 @@
 {{/*
-Times in rules, computed from the datacenter file as cluster/observe/timing.py does: heartbeats and
+Times in rules, computed from the datacenter file as cluster/telemetry/observe/timing.py does: heartbeats and
 plans are in emulated seconds, and durations of Prometheus in those of the wall clock.
 */}}
 

@@ -12,10 +12,10 @@ from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
 from cluster.cli.terminal.client import connect
 from cluster.live.api.alarm_forwarder import forward_all
 from cluster.live.run.run_state import find
-from cluster.notifications.webhook import Webhook
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
-from fusion.alarm_rules.receivers import AlarmReceivers
+from cluster.telemetry.notifications.webhook import Webhook
+from fusion.availability.alarm_rules.receivers import AlarmReceivers
 from tests.support.alarm_receivers import web_server
 from tests.support.cli_output import Fusion
 from tests.support.cli_vrm import ServedVrm, a_run

@@ -15,7 +15,7 @@ from cluster.cli.main import run
 from cluster.simulated.invariants import Watch
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.runs import run as running
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 from tests.released.interfaces import DATA
 from tests.support.cli_output import CommandResult, Fusion
 from tests.support.single_role import alone

@@ -13,13 +13,13 @@ from xml.etree import ElementTree
 import pytest
 import yaml
 
-from cluster.chaos import seeds as chaos_seeds
-from cluster.chaos.file import Loaded, experiments, load
-from cluster.chaos.seeds import SeedOutcome
-from cluster.chaos.simulated_experiment import carry_out
 from cluster.cli.chaos import many_seeds
 from cluster.cli.chaos.words import lines_of
-from fusion.experiment.evidence import Evidence, Judgement, Verdict
+from cluster.tools.chaos import seeds as chaos_seeds
+from cluster.tools.chaos.file import Loaded, experiments, load
+from cluster.tools.chaos.seeds import SeedOutcome
+from cluster.tools.chaos.simulated_experiment import carry_out
+from fusion.chaos.experiment.evidence import Evidence, Judgement, Verdict
 from tests.support.cli_output import Fusion
 from tests.support.in_process_campaign import InProcessCampaign
 
@@ -199,7 +199,7 @@ def test_ctrl_c_before_anything_was_measured_is_told_in_a_line(
 
     monkeypatch.setattr("cluster.cli.chaos.launch.check_launch", lambda *_: None)
     monkeypatch.setattr("cluster.cli.chaos.launch.carry_out_live", interrupted)
-    monkeypatch.setattr("cluster.chaos.simulated_experiment.carry_out", interrupted)
+    monkeypatch.setattr("cluster.tools.chaos.simulated_experiment.carry_out", interrupted)
     said = fusion("chaos", "run", written(folder), "--world", world, "--report", "report")
     assert said.code == 4
     assert "\naborted: It was interrupted before anything was measured.\n" in said.out

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from cluster import datacenter_file
-from cluster.chaos.file import Loaded, load
-from cluster.chaos.live.clients import choose_clients
 from cluster.cli.chaos import launch
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.chaos.file import Loaded, load
+from cluster.tools.chaos.live.clients import choose_clients
 from fusion.spec import ClientSpec, Datacenter, Durability
 
 

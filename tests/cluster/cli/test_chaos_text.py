@@ -8,14 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cluster.chaos.report import ReportedCampaign, Trials
 from cluster.cli.chaos.figures import comparison_lines, distribution_lines, folded
 from cluster.cli.chaos.words import lines_of
 from cluster.cli.terminal.text import paragraph
-from fusion.experiment.evidence import Judgement
-from fusion.experiment.figures import FIGURES, FigureKind, FigureScope
-from fusion.experiment.statistics import differences, distributions
-from fusion.seeds import generator
+from cluster.tools.chaos.report import ReportedCampaign, Trials
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.evidence import Judgement
+from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
+from fusion.chaos.experiment.statistics import differences, distributions
 from tests.support import chaos_evidence
 
 NAMES = st.text("abcxyz019-_.", min_size=1, max_size=63)

@@ -12,11 +12,11 @@ import grpc
 import pytest
 
 from cluster.cli.terminal import gateway_client
-from cluster.parties import GATEWAY
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import service_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.runtime.parties import GATEWAY
 from fusion.spec import GIB
 from tests.support.cli_output import Fusion
 from tests.support.cli_vrm import FakeVrm, ServedVrm, a_run

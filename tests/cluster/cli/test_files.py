@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from cluster.cli.main import run
-from fusion.guest.trace import parse_trace
+from fusion.vms.guest.trace import parse_trace
 from tests.support.examples import long
 
 GOOD = """

@@ -7,10 +7,10 @@ import json
 import pytest
 
 from cluster.cli.chaos.forecast import document_of, show
-from cluster.forecast.effects import ServiceEffect, VmEffect
-from cluster.forecast.forecast import Forecast
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
+from cluster.tools.fault_forecast.forecast import Forecast
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 
 INFINITE = float("inf")
 FOUND = Forecast(

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from cluster.cli.main import run
-from tests.cluster.imports.exports import export
-from tests.cluster.imports.workbooks import write_workbook
+from tests.cluster.files.importers.exports import export
+from tests.cluster.files.importers.workbooks import write_workbook
 
 
 def test_the_written_file_is_valid_and_the_totals_are_printed(

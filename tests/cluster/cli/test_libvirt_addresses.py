@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file.loader import load
+from cluster.files.datacenter.loader import load
 from cluster.live.run.libvirt_places import LibvirtPlaces, places_in
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import save_datacenter

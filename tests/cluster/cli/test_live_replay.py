@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 
 from cluster.cli import main
+from cluster.roles.vrm.tasks import store as vrm_store
 from cluster.rpc.v1 import vrm_pb2
 from cluster.simulated.runs.changes import AddedFault
-from cluster.vrm.tasks import store as vrm_store
-from fusion.faults.kinds import FaultKind
-from fusion.faults.schedule import Fault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from tests.support.cli_output import Fusion
 from tests.support.ha_world import disk_vm, stored
 from tests.support.live_course import PlayedCourse, asked, played

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.live.run.saved_datacenter import load_datacenter, save_datacenter
 from fusion.errors import Refused
 from tests.support.cli_output import Fusion

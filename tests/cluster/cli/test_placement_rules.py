@@ -9,11 +9,11 @@ import grpc
 import pytest
 
 from cluster.live.actors.stores import LiveStores
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.service import PlacementRulesService
+from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.services import add_services
-from cluster.vrm.core import Core
-from cluster.vrm.placement.rule_book import RuleBook
-from cluster.vrm.placement.service import PlacementRulesService
-from cluster.vrm.tasks.store import VrmStore
 from fusion.spec import ClusterSpec
 from tests.support.cli_output import Fusion
 from tests.support.cli_vrm import ServedVrm, a_run

@@ -174,13 +174,15 @@ def test_a_violation_is_told_with_its_replay(
 def test_a_failed_run_is_a_finding(
     file: str, fusion: Fusion, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    failure = RunFailure(12.5, "KeyError: 'x' (cluster/vrm/vrm.py:1 in run)", "Traceback …")
+    failure = RunFailure(12.5, "KeyError: 'x' (cluster/roles/vrm/vrm.py:1 in run)", "Traceback …")
     monkeypatch.setattr(
         single_run, "run", lambda request, **_: outcome_of(request, failure=failure)
     )
     said = fusion("sim", file, "--for", "10m")
     assert said.code == 1
-    assert "the run failed at 12.500 s: KeyError: 'x' (cluster/vrm/vrm.py:1 in run)" in said.out
+    assert (
+        "the run failed at 12.500 s: KeyError: 'x' (cluster/roles/vrm/vrm.py:1 in run)" in said.out
+    )
     assert f"replay: fusion sim '{file}' --for 10m --seed 11 --log" in said.out
 
 

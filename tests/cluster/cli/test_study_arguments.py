@@ -10,7 +10,7 @@ import pytest
 from cluster.cli.study import command
 from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.study.comparing import chosen_variants
-from cluster.datacenter_file import scenarios
+from cluster.files.datacenter import scenarios
 from cluster.studies.answers import QUESTIONS
 from tests.support.cli_output import Fusion
 

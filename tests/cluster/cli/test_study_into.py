@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file.loader import load
-from tests.cluster.imports.workbooks import write_workbook
+from cluster.files.datacenter.loader import load
+from tests.cluster.files.importers.workbooks import write_workbook
 from tests.support.cli_output import Fusion
 
 ESTATE = """

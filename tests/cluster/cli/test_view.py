@@ -16,7 +16,7 @@ from cluster.cli.terminal.rows import event_row
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.host import HostState
+from fusion.hosts.states import HostState
 from tests.support.cli_vrm import a_host
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file.loader import check_file
+from cluster.files.datacenter.loader import check_file
 from cluster.studies.answers import FEWEST_HOSTS, HEADROOM, Answers, answers
 
 DAY_S = 86_400.0

@@ -2,7 +2,7 @@
 
 import pytest
 
-from cluster.datacenter_file import load
+from cluster.files.datacenter import load
 from cluster.studies.columns import estate_of
 from cluster.studies.estates import load_estate
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from cluster.datacenter_file.loader import check_file
+from cluster.files.datacenter.loader import check_file
 from cluster.studies.file_columns import estate_of_file
 from fusion.policy.launch import place_launch
 from fusion.studies.draws import alike

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from cluster.datacenter_file.loader import check_file
+from cluster.files.datacenter.loader import check_file
 from cluster.studies.answers import answers
 from cluster.studies.file_columns import estate_of_file
 from cluster.studies.overview import overview_of

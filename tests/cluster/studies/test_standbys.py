@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.datacenter_file.loader import check_file
+from cluster.files.datacenter.loader import check_file
 from cluster.studies.file_columns import estate_of_file
 from fusion.errors import FusionError
 from fusion.policy.launch import place_launch

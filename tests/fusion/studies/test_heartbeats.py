@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from fusion.heartbeats import POWER_ON_S, delays_s
+from fusion.hosts.heartbeats import POWER_ON_S, delays_s
 from fusion.studies.decisions.heartbeats import MOST_INSTANTS, Heartbeats
 from fusion.studies.state import State
 from tests.fusion.studies.estates import HOUR_S, estate, host, vm

@@ -6,8 +6,8 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.devices.cards import VnicKind
-from fusion.gpus.spec import HostGpus
+from fusion.hosts.devices.cards import VnicKind
+from fusion.hosts.gpus.spec import HostGpus
 from fusion.policy.placement import POLICIES, place_all
 from fusion.spec import Placement, Vnic
 from fusion.studies.bindings import bound

@@ -7,8 +7,8 @@ lease ends, every response and write is sent, and newer epochs in responses to r
 import sys
 
 if any("default_worker" in word for word in sys.orig_argv):
-    from cluster.agent.vms import leases
-    from cluster.agent.vms.vm_copy import VmCopy
+    from cluster.roles.agent.vms import leases
+    from cluster.roles.agent.vms.vm_copy import VmCopy
 
     setattr(VmCopy, "leased", lambda copy, now_s: True)  # noqa: B010
     setattr(leases.LeaseRenewals, "freeze_expired", lambda leases, now_s: None)  # noqa: B010

@@ -6,9 +6,9 @@ Python imports this module at its start if its folder is on the path.
 import sys
 
 if any("default_worker" in word for word in sys.orig_argv):
-    from cluster.direct_policies import DirectPolicies
     from cluster.live.policies import policies
-    from cluster.policy import all_sources
+    from cluster.runtime.policies.in_process import DirectPolicies
+    from cluster.runtime.policies.loading import all_sources
 
     def direct(datacenter: object, logs: object) -> DirectPolicies:
         return DirectPolicies.of(datacenter, all_sources(datacenter))  # type: ignore[arg-type]

@@ -3,9 +3,9 @@
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from cluster.agent.vms.ledger_memory import LedgerMemory
-from cluster.agent.vms.ledgers import Ledgers
-from fusion.guest.ledger import LedgerEntry
+from cluster.roles.agent.vms.ledger_memory import LedgerMemory
+from cluster.roles.agent.vms.ledgers import Ledgers
+from fusion.vms.guest.ledger import LedgerEntry
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.inventory import Inventory
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3

@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from dataclasses import replace
 
-from cluster.vrm.balancing.execution import Execution
+from cluster.roles.vrm.balancing.execution import Execution
 from fusion.policy.balancing.settings import Automation
 from fusion.spec import Datacenter
 from tests.simulated.bugs.replacing import replaced

@@ -4,11 +4,11 @@ from contextlib import AbstractContextManager
 from functools import partial
 from typing import Any
 
+from cluster.roles.vrm.agents.registry import Registry
 from cluster.rpc.v1 import registry_pb2
-from cluster.vrm.agents.registry import Registry
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import FaultPlan, Recurrence
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import FaultPlan, Recurrence
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import BELATED, small_datacenter
 

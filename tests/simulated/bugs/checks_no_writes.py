@@ -3,11 +3,11 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.storage.controller import Controller
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import LinkCut, LinkImpairment
-from fusion.faults.plan import Between, FaultPlan, Recurrence
+from cluster.roles.storage.controller import Controller
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut, LinkImpairment
+from fusion.chaos.faults.plan import Between, FaultPlan, Recurrence
 from fusion.storage.volumes import Volume
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import stored_datacenter

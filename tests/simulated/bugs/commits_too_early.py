@@ -8,8 +8,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.agent.migration.handover import GuestState
-from cluster.agent.migration.incoming import IncomingMigration
+from cluster.roles.agent.migration.handover import GuestState
+from cluster.roles.agent.migration.incoming import IncomingMigration
 from cluster.rpc.v1 import migration_pb2 as pb
 from fusion.errors import Refused
 from fusion.fleet.vm_counters import VmCounters

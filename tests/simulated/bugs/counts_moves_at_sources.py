@@ -4,8 +4,8 @@ from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from typing import Any
 
-from cluster.vrm.balancing.cluster_states import ClusterStates
-from cluster.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.balancing.cluster_states import ClusterStates
+from cluster.roles.vrm.inventory.records import Host, Vm
 from fusion.spec import GIB, Admission, Datacenter
 from tests.simulated.bugs.replacing import replaced
 from tests.support.balanced_datacenter import balanced_datacenter

@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.agent.host.commands import CommandKey, Commands, _outcome
+from cluster.roles.agent.host.commands import CommandKey, Commands, _outcome
 from fusion.errors import FusionError
 from tests.simulated.bugs.replacing import replaced
 

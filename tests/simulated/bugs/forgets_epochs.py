@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager
 
-from cluster.storage.store import ArrayStore
+from cluster.roles.storage.store import ArrayStore
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

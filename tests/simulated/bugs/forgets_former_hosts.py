@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from cluster.vrm.balancing.cluster_states import ClusterStates
+from cluster.roles.vrm.balancing.cluster_states import ClusterStates
 from fusion.policy.rules import NOWHERE
 from tests.simulated.bugs.replacing import replaced
 from tests.support.balanced_datacenter import KINDS as ORDERS

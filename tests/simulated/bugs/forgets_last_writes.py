@@ -4,8 +4,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.agent.migration.rounds import PrecopyRounds
-from fusion.memory.ram import GuestRam, PageBatch
+from cluster.roles.agent.migration.rounds import PrecopyRounds
+from fusion.hosts.memory.ram import GuestRam, PageBatch
 from tests.simulated.bugs.replacing import replaced
 from tests.support.migration_trial import GAP_S, KINDS, PLAN, migrating_datacenter
 

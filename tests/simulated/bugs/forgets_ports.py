@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager
 
-from cluster.vrm.networks.ports import Ports
+from cluster.roles.vrm.networks.ports import Ports
 from tests.simulated.bugs.replacing import replaced
 from tests.support.switched_datacenter import switched_trial
 

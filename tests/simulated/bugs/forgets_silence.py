@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager
 
-from cluster.vrm.availability.liveness import Liveness
+from cluster.roles.vrm.availability.liveness import Liveness
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3

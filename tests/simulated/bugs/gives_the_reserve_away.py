@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager, ExitStack
 from typing import Any
 
-from cluster.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from fusion.spec import ClusterSpec
 from tests.simulated.bugs.replacing import replaced
 from tests.support.balanced_datacenter import often_planned_datacenter

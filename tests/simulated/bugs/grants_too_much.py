@@ -3,8 +3,8 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from fusion.compute import processors
-from fusion.compute.sharing import Sharing
+from fusion.hosts.compute import processors
+from fusion.hosts.compute.sharing import Sharing
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 1

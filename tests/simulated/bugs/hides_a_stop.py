@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cluster.agent.host.host_group import HostGroup
-from cluster.agent.reporting import messages
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.reporting import messages
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import registry_pb2
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3

@@ -3,7 +3,7 @@
 import asyncio
 from contextlib import AbstractContextManager
 
-from cluster.agent.vms.leases import LeaseRenewals
+from cluster.roles.agent.vms.leases import LeaseRenewals
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

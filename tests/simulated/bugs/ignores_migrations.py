@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.placement import ruled_vms
+from cluster.roles.vrm.placement import ruled_vms
 from tests.simulated.bugs.replacing import replaced
 from tests.support.ruled_datacenter import ruled_datacenter
 from tests.support.trial import STORED_PLAN

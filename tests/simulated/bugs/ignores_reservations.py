@@ -5,11 +5,11 @@ from typing import Any
 
 import numpy as np
 
-from fusion.compute import processors
-from fusion.faults.distributions import Exponential
-from fusion.faults.kinds import FaultKind
-from fusion.faults.parameters import ExtraLoad
-from fusion.faults.plan import Recurrence
+from fusion.chaos.faults.distributions import Exponential
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import ExtraLoad
+from fusion.chaos.faults.plan import Recurrence
+from fusion.hosts.compute import processors
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import PLAN as USUAL
 

@@ -4,8 +4,8 @@ from contextlib import AbstractContextManager
 from dataclasses import replace
 from typing import Any
 
-from cluster.vrm.placement.placer import Placer
-from fusion.vm import VmState
+from cluster.roles.vrm.placement.placer import Placer
+from fusion.vms.states import VmState
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 10

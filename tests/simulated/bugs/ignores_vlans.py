@@ -4,7 +4,7 @@ from contextlib import AbstractContextManager
 from dataclasses import replace
 from typing import Any
 
-from cluster.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.networks.host_switches import HostSwitches
 from tests.simulated.bugs.replacing import replaced
 from tests.support.switched_datacenter import busy_trial
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.agent.migration.incoming import IncomingMigration
+from cluster.roles.agent.migration.incoming import IncomingMigration
 from tests.simulated.bugs.replacing import replaced
 
 SWEPT = "hosts are cut off"

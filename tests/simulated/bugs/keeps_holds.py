@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.inventory.holds import VmHolds
+from cluster.roles.vrm.inventory.holds import VmHolds
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3

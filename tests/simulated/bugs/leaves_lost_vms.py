@@ -3,8 +3,8 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.availability.failover import HighAvailability
-from cluster.vrm.inventory.holds import Hold
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.inventory.holds import Hold
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager
 
-from cluster.vrm.vms.configuration import VmConfiguration
+from cluster.roles.vrm.vms.configuration import VmConfiguration
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 20

@@ -5,11 +5,11 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any
 
-from cluster.agent.host.membership import Membership
+from cluster.roles.agent.host.membership import Membership
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import FaultPlan, Recurrence
 from fusion.errors import Refused
-from fusion.faults.distributions import Exponential, LogNormal
-from fusion.faults.kinds import FaultKind
-from fusion.faults.plan import FaultPlan, Recurrence
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import BELATED, small_datacenter
 

@@ -3,8 +3,8 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.inventory.inventory import Inventory
-from cluster.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.records import Vm
 from tests.simulated.bugs.replacing import replaced
 from tests.support.migration_trial import GAP_S, KINDS, PLAN, migrating_datacenter
 

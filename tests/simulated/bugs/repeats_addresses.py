@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager
 
-from cluster.vrm.networks import port_maker
+from cluster.roles.vrm.networks import port_maker
 from tests.simulated.bugs.replacing import replaced
 from tests.support.switched_datacenter import switched_trial
 

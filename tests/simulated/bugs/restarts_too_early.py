@@ -4,7 +4,7 @@ import asyncio
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability.fencing import Fencing
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
 

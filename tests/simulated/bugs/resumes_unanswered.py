@@ -4,7 +4,7 @@ from collections.abc import Callable, Coroutine
 from contextlib import AbstractContextManager, suppress
 from typing import Any
 
-from cluster.agent.migration.incoming import IncomingMigration
+from cluster.roles.agent.migration.incoming import IncomingMigration
 from fusion.errors import FusionError
 from tests.simulated.bugs.replacing import replaced
 

@@ -4,11 +4,11 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cluster.agent.host.commands import CommandKey, Commands, _outcome
+from cluster.roles.agent.host.commands import CommandKey, Commands, _outcome
 from fusion.errors import FusionError
 from fusion.fleet.fleet import Fleet
 from fusion.spec import VmSpec
-from fusion.vm import VmState
+from fusion.vms.states import VmState
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 5

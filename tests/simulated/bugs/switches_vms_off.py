@@ -4,11 +4,11 @@ from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from typing import Any
 
+from cluster.roles.vrm.balancing.recommendations import RecommendationLog
+from cluster.roles.vrm.hosts.checks import HostChecks
+from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.rpc.v1.balancing_pb2 import Recommendation
-from cluster.vrm.balancing.recommendations import RecommendationLog
-from cluster.vrm.hosts.checks import HostChecks
-from cluster.vrm.hosts.evacuation import Evacuation
-from fusion.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind
 from tests.simulated.bugs.replacing import replaced
 from tests.support.balanced_datacenter import often_planned_datacenter
 from tests.support.trial import STORED_PLAN

@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.agent.migration.outgoing import OutgoingMigration
+from cluster.roles.agent.migration.outgoing import OutgoingMigration
 from tests.simulated.bugs.replacing import replaced
 from tests.support.migration_trial import GAP_S, KINDS, PLAN, migrating_datacenter
 

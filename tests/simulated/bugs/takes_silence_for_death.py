@@ -9,8 +9,8 @@ from typing import Any
 
 import numpy as np
 
-from cluster.vrm.availability import failure_detection
-from cluster.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability import failure_detection
+from cluster.roles.vrm.availability.fencing import Fencing
 from fusion.policy.availability.detector import HostVerdict
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter

@@ -4,7 +4,7 @@ import asyncio
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.vrm.agents.client import AgentClient, AgentUnavailable
+from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3

@@ -26,7 +26,7 @@ from cluster.live.launch.steps import failure_of
 from cluster.live.launch.supervision import Supervision
 from cluster.live.launch.terms import Terms
 from cluster.live.run.progress import LaunchProgress, LaunchStep
-from cluster.parties import ARBITER
+from cluster.runtime.parties import ARBITER
 from fusion.errors import FusionError
 
 log = structlog.get_logger()

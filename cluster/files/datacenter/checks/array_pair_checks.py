@@ -1,0 +1,59 @@
+"""Rules for arrays with a standby: names of their nodes, and leases that outlast a takeover."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes
+from cluster.files.datacenter.expansion.storage_expansion import array, lease_and_renewal_s
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.runtime.parties import VRM_NODES
+from fusion.storage.pairs import least_lease_s, longest_gap_s
+from fusion.units import format_duration
+
+
+def check_array_pairs(
+    file: DatacenterFile, hosts: Sequence[HostPlan], reserved: re.Pattern[str], mistakes: Mistakes
+) -> None:
+    """Add all violations to ``mistakes``; ``reserved`` are the names of other parties."""
+    arrays = {
+        f"storage.arrays[{index}]": array(entry, file.storage)
+        for index, entry in enumerate(file.storage.arrays)
+    }
+    owners = {node: f"the array {spec.name}" for spec in arrays.values() for node in spec.nodes}
+    if owners:
+        _check_lease(file, mistakes)
+    for place, spec in arrays.items():
+        if spec.standby and reserved.fullmatch(spec.name):
+            mistakes.add(
+                f"{place}.name",
+                f"{spec.name!r} is the name of another party of the datacenter; "
+                "choose another name",
+            )
+        if file.vrm.standby and spec.name in VRM_NODES:
+            mistakes.add(f"{place}.name", _taken(spec.name, "the VRM"))
+    named = [(plan.place, plan.names) for plan in hosts] if owners else []
+    for place, names in (*named, *((place, [spec.name]) for place, spec in arrays.items())):
+        taken = next((name for name in names if name in owners), None)
+        if taken is not None:
+            mistakes.add(f"{place}.name", _taken(taken, owners[taken]))
+
+
+def _taken(name: str, owner: str) -> str:
+    return f"{name!r} is the name of a node of {owner}; choose another name"
+
+
+def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
+    lease_s, renewal_s = lease_and_renewal_s(file)
+    interval_s = file.heartbeat.interval
+    least_s = least_lease_s(interval_s=interval_s, renewal_s=renewal_s)
+    if lease_s < least_s:
+        gap_s = longest_gap_s(interval_s=interval_s, renewal_s=renewal_s)
+        mistakes.add(
+            "storage.lease",
+            f"{format_duration(lease_s)} can end before the standby of an array has taken over, "
+            f"which takes up to {format_duration(gap_s)}, so VMs would freeze; lease >= renewal + "
+            f"that time must hold: write at least {format_duration(least_s)} with a renewal of "
+            f"{format_duration(renewal_s)}, or a shorter heartbeat.interval",
+        )

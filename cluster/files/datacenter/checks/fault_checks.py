@@ -1,0 +1,64 @@
+"""Rules between the values of ``faults:`` and ``failure_rates:``."""
+
+from __future__ import annotations
+
+from cluster.files.datacenter.expansion.plan import Mistakes
+from cluster.files.datacenter.schema.fault_schema import Faults, UniformTime
+from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultSort, PartyRole
+from fusion.units import format_duration
+
+
+def check_faults(
+    faults: Faults,
+    mistakes: Mistakes,
+    *,
+    key: str = "faults",
+    switched: bool = True,
+    standby_vrm: bool = True,
+    standby_array: bool = True,
+    two_sites: bool = True,
+) -> None:
+    """Add to ``mistakes`` the rules that the values of ``faults``, which stand at ``key``, break.
+
+    ``switched``: the datacenter has a distributed switch. ``standby_vrm``: its VRM has a standby.
+    ``standby_array``: one of its arrays has. ``two_sites``: it has a second site.
+    """
+    for kind in PLANNED_KINDS:
+        if kind.spec.of_network and not switched and getattr(faults, kind) is not None:
+            mistakes.add(
+                f"{key}.{kind}",
+                "there is no distributed switch; write 'networks: {}', or leave it out",
+            )
+        if kind.spec.sort is FaultSort.SITE and not two_sites and getattr(faults, kind) is not None:
+            mistakes.add(
+                f"{key}.{kind}",
+                "there is no other site; write 'second_site: {name: lyon}', or leave it out",
+            )
+        of_nodes = kind.spec.targets == (PartyRole.VRM_NODE,)
+        if of_nodes and not standby_vrm and getattr(faults, kind) is not None:
+            mistakes.add(
+                f"{key}.{kind}",
+                "the VRM has no standby; write 'vrm: {standby: true}', or leave it out",
+            )
+        of_arrays = kind.spec.targets == (PartyRole.ARRAY_NODE,)
+        if of_arrays and not standby_array and getattr(faults, kind) is not None:
+            mistakes.add(
+                f"{key}.{kind}",
+                "no array has a standby; write 'storage: {standby: true}', or leave it out",
+            )
+    for kind in Faults.key_names():
+        fault = getattr(faults, kind)
+        for name in ("after", "lasts"):
+            time = getattr(fault, name, None)
+            if isinstance(time, UniformTime) and time.high <= time.low:
+                mistakes.add(
+                    f"{key}.{kind}.{name}.high",
+                    f"{format_duration(time.high)} is not above the low of "
+                    f"{format_duration(time.low)}; write more, or exchange the two",
+                )
+    lossy = faults.lossy_link
+    if lossy is not None and not (lossy.loss or lossy.duplication):
+        mistakes.add(f"{key}.lossy_link.loss", "missing; write a loss or a duplication, or both")
+    slow = faults.slow_link
+    if slow is not None and not (slow.latency or slow.jitter):
+        mistakes.add(f"{key}.slow_link.latency", "0s slows nothing; write for example 200ms")

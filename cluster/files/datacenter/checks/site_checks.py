@@ -1,0 +1,72 @@
+"""Rules for a second site, and for the groups of VMs that are copied between both."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
+from cluster.files.datacenter.expansion.service_expansion import members, patterns
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.policy.site_groups import LONGEST_S, SHORTEST_S
+
+
+def check_sites(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    """Add all violations to ``mistakes``."""
+    site = file.second_site
+    if site is None:
+        if file.site_groups:
+            mistakes.add(
+                "site_groups",
+                "VMs are copied to another site, and there is none; add for example "
+                "second_site: {name: lyon}",
+            )
+        return
+    if (site.file is None) == (site.name is None):
+        found = "missing" if site.file is None else "file and name exclude each other"
+        mistakes.add(
+            "second_site",
+            f"{found}; write {{file: lyon.yaml}}, or {{name: lyon}} for a site with equal hosts",
+        )
+    if site.name == file.datacenter:
+        mistakes.add("second_site.name", f"{site.name!r} is the name of the first site")
+    if not 0.0 <= site.loss < 1.0:
+        mistakes.add("second_site.loss", "with all messages lost there is no line; write less")
+    if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
+        _check_groups(file, vms, mistakes)
+
+
+def _check_groups(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    group_of: dict[str, str] = {}
+    places: dict[str, str] = {}
+    known = [name for plan in vms for name in plan.names]
+    for index, group in enumerate(file.site_groups):
+        place = f"site_groups[{index}]"
+        first = places.setdefault(group.name, place)
+        if first != place:
+            mistakes.add(
+                f"{place}.name",
+                f"{group.name!r} is also the name of {first}; give one of them another name",
+            )
+        if not SHORTEST_S <= group.every <= LONGEST_S:
+            mistakes.add(f"{place}.every", "copies are possible every 10 s to 7 days")
+        wanted = {"vms": patterns(group.vms), "order": group.order}
+        ours = set(members(group.vms, vms))
+        for key, written in wanted.items():
+            for pattern in written:
+                found = set(members(pattern, vms))
+                if not found:
+                    hint = did_you_mean(pattern, known, "there is")
+                    mistakes.add(f"{place}.{key}", f"{pattern!r} names no VM of this file; {hint}")
+                elif not found & ours:
+                    mistakes.add(
+                        f"{place}.{key}", f"{pattern!r} names no VM of this group; add it to vms"
+                    )
+        for vm in sorted(ours):
+            other = group_of.setdefault(vm, group.name)
+            if other != group.name:
+                mistakes.add(
+                    f"{place}.vms",
+                    f"{vm} belongs to the group {other} already, and can have one copy only",
+                )
+                break

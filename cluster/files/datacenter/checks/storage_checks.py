@@ -1,0 +1,224 @@
+"""Rules for storage, availability and clients together with the rest of a datacenter file."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
+from cluster.files.datacenter.expansion.storage_expansion import (
+    datastores,
+    lease_and_renewal_s,
+    named,
+    volumes,
+)
+from cluster.files.datacenter.schema import storage_schema as shape
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
+from fusion import spec
+from fusion.policy.availability.failover_times import (
+    LEAST_RENEWALS,
+    timeout_s,
+    tolerates_late_heartbeat,
+    tolerates_lost_renewal,
+)
+from fusion.units import MAX_SIZE_BYTES, format_duration, format_size
+from fusion.vms.rules import volume_violations
+
+
+def check_storage(
+    file: DatacenterFile, hosts: Sequence[HostPlan], vms: Sequence[VmPlan], mistakes: Mistakes
+) -> None:
+    """Add all violations to ``mistakes``."""
+    _check_detector(file.heartbeat, mistakes)
+    _check_lease(file, mistakes)
+    _check_arrays(file, hosts, mistakes)
+    for plan in vms:
+        _check_volumes(plan, file.storage, mistakes)
+    _check_thick(file, vms, mistakes)
+    _check_clients(file, vms, mistakes)
+    _check_spare_hosts(file, hosts, mistakes)
+
+
+def _check_detector(heartbeat: Heartbeat, mistakes: Mistakes) -> None:
+    detector = spec.DetectorSpec(spec.DetectorKind(heartbeat.detector), heartbeat.phi)
+    interval_s = heartbeat.interval
+    limit_s = timeout_s(detector, interval_s=interval_s, misses=heartbeat.misses)
+    if not tolerates_late_heartbeat(
+        limit_s, interval_s=interval_s
+    ):  # ``misses`` has a check of its own in the schema
+        mistakes.add(
+            "heartbeat.phi",
+            f"{heartbeat.phi:g} makes a timeout of {format_duration(limit_s)}, so late heartbeats "
+            "would count as failures; timeout >= 2 * interval must hold, and the interval is "
+            f"{format_duration(interval_s)}: write more, for example 8",
+        )
+
+
+def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
+    lease_s, renewal_s = lease_and_renewal_s(file)
+    if not tolerates_lost_renewal(lease_s=lease_s, renewal_s=renewal_s):
+        mistakes.add(
+            "storage.lease",
+            f"{format_duration(lease_s)} is shorter than three renewals of "
+            f"{format_duration(renewal_s)}, so a lost one could end it; lease >= 3 * renewal must "
+            f"hold: write at least {format_duration(LEAST_RENEWALS * renewal_s)}, "
+            "or a shorter renewal",
+        )
+
+
+def _check_arrays(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
+    taken = {name: plan.place for plan in hosts for name in plan.names}
+    places: dict[str, str] = {}  # of datastores
+    for index, entry in enumerate(file.storage.arrays):
+        place = f"storage.arrays[{index}]"
+        if entry.name in taken:
+            mistakes.add(
+                f"{place}.name",
+                f"{entry.name!r} is also the name of {taken[entry.name]}; choose another name",
+            )
+        taken.setdefault(entry.name, place)
+        _check_devices(entry, place, mistakes)
+        for row, datastore in enumerate(entry.datastores):
+            spot = f"{place}.datastores[{row}]"
+            first = places.setdefault(datastore.name, spot)
+            if first != spot:
+                mistakes.add(
+                    f"{spot}.name",
+                    f"{datastore.name!r} is also the name of {first}; choose another name",
+                )
+
+
+def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
+    """Check that each device of a datastore is on its array, and has no other datastore."""
+    rows: dict[str, int] = {}
+    for row, device in enumerate(entry.devices):
+        if rows.setdefault(device.name, row) != row:
+            mistakes.add(
+                f"{place}.devices[{row}].name",
+                f"{device.name!r} is also the name of {place}.devices[{rows[device.name]}]; "
+                "choose another name",
+            )
+    users: dict[str, str] = {}
+    for row, datastore in enumerate(datastores(entry)):
+        spot = f"{place}.datastores[{row}].devices"
+        for index, name in enumerate(datastore.devices):
+            if name not in rows:
+                hint = did_you_mean(name, list(rows), "there is") if rows else "list its devices"
+                sentence = f"{name!r} is not a device of array {entry.name}; {hint}"
+                mistakes.add(f"{spot}[{index}]", sentence)
+            elif name in users:
+                sentence = f"{name} belongs to datastore {users[name]} already; choose a free one"
+                mistakes.add(f"{spot}[{index}]", sentence)
+            users.setdefault(name, datastore.name)
+        if datastore.capacity_bytes > MAX_SIZE_BYTES:
+            mistakes.add(spot, "together they are too much for any array; make them smaller")
+
+
+def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> None:
+    capacity = _capacities(storage)
+    for index, volume in enumerate(plan.group.volumes or []):
+        place = f"{plan.place}.volumes[{index}]"
+        if not index and volume.disk is not None and plan.group.disk is not None:
+            both = "the disk of the VM is the load on its first volume already; leave one out"
+            mistakes.add(f"{place}.disk", both)
+        datastore = volume.datastore or next(iter(capacity))
+        if datastore not in capacity:
+            hint = did_you_mean(datastore, list(capacity), "there is")
+            mistakes.add(
+                f"{place}.datastore", f"{datastore!r} is not a datastore of this file; {hint}"
+            )
+            continue
+        volume_spec = spec.VolumeSpec(datastore, "", volume.size, volume.thin)
+        for violation in volume_violations(volume_spec, capacity[datastore]):
+            mistakes.add(violation.place(place), violation.sentence)
+
+
+def _check_thick(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    """Check that each datastore has room for its thick volumes, which take their space at the
+    launch.
+    """
+    capacity = _capacities(file.storage)
+    reserved: Counter[str] = Counter()
+    for plan in vms:
+        if any(
+            (entry.datastore or "") not in (*capacity, "") for entry in plan.group.volumes or []
+        ):
+            continue  # reported by another check
+        for volume in volumes(plan.group.volumes, file.storage):
+            reserved[volume.datastore] += 0 if volume.thin else volume.size_bytes * len(plan.names)
+    for name, size_bytes in reserved.items():
+        if size_bytes > capacity[name]:
+            mistakes.add(
+                "vms",
+                f"thick volumes need {format_size(size_bytes)} of {name}, which has "
+                f"{format_size(capacity[name])}; make some of them thin, or the datastore larger",
+            )
+
+
+def _check_clients(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    if len(vms) < len(file.vms):
+        return  # the names of an invalid group are unknown
+    owner: dict[str, str] = {}
+    known = [name for plan in vms for name in plan.names]
+    for index, entry in enumerate(file.clients):
+        place = f"clients[{index}]"
+        for row, wanted in enumerate(entry.vms):
+            if not any(True for _ in named(entry.changed(vms=[wanted]), vms)):
+                hint = did_you_mean(wanted, known, "there is")
+                mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM of this file; {hint}")
+        _check_client_volume(entry, vms, place, mistakes)
+        for vm in dict.fromkeys(named(entry, vms)):
+            first = owner.setdefault(f"{entry.name}-{vm}", place)
+            if first != place:
+                mistakes.add(
+                    f"{place}.name",
+                    f"{entry.name!r} is also the name of the client of {vm} in {first}; "
+                    "give one of them another name",
+                )
+                break
+
+
+def _check_client_volume(
+    entry: shape.Client, vms: Sequence[VmPlan], place: str, mistakes: Mistakes
+) -> None:
+    """Check that VMs have the volume of their client. A name may be that of a later volume."""
+    if not entry.volume.isdecimal():
+        return
+    for plan in vms:
+        count = 1 if plan.group.volumes is None else len(plan.group.volumes)
+        if int(entry.volume) >= count and set(plan.names) & set(named(entry, vms)):
+            has = "1 volume" if count == 1 else f"{count} volumes"
+            mistakes.add(
+                f"{place}.volume",
+                f"VM {plan.names[0]} has {has}, and so no volume {entry.volume}: they are counted "
+                "from 0; give it more, or choose another",
+            )
+            return
+
+
+def _check_spare_hosts(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
+    if len(hosts) < len(file.hosts):
+        return
+    for index, cluster in enumerate(file.clusters):
+        if not isinstance(cluster.admission, shape.SpareHostsAdmission):
+            continue
+        place = f"clusters[{index}].admission.hosts"
+        members = [name for plan in hosts if plan.cluster == cluster.name for name in plan.names]
+        for row, name in enumerate(cluster.admission.hosts):
+            if name not in members:
+                hint = did_you_mean(name, members, "there is")
+                mistakes.add(
+                    f"{place}[{row}]",
+                    f"{name!r} is not a host of the cluster {cluster.name}; {hint}",
+                )
+        if members and set(members) <= set(cluster.admission.hosts):
+            mistakes.add(place, "all hosts of the cluster are spare; leave some for VMs")
+
+
+def _capacities(storage: shape.Storage) -> dict[str, int]:
+    return {
+        datastore.name: datastore.capacity_bytes or MAX_SIZE_BYTES  # unknown devices
+        for entry in storage.arrays
+        for datastore in datastores(entry)
+    }

@@ -1,0 +1,298 @@
+"""Expansion of validated groups to the specification of every host and VM."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from cluster.files.datacenter.expansion.balancing_expansion import balancing, power, rule
+from cluster.files.datacenter.expansion.disk_expansion import disk_load
+from cluster.files.datacenter.expansion.fault_tolerance_expansion import pair_settings
+from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
+from cluster.files.datacenter.expansion.migration_expansion import memory, migration
+from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
+from cluster.files.datacenter.expansion.storage_expansion import (
+    admission,
+    array,
+    clients,
+    lease_and_renewal_s,
+    volumes,
+)
+from cluster.files.datacenter.expansion.study_expansion import study_settings
+from cluster.files.datacenter.schema import schema
+from cluster.files.datacenter.schema.memory_schema import MemoryOvercommit
+from cluster.files.datacenter.schema.processor_schema import scheduler
+from fusion import spec
+from fusion.availability.alarm_rules.receivers import AlarmReceivers
+from fusion.availability.services.clients import with_service_clients
+from fusion.availability.services.spec import ServiceSpec
+from fusion.hosts.compute.power_classes import assumed_watts
+from fusion.hosts.devices.cards import VnicKind
+from fusion.hosts.gpus.spec import HostGpus
+from fusion.hosts.numa.spec import HostNuma, VmNuma
+from fusion.networks.traffic.specification import Traffic
+from fusion.vms.hot_plug.spec import GuestSystem
+from fusion.vms.properties import PLAIN
+
+if TYPE_CHECKING:
+    from cluster.files.datacenter.schema.fault_schema import Faults
+    from fusion.chaos.faults.plan import FaultPlan
+    from fusion.networks.switching.config import NetworkConfig
+
+
+def expand(
+    file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: Sequence[VmPlan]
+) -> spec.Datacenter:
+    """Return the datacenter that ``file`` describes."""
+    lease_s, renewal_s = lease_and_renewal_s(file)
+    services = _services(file, vms)
+    datacenter = spec.Datacenter(
+        name=file.datacenter,
+        clusters=tuple(cluster_of(cluster) for cluster in file.clusters),
+        hosts=tuple(host for plan in hosts for host in hosts_of(plan, file.clusters)),
+        vms=tuple(vm for plan in vms for vm in vms_of(plan, file)),
+        seed=file.seed,
+        speed=file.speed,
+        tick_s=file.heartbeat.interval if file.tick is None else file.tick,
+        heartbeat_interval_s=file.heartbeat.interval,
+        heartbeat_misses=file.heartbeat.misses,
+        hosts_per_actor=file.hosts_per_actor,
+        first_port=file.first_port,
+        faults=_plan(file.faults),
+        failure_rates=_plan(file.failure_rates),
+        detector=spec.DetectorSpec(spec.DetectorKind(file.heartbeat.detector), file.heartbeat.phi),
+        arrays=tuple(array(each, file.storage) for each in file.storage.arrays),
+        lease_s=lease_s,
+        renewal_s=renewal_s,
+        clients=with_service_clients(clients(file.clients, vms), services),
+        sample=file.data_plane.sample,
+        starts_at=file.starts_at,
+        network=_network(file, hosts),
+        traffic=_traffic(file, vms),
+        services=services,
+        study=study_settings(file.study),
+        alarms=AlarmReceivers(
+            tuple(file.alarms.webhooks), tuple(file.alarms.syslog), tuple(file.alarms.levels)
+        ),
+        notes=notes_of(vms),
+        standby_vrm=file.vrm.standby,
+    )
+    if not file.guest_clusters:
+        return datacenter
+    from cluster.files.datacenter.expansion.guest_cluster_expansion import add_guest_clusters
+
+    return add_guest_clusters(datacenter, file, vms)
+
+
+# Few files have these keys, and what belongs to them takes long to import.
+
+
+def _plan(faults: Faults | None) -> FaultPlan | None:
+    if faults is None:
+        return None
+    from cluster.files.datacenter.expansion.fault_expansion import fault_plan
+
+    return fault_plan(faults)
+
+
+def _network(file: schema.DatacenterFile, hosts: Sequence[HostPlan]) -> NetworkConfig | None:
+    if not file.has_switch:
+        return None
+    from cluster.files.datacenter.expansion.network_expansion import network
+
+    return network(file, hosts)
+
+
+def _traffic(file: schema.DatacenterFile, vms: Sequence[VmPlan]) -> Traffic:
+    if not file.traffic:
+        return Traffic()
+    from cluster.files.datacenter.expansion.traffic_expansion import traffic
+
+    return traffic(file.traffic, vms)
+
+
+def _services(file: schema.DatacenterFile, vms: Sequence[VmPlan]) -> tuple[ServiceSpec, ...]:
+    if not file.services:
+        return ()
+    from cluster.files.datacenter.expansion.service_expansion import services
+
+    return services(file.services, vms)
+
+
+def notes_of(vms: Sequence[VmPlan]) -> tuple[str, ...]:
+    """Return the corrections of traces, with the places of their groups."""
+    return tuple(f"{plan.place}.workload: {note}" for plan in vms for note in plan.notes)
+
+
+def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
+    """Return the specification of a cluster."""
+    return spec.ClusterSpec(
+        name=cluster.name,
+        placement=spec.Placement(cluster.placement),
+        ha=cluster.ha,
+        balancing=balancing(cluster.drs),
+        power=power(cluster.power_management),
+        rules=tuple(map(rule, cluster.rules)),
+        memory_overcommit=cluster.memory_overcommit is not None,
+        memory_ratio=(cluster.memory_overcommit or MemoryOvercommit()).ratio,
+        cpu_baseline=cluster.cpu_baseline,
+        policy=cluster.policy or "",
+        admission=admission(cluster.admission),
+        isolation_response=spec.IsolationResponse(cluster.isolation_response),
+        storage_fault=spec.StorageFault(cluster.storage_fault),
+        restarts_per_host=cluster.restarts_per_host,
+        protected_vms_per_host=cluster.protected_vms_per_host,
+        protected_vcpus_per_host=cluster.protected_vcpus_per_host,
+        migration=migration(cluster.migration),
+    )
+
+
+def hosts_of(plan: HostPlan, clusters: Sequence[schema.Cluster]) -> Iterator[spec.HostSpec]:
+    """Yield the hosts of a group."""
+    group = plan.group
+    cluster = next(each for each in clusters if each.name == plan.cluster)
+    overcommit = cluster.memory_overcommit
+    dom0 = spec.Dom0(vcpus=group.dom0.vcpus, memory_bytes=group.dom0.memory)
+    gpus = group.gpus
+    nics = tuple(spec.Nic(nic.name, nic.link, tuple(nic.planes)) for nic in group.nics)
+    curves = group.power
+    if isinstance(curves, str):
+        curves = (assumed_watts(curves, group.sockets * group.cores, group.memory),)
+    for index, name in enumerate(plan.names):
+        yield spec.HostSpec(
+            name=name,
+            cluster=plan.cluster,
+            rack=group.rack,
+            sockets=group.sockets,
+            cores_per_socket=group.cores,
+            core_mhz=group.mhz[index % len(group.mhz)],
+            memory_bytes=group.memory,
+            dom0=dom0,
+            nics=nics,
+            cpu_generation=group.cpu_generation,
+            power_watts=curves[index % len(curves)] if curves else (),
+            migration_bps=group.migration_network,
+            networks=tuple(group.networks or ()),
+            boot_s=group.boot,
+            start=group.start,
+            memory_ratio=(1.0 if overcommit is None else overcommit.ratio)
+            * (cluster.limits.memory / 100),
+            vcpus_per_core=cluster.limits.vcpus_per_core,
+            numa=HostNuma(group.numa_nodes, cluster.host_numa, cluster.guest_numa),
+            threads_per_core=group.threads_per_core,
+            scheduler=scheduler(group.scheduler),
+            nested_paging_cost=group.nested_paging_cost,
+            gpus=None if gpus is None else HostGpus(gpus.model, gpus.passthrough, gpus.shared),
+            assumes_power=isinstance(group.power, str),
+        )
+
+
+def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm]:
+    """Yield the VMs of a group."""
+    group = plan.group
+    disks = volumes(group.volumes, file.storage)
+    loads = workloads_of(plan)
+    memories = {size.memory: memory(file, group, size.memory) for _, size in plan.sizes}
+    cards = _vnics(group)
+    groups = _groups(plan)
+    plain = {
+        name: type(default)(getattr(group, name))
+        for name, default in PLAIN.items()
+        if name in schema.VmGroup.key_names()
+    }
+    for index, name in enumerate(plan.names):
+        size = plan.size_of(index)
+        vm = spec.VmSpec(
+            name=name,
+            cluster=plan.cluster,
+            vcpus=size.vcpus,
+            vcpu_mhz=size.mhz,
+            memory_bytes=size.memory,
+            cpu=_cpu(group.cpu, size.vcpus),
+            workload=loads[index % len(loads)],
+            boot_s=group.boot,
+            shutdown_s=group.shutdown,
+            volumes=disks,
+            memory=memories[size.memory],
+            vnics=cards,
+            gpu=group.gpu or "",
+            gpu_percent=group.gpu_load if group.gpu_shared else 0.0,
+            pinned_to=group.pinned_to or "",
+            disk=disk_load(group.disk),
+            hibernation=hibernation_plan(group.hibernation),
+            fault_tolerance=pair_settings(group.fault_tolerance),
+            memory_reservation_bytes=group.memory_reservation.of(size.memory),
+            numa=VmNuma(group.numa.nodes, group.numa.cpus, group.numa.virtual_nodes or 0),
+            guest_system=GuestSystem(group.guest),
+            auto_scale=group.auto_scale,
+            **plain,
+        )
+        where = group.initial_host or [""]
+        yield spec.PlannedVm(
+            spec=vm,
+            group=groups[index % len(groups)],
+            start=group.start,
+            initial_host=where[index % len(where)],
+            created_s=plan.created_s[index % len(plan.created_s)],
+            deleted_s=plan.deleted_s[index % len(plan.deleted_s)],
+        )
+
+
+def _vnics(group: schema.VmGroup) -> tuple[spec.Vnic, ...]:
+    """Return the network cards of each VM of ``group``."""
+    return tuple(
+        spec.Vnic(
+            network=nic.network or "",
+            kind=VnicKind(nic.kind),
+            port_group=nic.port_group or "",
+            address=nic.address or "",
+            security_groups=tuple(nic.security_groups),
+            ip_mac_binding=nic.ip_mac_binding,
+            queues=nic.queues,
+        )
+        for nic in group.nics
+    )
+
+
+def _groups(plan: VmPlan) -> Sequence[str]:
+    """Return the group of each VM, or of all: those that are created at once are one."""
+    if len(plan.created_s) == 1:
+        return [name_of_group(plan.names)]
+    members: dict[float, list[str]] = {}
+    for name, created_s in zip(plan.names, plan.created_s, strict=True):
+        members.setdefault(created_s, []).append(name)
+    called = {created_s: name_of_group(names) for created_s, names in members.items()}
+    return [called[created_s] for created_s in plan.created_s]
+
+
+def name_of_group(names: Sequence[str]) -> str:
+    """Return the name of a group in tasks and events: that of its VM, or the first and last one."""
+    return names[0] if len(names) == 1 else f"{names[0]}..{names[-1]}"
+
+
+def _cpu(cpu: schema.CpuQos, vcpus: int) -> spec.CpuQos:
+    return spec.CpuQos(
+        shares=spec.SHARES_PER_VCPU * vcpus if cpu.shares is None else cpu.shares,
+        limit_mhz=math.inf if cpu.limit is None else cpu.limit,
+        reservation_mhz=cpu.reservation,
+        realtime=cpu.scheduling == "realtime",
+    )
+
+
+def workloads_of(plan: VmPlan) -> Sequence[spec.Workload]:
+    """Return one workload for all VMs of the group, or one for each."""
+    match plan.group.workload:
+        case schema.ConstantLoad() as load:
+            return [spec.Constant(load.percent)]
+        case schema.SineLoad() as load:
+            count = len(plan.names)
+            spread = [load.period * index / count for index in range(count)]
+            phases = spread if load.phase == "spread" else [load.phase]
+            return [spec.Sine(load.mean, load.amplitude, load.period, phase) for phase in phases]
+        case schema.StepLoad() as load:
+            return [spec.Step(tuple((level.at, level.percent) for level in load.levels))]
+        case schema.BurstsLoad() as load:
+            return [spec.Bursts(load.base, load.peak, load.mean_gap, load.mean_burst)]
+        case schema.TraceLoad() | schema.TracesLoad():
+            return plan.traces

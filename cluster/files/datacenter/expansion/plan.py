@@ -1,0 +1,238 @@
+"""Groups of the file with resolved references, ready to be checked and expanded."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from cluster.files.datacenter.expansion.trace_group import GroupTraces, sizes_of
+from cluster.files.datacenter.expansion.traces import TraceFinder
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.schema.schema import (
+    DatacenterFile,
+    Flavour,
+    HostGroup,
+    TraceLoad,
+    TracesLoad,
+    VmGroup,
+)
+from cluster.files.datacenter.schema.values import MAX_COUNT, MAX_NAME_LENGTH
+from fusion.base.blocks import block_of
+from fusion.errors import InvalidInput
+from fusion.spec import Workload
+from fusion.units import format_duration
+
+#: Keys of a size, with examples.
+_SIZE = {"vcpus": "2", "mhz": "2000", "memory": "4GiB"}
+
+
+class Mistakes:
+    """Collector of mistakes with their places."""
+
+    def __init__(self) -> None:
+        self.sentences: list[str] = []
+
+    def add(self, place: str, sentence: str) -> None:
+        """Add ``sentence``; each of its lines is a mistake of its own."""
+        self.sentences += [f"{place}: {line}" for line in sentence.split("\n")]
+
+
+@dataclass(frozen=True, slots=True)
+class HostPlan:
+    """Host group with its place in the file, its cluster and the names of its hosts."""
+
+    place: str
+    group: HostGroup
+    cluster: str
+    names: list[str]
+
+
+@dataclass(frozen=True, slots=True)
+class VmPlan:
+    """VM group; ``sizes`` are ``(place, flavour)`` of its equal consecutive blocks.
+
+    VMs are created and deleted at times since the launch: one for all, or one for each.
+    """
+
+    place: str
+    group: VmGroup
+    cluster: str
+    names: list[str]
+    sizes: list[tuple[str, Flavour]]
+    traces: Sequence[Workload]  # empty, one for all VMs, or one per VM
+    created_s: Sequence[float] = (0.0,)
+    deleted_s: Sequence[float] = (math.inf,)
+    notes: Sequence[str] = ()  # on corrections of its traces
+
+    @property
+    def distinct_sizes(self) -> list[tuple[str, Flavour]]:
+        """Sizes with their places, each once; those of traces repeat."""
+        return [*{(place, id(size)): (place, size) for place, size in self.sizes}.values()]
+
+    def size_of(self, index: int) -> Flavour:
+        """Return the flavour of the ``index``-th VM."""
+        return self.sizes[block_of(index, len(self.names), len(self.sizes))][1]
+
+
+def host_plans(file: DatacenterFile, mistakes: Mistakes) -> list[HostPlan]:
+    """Return the plans of valid host groups; the others are added to ``mistakes``."""
+    plans = []
+    for index, group in enumerate(file.hosts):
+        place = f"hosts[{index}]"
+        cluster = _cluster(group.cluster, place, file, mistakes)
+        names = _names(group.name, group.count, group.first, place, mistakes)
+        if cluster is not None and names:
+            plans.append(HostPlan(place, group, cluster, names))
+    return plans
+
+
+def vm_plans(file: DatacenterFile, finder: TraceFinder, mistakes: Mistakes) -> list[VmPlan]:
+    """Return the plans of valid VM groups; the others are added to ``mistakes``."""
+    plans = []
+    for index, group in enumerate(file.vms):
+        place = f"vms[{index}]"
+        cluster = _cluster(group.cluster, place, file, mistakes)
+        traces = _traces(group, place, finder, mistakes)
+        sizes = _sizes(group, place, file, traces, mistakes)
+        if cluster is None or not sizes or traces is None:
+            continue
+        count = len(traces.workloads) if isinstance(group.workload, TracesLoad) else group.count
+        names = _names(group.name, count or 1, group.first, place, mistakes)
+        if names:
+            lifetimes = _lifetimes(group, place, traces, mistakes)
+            loads, notes = traces.workloads, traces.notes
+            plans.append(VmPlan(place, group, cluster, names, sizes, loads, *lifetimes, notes))
+    return plans
+
+
+def _cluster(
+    written: str | None, place: str, file: DatacenterFile, mistakes: Mistakes
+) -> str | None:
+    names = [cluster.name for cluster in file.clusters]
+    if written is None:
+        if len(names) == 1:
+            return names[0]
+        mistakes.add(f"{place}.cluster", f"missing; write one of {', '.join(names)}")
+        return None
+    if written not in names:
+        hint = did_you_mean(written, names, "there is")
+        mistakes.add(f"{place}.cluster", f"{written!r} is not a cluster of this file; {hint}")
+        return None
+    return written
+
+
+def _names(pattern: str, count: int, first: int, place: str, mistakes: Mistakes) -> list[str]:
+    if "{" not in pattern:
+        if count == 1:
+            return [pattern]
+        mistakes.add(
+            f"{place}.name",
+            f"{pattern!r} gives all {count} the same name; write a pattern, "
+            f"for example {pattern[:40]}-{{:02d}}",
+        )
+        return []
+    names = [pattern.format(number) for number in range(first, first + count)]
+    if len(names[-1]) > MAX_NAME_LENGTH:
+        mistakes.add(
+            f"{place}.name",
+            f"{names[-1]!r} is too long; a name has at most {MAX_NAME_LENGTH} characters",
+        )
+        return []
+    return names
+
+
+def _lifetimes(
+    group: VmGroup, place: str, traces: GroupTraces, mistakes: Mistakes
+) -> tuple[Sequence[float], Sequence[float]]:
+    """Return the times of creation and deletion: those of the group, or of its traces."""
+    written = [key for key in ("created_at", "deleted_at") if key in group.given]
+    if not written:
+        return traces.created_s, traces.deleted_s
+    if len(traces.created_s) > 1:
+        mistakes.add(
+            f"{place}.{written[0]}", "the trace has the lifetimes of its VMs; leave it out"
+        )
+    deleted_s = math.inf if group.deleted_at is None else group.deleted_at
+    if deleted_s <= group.created_at:
+        mistakes.add(
+            f"{place}.deleted_at",
+            f"{format_duration(deleted_s)} is not after created_at, which is "
+            f"{format_duration(group.created_at)}; write a later time",
+        )
+    return (group.created_at,), (deleted_s,)
+
+
+def _sizes(
+    group: VmGroup,
+    place: str,
+    file: DatacenterFile,
+    traces: GroupTraces | None,
+    mistakes: Mistakes,
+) -> list[tuple[str, Flavour]]:
+    own = [key for key in _SIZE if getattr(group, key) is not None]
+    named = [key for key in ("flavour", "flavours") if getattr(group, key) is not None]
+    if len(named) == 2 or (named and own):
+        keys = named + own
+        mistakes.add(f"{place}.{keys[-1]}", f"given beside {keys[0]}; keep one of the two")
+        return []
+    if named:
+        return _flavours(group, place, file, mistakes)
+    if traces is None and isinstance(group.workload, TracesLoad) and len(own) < len(_SIZE):
+        return []  # the trace may have what is missing
+    if traces is not None and traces.sizes and len(own) < len(_SIZE):
+        try:
+            return [(place, size) for size in sizes_of(traces, group)]
+        except InvalidInput as error:
+            lacking = next(key for key in _SIZE if f"{key}: " in str(error))
+            mistakes.add(f"{place}.{lacking}", str(error))
+            return []
+    if group.vcpus is None or group.mhz is None or group.memory is None:
+        missing = [key for key in ("vcpus", "mhz", "memory") if key not in own]
+        examples = ", ".join(f"{key}: {_SIZE[key]}" for key in missing)
+        sentence = f"missing; write for example {examples}"
+        if not own:
+            sentence = "missing; write a flavour, or vcpus, mhz and memory"
+        mistakes.add(f"{place}.{missing[0] if own else 'flavour'}", sentence)
+        return []
+    return [(place, Flavour(vcpus=group.vcpus, mhz=group.mhz, memory=group.memory))]
+
+
+def _flavours(
+    group: VmGroup, place: str, file: DatacenterFile, mistakes: Mistakes
+) -> list[tuple[str, Flavour]]:
+    if group.flavours is None:
+        written = [(f"{place}.flavour", str(group.flavour))]
+    else:
+        written = [
+            (f"{place}.flavours[{index}]", name) for index, name in enumerate(group.flavours)
+        ]
+    unknown = [(where, name) for where, name in written if name not in file.flavours]
+    for where, name in unknown:
+        hint = did_you_mean(name, file.flavours, "there is")
+        mistakes.add(where, f"{name!r} is not a flavour of this file; {hint}")
+    return [] if unknown else [(where, file.flavours[name]) for where, name in written]
+
+
+def _traces(
+    group: VmGroup, place: str, finder: TraceFinder, mistakes: Mistakes
+) -> GroupTraces | None:
+    load = group.workload
+    try:
+        if isinstance(load, TraceLoad):
+            return GroupTraces([finder.trace(load.file, load.interval)])
+        if isinstance(load, TracesLoad):
+            found = finder.group(load, group.count)
+            if len(found.workloads) > MAX_COUNT:
+                mistakes.add(
+                    f"{place}.count",
+                    f"missing, and {load.folder} has {len(found.workloads):,} VMs; write at most "
+                    f"{MAX_COUNT:,}",
+                )
+                return None
+            return found
+    except InvalidInput as error:
+        key = "file" if isinstance(load, TraceLoad) else "folder"
+        mistakes.add(f"{place}.workload.{key}", str(error))
+        return None
+    return GroupTraces()

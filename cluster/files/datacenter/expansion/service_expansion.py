@@ -1,0 +1,49 @@
+"""Expansion of services to the VMs that belong to them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+
+from cluster.files.datacenter.expansion.plan import VmPlan
+from cluster.files.datacenter.schema.service_schema import Group, Service
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+
+
+def services(entries: Sequence[Service], vms: Sequence[VmPlan]) -> tuple[ServiceSpec, ...]:
+    """Return the services of a file."""
+    return tuple(
+        ServiceSpec(
+            entry.name,
+            tuple(_group(group, vms) for group in entry.needs),
+            tuple(_group(group, vms) for group in entry.wants),
+            entry.objective,
+        )
+        for entry in entries
+    )
+
+
+def patterns(text: str) -> list[str]:
+    """Return the names that ``text`` lists: ``web-*, app-01``."""
+    return [part.strip() for part in text.split(",")]
+
+
+def members(text: str, vms: Sequence[VmPlan]) -> Iterator[str]:
+    """Yield the VMs of names with wildcards, or of the patterns of groups."""
+    wanted = patterns(text)
+    for plan in vms:
+        for name in plan.names:
+            if plan.group.name in wanted or any(fnmatchcase(name, each) for each in wanted):
+                yield name
+
+
+def _group(group: Group, vms: Sequence[VmPlan]) -> ServiceGroup:
+    [kind] = map(GroupKind, group.kinds)
+    text = str(group.of if kind is GroupKind.AT_LEAST else getattr(group, kind))
+    if kind is GroupKind.SERVICE:
+        return ServiceGroup(kind, text, service=text)
+    ours = tuple(members(text, vms))
+    least = {GroupKind.ALL: len(ours), GroupKind.MAJORITY: len(ours) // 2 + 1}.get(kind, 1)
+    return ServiceGroup(
+        kind, text, ours, group.at_least or least, group.takeover or 0.0, group.over
+    )

@@ -1,0 +1,136 @@
+"""Expansion of storage, availability and clients to their specifications."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from cluster.files.datacenter.expansion.disk_expansion import disk_load, qos
+from cluster.files.datacenter.expansion.plan import VmPlan
+from cluster.files.datacenter.schema import schema
+from cluster.files.datacenter.schema import storage_schema as shape
+from fusion import spec
+
+#: Default ratios. An array receives a third as many messages as the VRM, and one lost renewal does
+#: not end a lease.
+HEARTBEATS_PER_RENEWAL = 3
+RENEWALS_PER_LEASE = 3
+
+#: Stands for every VM of the file.
+ALL = "all"
+
+
+def lease_and_renewal_s(file: schema.DatacenterFile) -> tuple[float, float]:
+    """Return the duration of leases and the interval of renewals. Each defaults to a ratio of the
+    other.
+    """
+    lease_s, renewal_s = file.storage.lease, file.storage.renewal
+    if renewal_s is None:
+        renewal_s = (
+            HEARTBEATS_PER_RENEWAL * file.heartbeat.interval
+            if lease_s is None
+            else lease_s / RENEWALS_PER_LEASE
+        )
+    if lease_s is None:
+        lease_s = RENEWALS_PER_LEASE * renewal_s
+    return lease_s, renewal_s
+
+
+def array(entry: shape.Array, storage: shape.Storage) -> spec.ArraySpec:
+    return spec.ArraySpec(
+        name=entry.name,
+        datastores=datastores(entry),
+        iops=entry.iops,
+        service_s=entry.service_time,
+        standby=storage.standby if entry.standby is None else entry.standby,
+        devices=tuple(spec.DeviceSpec(device.name, device.size) for device in entry.devices),
+    )
+
+
+def datastores(entry: shape.Array) -> tuple[spec.DatastoreSpec, ...]:
+    """Return the datastores of an array. Unknown devices, which a check reports, have no size."""
+    sizes = {device.name: device.size for device in entry.devices}
+    return tuple(
+        spec.DatastoreSpec(
+            each.name,
+            each.capacity or sum(sizes.get(device, 0) for device in each.devices),
+            tuple(each.devices),
+        )
+        for each in entry.datastores
+    )
+
+
+def array_of(storage: shape.Storage) -> dict[str, str]:
+    """Return the array of every datastore, by name."""
+    return {
+        datastore.name: entry.name for entry in storage.arrays for datastore in entry.datastores
+    }
+
+
+def volumes(
+    entries: Sequence[shape.Volume] | None, storage: shape.Storage
+) -> tuple[spec.VolumeSpec, ...]:
+    """Return the volumes of a VM: those of its group, or a thin one on the first datastore."""
+    arrays = array_of(storage)
+    first = next(iter(arrays))
+    if entries is None:
+        entries = [shape.Volume(size=shape.DEFAULT_VOLUME_BYTES)]
+    return tuple(
+        spec.VolumeSpec(
+            datastore=entry.datastore or first,
+            array=arrays[entry.datastore or first],
+            size_bytes=entry.size,
+            thin=entry.thin,
+            qos=qos(entry.qos),
+            disk=disk_load(entry.disk),
+        )
+        for entry in entries
+    )
+
+
+def admission(
+    entry: shape.SlotAdmission | shape.PercentageAdmission | shape.SpareHostsAdmission | None,
+) -> spec.Admission:
+    match entry:
+        case None:
+            return spec.Admission()
+        case shape.SlotAdmission():
+            return spec.Admission(spec.AdmissionKind.SLOTS, tolerated_hosts=entry.tolerated_hosts)
+        case shape.PercentageAdmission():
+            return spec.Admission(
+                spec.AdmissionKind.PERCENTAGE,
+                cpu_percent=entry.cpu,
+                memory_percent=entry.memory,
+            )
+        case shape.SpareHostsAdmission():
+            return spec.Admission(
+                spec.AdmissionKind.SPARE_HOSTS, spare_hosts=tuple(dict.fromkeys(entry.hosts))
+            )
+
+
+def clients(entries: Sequence[shape.Client], vms: Sequence[VmPlan]) -> tuple[spec.ClientSpec, ...]:
+    """Return one client for every VM of an entry."""
+    return tuple(
+        spec.ClientSpec(
+            name=f"{entry.name}-{vm}",
+            vm=vm,
+            every_s=entry.every,
+            time_limit_s=entry.time_limit,
+            size_bytes=entry.size,
+            durability=spec.Durability(entry.durability),
+            port=entry.port,
+            volume=entry.volume,
+            overwrites=entry.overwrites,
+        )
+        for entry in entries
+        for vm in dict.fromkeys(named(entry, vms))
+    )
+
+
+def named(entry: shape.Client, vms: Sequence[VmPlan]) -> Iterator[str]:
+    """Yield the VMs of ``entry``: by name, by the pattern of their group, or all."""
+    for wanted in entry.vms:
+        for plan in vms:
+            if wanted in (ALL, plan.group.name):
+                yield from plan.names
+            elif wanted in plan.names:
+                yield wanted

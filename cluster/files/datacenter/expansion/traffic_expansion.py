@@ -1,0 +1,52 @@
+"""Expansion of the traffic between VMs to pairs of VMs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from cluster.files.datacenter.expansion.plan import VmPlan
+from cluster.files.datacenter.expansion.storage_expansion import ALL
+from cluster.files.datacenter.schema.traffic_schema import Traffic as Entry
+from fusion.networks.traffic.specification import RequestSpec, Traffic, TransferSpec, pairs
+
+#: Keys of each kind of traffic, with the fields of its specification.
+REQUEST_KEYS = {
+    "every": "every_s",
+    "time_limit": "time_limit_s",
+    "request": "request_bytes",
+    "response": "response_bytes",
+}
+BULK_KEYS = {"rate": "rate_bps", "size": "size_bytes", "packet": "packet_bytes"}
+
+
+def traffic(entries: Sequence[Entry], vms: Sequence[VmPlan]) -> Traffic:
+    """Return the pairs of VMs of all ``entries``."""
+    requests: list[RequestSpec] = []
+    transfers: list[TransferSpec] = []
+    for entry in entries:
+        ends = pairs([*named(entry.senders, vms)], [*named(entry.to or [], vms)])
+        if entry.kind == "bulk":
+            bulk = _given(entry, BULK_KEYS)
+            transfers += [TransferSpec(entry.name, *pair, entry.port, **bulk) for pair in ends]
+        else:
+            asked = _given(entry, REQUEST_KEYS)
+            requests += [RequestSpec(entry.name, *pair, entry.port, **asked) for pair in ends]
+    return Traffic(tuple(requests), tuple(transfers))
+
+
+def named(wanted: Sequence[str], vms: Sequence[VmPlan]) -> Iterator[str]:
+    """Yield each VM that ``wanted`` names: by its name, by the pattern of its group, or all."""
+    names = (
+        name
+        for one in wanted
+        for plan in vms
+        for name in (plan.names if one in (ALL, plan.group.name) else [one] * (one in plan.names))
+    )
+    yield from dict.fromkeys(names)
+
+
+def _given(entry: Entry, fields: dict[str, str]) -> dict[str, Any]:
+    """Return the values of the keys that ``entry`` has, by the ``fields`` of specifications."""
+    values = {field: getattr(entry, key) for key, field in fields.items()}
+    return {field: value for field, value in values.items() if value is not None}

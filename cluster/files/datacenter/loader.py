@@ -1,0 +1,205 @@
+"""Loader of datacenter files and packaged scenarios."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from importlib import resources
+from pathlib import Path
+from typing import Any
+
+from cluster.files.datacenter.checks import checks
+from cluster.files.datacenter.checks.fault_tolerance_checks import unprotected
+from cluster.files.datacenter.expansion.expansion import expand
+from cluster.files.datacenter.expansion.plan import (
+    HostPlan,
+    Mistakes,
+    VmPlan,
+    host_plans,
+    vm_plans,
+)
+from cluster.files.datacenter.expansion.traces import TraceFinder
+from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
+from cluster.files.datacenter.reading.text import read_text
+from cluster.files.datacenter.resolved import is_resolved, read_resolved
+from cluster.files.datacenter.schema.mistakes import (
+    DatacenterFileError,
+    did_you_mean,
+    sentences,
+)
+from cluster.files.datacenter.schema.readers import Unreadable
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.errors import InvalidInput
+from fusion.spec import Datacenter
+
+#: Enough for a hundred thousand hosts, each with an entry of its own. Larger files would take very
+#: long to check.
+MAX_FILE_BYTES = 16 << 20
+
+#: Beginnings of workbooks, in the present form and in that before 2007.
+_WORKBOOKS = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
+
+
+def scenarios() -> list[str]:
+    """Return the names of the packaged scenarios, sorted."""
+    folder = resources.files("cluster.files.scenarios")
+    names = [Path(entry.name) for entry in folder.iterdir()]
+    return sorted(name.stem for name in names if name.suffix == ".yaml")
+
+
+def load(
+    source: str,
+    *,
+    speed: float | None = None,
+    datasets: Path | None = None,
+    policy: str | None = None,
+    replaced: Mapping[str, Any] | None = None,
+) -> Datacenter:
+    """Return the datacenter of a file, or of a packaged scenario.
+
+    ``source`` is the name of a scenario, or a path: it names an existing file, contains a slash or
+    ends in .yaml. ``speed`` replaces the speed of the file, ``policy`` (``path.py:Name``) the
+    policies of all clusters, and ``replaced`` the values of its keys, in the form of the file.
+    Trace files are searched for beside the file, in ``datasets`` and in the current folder. Raises
+    ``DatacenterFileError`` with all mistakes found.
+    """
+    text, _ = _read(source)
+    if is_resolved(text):
+        return read_resolved(text, source, speed=speed, policy=policy, replaced=replaced or {})
+    checked = check_file(source, speed=speed, datasets=datasets, policy=policy, replaced=replaced)
+    datacenter = checked.expand()
+    if checked.file.second_site is None:
+        return datacenter
+    from cluster.files.datacenter.second_site import with_second_site
+
+    return with_second_site(
+        datacenter,
+        checked.file.second_site,
+        checked.file.site_groups,
+        Path(source).parent,
+        partial(load, speed=speed, datasets=datasets, policy=policy),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedFile:
+    """Datacenter file without mistakes, whose groups are not expanded yet."""
+
+    file: DatacenterFile
+    hosts: Sequence[HostPlan]
+    vms: Sequence[VmPlan]
+
+    def expand(self) -> Datacenter:
+        """Return the datacenter. Raises ``DatacenterFileError`` if its VMs leave too little room
+        for failovers.
+        """
+        from cluster.files.datacenter.checks.availability_checks import check_admission
+
+        datacenter, mistakes = expand(self.file, self.hosts, self.vms), Mistakes()
+        check_admission(datacenter, mistakes)
+        if mistakes.sentences:
+            raise DatacenterFileError(mistakes.sentences)
+        return replace(datacenter, notes=(*datacenter.notes, *unprotected(datacenter)))
+
+
+def check_file(
+    source: str,
+    *,
+    speed: float | None = None,
+    datasets: Path | None = None,
+    policy: str | None = None,
+    replaced: Mapping[str, Any] | None = None,
+) -> CheckedFile:
+    """Return the file that ``load`` would expand, with the same arguments and mistakes."""
+    text, folder = _read(source)
+    if is_resolved(text):
+        raise DatacenterFileError(
+            [f"{source} is the state of a datacenter; this needs the file that describes it"]
+        )
+    file = _validate(text, source, replaced or {})
+    if speed is not None:
+        file = file.changed(speed=speed)
+    places = [place for place in (folder, datasets, Path()) if place is not None]
+    mistakes = Mistakes()
+    hosts = host_plans(file, mistakes)
+    vms = vm_plans(file, TraceFinder([place.absolute() for place in places]), mistakes)
+    checks.check(file, hosts, vms, mistakes)
+    if policy is not None or any({"policy", "drs"} & each.given for each in file.clusters):
+        from cluster.files.datacenter.policies import with_policies
+
+        file = with_policies(file, folder or Path(), policy, mistakes)
+    if mistakes.sentences:
+        raise DatacenterFileError(mistakes.sentences)
+    return CheckedFile(file, hosts, vms)
+
+
+def _validate(text: str, source: str, replaced: Mapping[str, Any]) -> DatacenterFile:
+    tree, found = document.parse(text, source)
+    mistakes = list(found)
+    written: dict[str, str] = {}
+    if isinstance(tree, dict) and "question" in tree:
+        raise DatacenterFileError(
+            [f"{source} is an experiment; run it with 'fusion chaos run {source}'"]
+        )
+    if isinstance(tree, dict):
+        tree = {"datacenter": Path(source).stem, **tree, **replaced}
+        written = _with_first_names(tree)
+    try:
+        file = DatacenterFile.read(tree)
+    except Unreadable as error:
+        for sentence in sentences(error.flaws, tree):
+            key = sentence.partition(":")[0]
+            mistakes.append(sentence.replace(key, written.get(key, key)))
+    if mistakes:
+        raise DatacenterFileError(mistakes)
+    return file
+
+
+#: Later names of keys, which mean the same.
+LATER_NAMES = {"hosts_per_process": "hosts_per_actor"}
+
+
+def _with_first_names(tree: dict[Any, Any]) -> dict[str, str]:
+    """Give keys of the file their first names; return the later ones by these."""
+    written = {}
+    for later, first in LATER_NAMES.items():
+        if later in tree and first not in tree:
+            tree[first] = tree.pop(later)
+            written[first] = later
+    return written
+
+
+def _read(source: str) -> tuple[str, Path | None]:
+    """Return the text of ``source`` and its folder, if it has one."""
+    path = Path(source)
+    try:
+        if path.is_file() or "/" in source or path.suffix in SUFFIXES:
+            return read_text(path, MAX_FILE_BYTES), path.parent
+    except InvalidInput as error:
+        raise DatacenterFileError([f"{source} {_remedy(path, error)}"]) from None
+    except OSError as error:
+        hint = hint_for_missing(source, scenarios(), error)
+        raise DatacenterFileError([f"{source} cannot be read: {error.strerror}{hint}"]) from error
+    return _scenario(source), None
+
+
+def _remedy(path: Path, mistake: InvalidInput) -> str:
+    """Return the rest of a sentence on a file that is no text, such as an export of an estate."""
+    with path.open("rb") as file:
+        if not file.read(4).startswith(_WORKBOOKS):
+            return str(mistake)
+    command = shlex.join(["fusion", "import", str(path), path.with_suffix(".yaml").name])
+    return f"is a workbook; make a datacenter file of it first: {command}"
+
+
+def _scenario(name: str) -> str:
+    if name not in scenarios():
+        file = with_ending(name)
+        hint = f"did you mean {file}?" if file else did_you_mean(name, scenarios(), "there is")
+        raise DatacenterFileError(
+            [f"{name!r} is neither a file nor a packaged scenario; {hint} (a file ends in .yaml)"]
+        )
+    return (resources.files("cluster.files.scenarios") / f"{name}.yaml").read_text(encoding="utf-8")

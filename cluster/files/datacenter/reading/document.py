@@ -1,0 +1,78 @@
+"""Parser from YAML text to a tree, with sentences for what is not YAML."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from functools import lru_cache
+
+import yaml
+
+from cluster.files.datacenter.reading.tree import TooDeep, Tree
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+
+
+@lru_cache(maxsize=1)  # a file whose kind is unknown is looked at before it is loaded
+def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
+    """Return the tree in ``text``, which is not to be changed, with a mistake for every duplicate
+    key and every decimal comma inside braces.
+
+    Raises ``DatacenterFileError`` with ``source``, line and column if the text is not YAML.
+    """
+    tree = Tree(text)
+    try:
+        found = tree.read()
+    except TooDeep:
+        raise DatacenterFileError([f"{source} is nested too deeply"]) from None
+    except yaml.MarkedYAMLError as error:
+        raise DatacenterFileError([_sentence(error, text, source)]) from error
+    except yaml.YAMLError as error:
+        raise DatacenterFileError([f"{source} is not YAML: {error}"]) from error
+    except (ValueError, OverflowError) as error:  # an invalid date or number
+        raise DatacenterFileError(
+            [f"{source} has a value that YAML cannot read: {error}"]
+        ) from error
+    if found is None:
+        raise DatacenterFileError([f"{source} is empty; write for example datacenter: demo"])
+    return found, tuple(tree.mistakes)
+
+
+def _sentence(error: yaml.MarkedYAMLError, text: str, source: str) -> str:
+    problem = error.problem or error.context or "unknown problem"
+    if "nesting depth" in problem:  # newer versions of libyaml have a limit of their own
+        return f"{source} is nested too deeply"
+    mark = error.problem_mark or error.context_mark
+    if mark is None:
+        return f"{source}: this is not YAML: {problem}"
+    *before, line = ["", *text.splitlines()[: mark.line + 1]]
+    hint = "; indent with spaces, not tabs" if line[mark.column :].startswith("\t") else ""
+    # Non-breaking spaces look like plain ones and are copied from web pages. Some are detected only
+    # one line later.
+    if "\u00a0" in "".join([*before[-1:], line]):
+        hint = "; replace the non-breaking space with a plain one"
+    hint = hint or _hint(error, line)
+    place = f"{source}, line {mark.line + 1}, column {mark.column + 1}"
+    return f"{place}: this is not YAML: {problem}{hint}"
+
+
+#: Quotes of word processors, and a name with a number that has no quotes.
+_OTHER_QUOTES = re.compile("[\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb]")
+_BARE_PATTERN = re.compile(r"[\w.-]*\{(?::\w*)?\}[\w.-]*")
+
+
+def _hint(error: yaml.MarkedYAMLError, line: str) -> str:
+    """Return the likely remedy as the end of a sentence, empty if it is not known."""
+    if _OTHER_QUOTES.search(line):
+        return '; write straight quotes (") in place of the typographic ones'
+    bare = _BARE_PATTERN.search(re.sub(r"\"[^\"]*\"|'[^']*'", "", line))
+    if bare is not None:
+        return f'; put the name in quotes: "{bare[0]}"'
+    began, problem = error.context_mark, error.problem or ""
+    if began is None:
+        return ""
+    place = f"line {began.line + 1}, column {began.column + 1}"
+    if "',' or" in problem:
+        return f"; a comma is missing, or the bracket of {place} is not closed"
+    if "expected key" in problem or "'-' indicator" in problem or "<block end>" in problem:
+        return f"; indent it like what begins in {place}"
+    return ""

@@ -1,0 +1,42 @@
+"""Decoder of text files in UTF-8 or UTF-16, with or without a byte-order mark."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster.files.text_encoding import marked_encoding
+from fusion.errors import InvalidInput
+
+
+def read_text(path: Path, most_bytes: int) -> str:
+    """Return the text of the file at ``path`` with ``\\n`` as line ends.
+
+    Raises ``InvalidInput`` if it has more than ``most_bytes`` or is not text, and ``OSError`` if it
+    cannot be read.
+    """
+    with path.open("rb") as file:
+        content = file.read(most_bytes + 1)
+    if len(content) > most_bytes:
+        raise InvalidInput(f"is too large; at most {most_bytes >> 20} MiB are read")
+    return decoded(content)
+
+
+def decoded(content: bytes) -> str:
+    """Return the text of ``content``. Raises ``InvalidInput`` if it is not text."""
+    encoding = marked_encoding(content) or "utf-8"
+    if encoding == "utf-8" and b"\0" in content[:1000]:
+        raise InvalidInput(
+            "is not text in UTF-8; if it is in UTF-16, save it with a byte-order mark, or in UTF-8"
+        )
+    try:
+        text = content.decode(encoding)
+    except UnicodeDecodeError as error:
+        if encoding.startswith("utf-8"):
+            line = content.count(b"\n", 0, error.start) + 1
+            raise InvalidInput(
+                f"is not text in UTF-8; save it as such (line {line} is the first that differs)"
+            ) from None
+        raise InvalidInput(
+            f"begins as text in {encoding.upper()} and is not; save it in UTF-8"
+        ) from None
+    return text.replace("\r\n", "\n").replace("\r", "\n")

@@ -1,0 +1,57 @@
+"""Datacenter files in resolved form: the state of a running datacenter, as programs write it."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from fusion.availability.services.clients import with_service_clients
+from fusion.errors import InvalidInput
+from fusion.spec import Datacenter
+
+#: Beginning of these files, by which they are told from those that people write.
+_BEGINNING = '{"resolved":'
+
+
+def resolved_text(datacenter: Datacenter) -> str:
+    """Return ``datacenter`` as a file that ``load`` reads."""
+    from cluster.files.datacenter_json import to_json
+
+    facts = json.dumps(to_json(datacenter), ensure_ascii=False, allow_nan=False)
+    return f"{_BEGINNING} {facts}}}\n"
+
+
+def is_resolved(text: str) -> bool:
+    return text.startswith(_BEGINNING)
+
+
+def read_resolved(
+    text: str, source: str, *, speed: float | None, policy: str | None, replaced: Mapping[str, Any]
+) -> Datacenter:
+    """Return the datacenter in ``text``, at ``speed`` if given.
+
+    Its other values are fixed, except that an experiment can do without clients other than those of
+    services. Raises ``DatacenterFileError``.
+    """
+    from cluster.files.datacenter_json import from_json  # few files need it, and it imports much
+
+    changes = {key: value for key, value in replaced.items() if (key, value) != ("clients", [])}
+    if policy is not None:
+        changes["policy"] = policy
+    if changes:
+        raise DatacenterFileError(
+            f"{key}: {source} is the state of a datacenter, which cannot be changed; leave the key "
+            "out"
+            for key in changes
+        )
+    try:
+        datacenter = from_json(json.loads(text)["resolved"])
+    except (ValueError, InvalidInput) as error:
+        raise DatacenterFileError([f"{source} is damaged: {error}"]) from None
+    if "clients" in replaced:
+        clients = with_service_clients((), datacenter.services)
+        datacenter = replace(datacenter, clients=clients)
+    return datacenter if speed is None else replace(datacenter, speed=speed)

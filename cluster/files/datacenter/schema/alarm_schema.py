@@ -1,0 +1,30 @@
+"""Schema of the receivers of alarms."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Annotated, Literal
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import After, Before
+from cluster.files.datacenter.schema.values import listed, lower
+from fusion.availability.alarm_rules.receivers import syslog_address, web_address
+
+
+def _accepted_by(parse: Callable[[str], object]) -> After:
+    """Return a check that ``parse`` accepts a text, which is kept as it is."""
+
+    def check(text: str) -> str:
+        parse(text)
+        return text
+
+    return After(check)
+
+
+Level = Annotated[Literal["critical", "major", "minor", "warning"], Before(lower)]
+
+
+class AlarmReceivers(Entry):
+    webhooks: Annotated[list[Annotated[str, _accepted_by(web_address)]], Before(listed)] = []
+    syslog: Annotated[list[Annotated[str, _accepted_by(syslog_address)]], Before(listed)] = []
+    levels: Annotated[list[Level], Before(listed)] = []

@@ -1,0 +1,22 @@
+"""Schema of fault-tolerant pairs."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import Before
+from cluster.files.datacenter.schema.values import Duration, switch
+from fusion.availability.fault_tolerance.settings import PairSettings
+
+_DEFAULT = PairSettings()
+
+
+class FaultTolerance(Entry):
+    interval: Duration = _DEFAULT.interval_s
+    timeout: Duration = _DEFAULT.timeout_s
+
+
+FaultToleranceOrSwitch = Annotated[
+    FaultTolerance | None, Before(switch("setting", "{interval: 50ms, timeout: 500ms}"))
+]

@@ -1,0 +1,17 @@
+"""Values of automatic scaling in the datacenter file."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+from cluster.files.datacenter.schema.readers import Before, Parsed
+from cluster.files.datacenter.schema.values import lower
+from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
+
+
+def _bounds(value: object) -> ScaleBounds | None:
+    return None if value is None else parse_bounds(value)
+
+
+Guest = Annotated[Literal["linux", "windows", "other"], Before(lower)]
+AutoScale = Annotated[ScaleBounds | None, Parsed(_bounds)]

@@ -1,0 +1,54 @@
+"""Schema of memory overcommitment and of memory reservations."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Annotated
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
+from cluster.files.datacenter.schema.values import Number, percent, switch
+from fusion.base import plausible
+from fusion.errors import InvalidInput
+from fusion.spec import DEFAULT_MEMORY_RATIO, MOST_MEMORY_RATIO
+from fusion.units import decimal_comma, parse_share
+
+
+@dataclass(frozen=True, slots=True)
+class Reservation:
+    """Reserved memory, as a size or as a share."""
+
+    size_bytes: int = 0
+    share: float = 0.0
+
+    def of(self, memory_bytes: int) -> int:
+        """Return what a VM with ``memory_bytes`` reserves."""
+        return self.size_bytes or round(self.share * memory_bytes)
+
+
+def _reservation(value: object) -> Reservation:
+    try:
+        if isinstance(value, str) and "%" in value:
+            return Reservation(share=parse_share(value))
+        return Reservation(size_bytes=int(plausible.GUEST_MEMORY.parsed(value)))
+    except InvalidInput as error:
+        if decimal_comma(value) or "; did you mean" in str(error):
+            raise
+        problem, _, _ = str(error).partition(";")
+        raise InvalidInput(f"{problem}; write for example 3GiB or 100%") from None
+
+
+def _ratio(value: object) -> object:
+    """Return the number in ``150%``; other values are returned as they are."""
+    if isinstance(value, str) and value.strip().endswith("%"):
+        found = percent(value)
+        return found / 100.0 if isinstance(found, int | float) else value
+    return value
+
+
+class MemoryOvercommit(Entry):
+    ratio: Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio)] = DEFAULT_MEMORY_RATIO
+
+
+OvercommitOrSwitch = Annotated[MemoryOvercommit | None, Before(switch("setting", "{ratio: 1.5}"))]
+MemoryReservation = Annotated[Reservation, Parsed(_reservation)]

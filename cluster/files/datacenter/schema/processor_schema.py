@@ -1,0 +1,38 @@
+"""Schema of the processors of hosts beside their number and speed."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import After, Before, Limits
+from cluster.files.datacenter.schema.values import (
+    Duration,
+    Proportion,
+    Whole,
+    switch,
+)
+from fusion.errors import InvalidInput
+from fusion.hosts.compute import spec
+from fusion.units import format_duration
+
+
+def _time_slice(duration_s: float) -> float:
+    if not spec.LEAST_RUN_S <= duration_s <= spec.LONGEST_SLICE_S:
+        raise InvalidInput(f"{format_duration(duration_s)} is no time slice; write 1ms to 1s")
+    return duration_s
+
+
+class Scheduler(Entry):
+    time_slice: Annotated[Duration, After(_time_slice)] = spec.TIME_SLICE_S
+    cache_loss: Proportion = spec.CACHE_LOSS
+
+
+SchedulerOrSwitch = Annotated[Scheduler | None, Before(switch("scheduler", "{time_slice: 30ms}"))]
+NestedPagingCost = Proportion
+ThreadsPerCore = Annotated[Whole, Limits(1, 2)]
+
+
+def scheduler(written: Scheduler | None) -> spec.Scheduler | None:
+    """Return the specification of a scheduler."""
+    return None if written is None else spec.Scheduler(written.time_slice, written.cache_loss)

@@ -1,0 +1,151 @@
+"""Types of single values and mappings in a datacenter file."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Annotated
+
+from cluster.files.datacenter.schema.mistakes import shown
+from cluster.files.datacenter.schema.readers import After, Before, Limits, Parsed
+from fusion.base import plausible
+from fusion.errors import InvalidInput
+from fusion.spec import LEAST_STEP_S
+from fusion.units import (
+    decimal_comma,
+    parse_duration,
+    parse_rate,
+    parse_share,
+    parse_size,
+)
+
+MAX_COUNT = 100_000
+MAX_NAME_LENGTH = 63
+
+NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*", re.ASCII)
+_WHOLE = re.compile(r"[-+]?[0-9]{1,30}", re.ASCII)
+_FRACTION = re.compile(r"[-+]?(?:[0-9]{1,30}\.[0-9]{0,30}|\.[0-9]{1,30})", re.ASCII)
+_PATTERN = re.compile(r"[A-Za-z0-9_.-]*\{(?::0?[0-9]{0,2}d?)?\}[A-Za-z0-9_.-]*", re.ASCII)
+
+
+def quantity(
+    parse: Callable[[object], float], *, positive: bool = False
+) -> Callable[[object], float]:
+    def validate(value: object) -> float:
+        amount = parse(value)
+        if positive and amount <= 0:
+            raise InvalidInput(f"{value!r} is too small; it must be above 0")
+        return amount
+
+    return validate
+
+
+def _name(value: str) -> str:
+    if len(value) > MAX_NAME_LENGTH:
+        raise InvalidInput(
+            f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}"
+        )
+    if not NAME.fullmatch(value):
+        hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$") else ""
+        raise InvalidInput(
+            f"{value!r} is not a name; use letters, digits, - _ . and start with a letter or digit"
+            f"{hint}"
+        )
+    return value
+
+
+def _pattern(value: str) -> str:
+    if "{" not in value and "}" not in value:
+        return _name(value)
+    if not _PATTERN.fullmatch(value):
+        raise InvalidInput(
+            f"{value!r} is not a pattern of names; write one {{}} or {{:02d}} for the number, "
+            "for example web-{:02d}"
+        )
+    _name(value.format(1))
+    return value
+
+
+def number(value: object) -> object:
+    """Return the number in a quoted ``value``, and any other value unchanged.
+
+    Raises ``InvalidInput`` for a decimal comma.
+    """
+    text = value.strip() if isinstance(value, str) else ""
+    if _WHOLE.fullmatch(text):
+        return int(text)
+    if _FRACTION.fullmatch(text):
+        return float(text)
+    if comma := decimal_comma(text):
+        raise InvalidInput(comma)
+    return value
+
+
+def percent(value: object) -> object:
+    """Return the number in ``40%``; other values are treated as by ``number``."""
+    return number(value.strip().removesuffix("%") if isinstance(value, str) else value)
+
+
+def _step(duration_s: float) -> float:
+    if duration_s < LEAST_STEP_S:
+        raise InvalidInput(f"{duration_s:g} s is too short for a step of a load; write 1ms or more")
+    return duration_s
+
+
+def given(value: object) -> object:
+    """Refuse a key without a value, if leaving out the key has a meaning of its own."""
+    if value is None:
+        raise InvalidInput("empty")
+    return value
+
+
+def lower(value: object) -> object:
+    """Return text in lower case, and other values unchanged."""
+    return value.strip().lower() if isinstance(value, str) else value
+
+
+def listed(value: object) -> object:
+    return value if isinstance(value, list) else [value]
+
+
+Name = Annotated[str, After(_name)]
+NamePattern = Annotated[str, After(_pattern)]
+Whole = Annotated[int, Before(number)]
+Number = Annotated[float, Before(number)]
+Count = Annotated[Whole, Limits(1, MAX_COUNT)]
+Percent = Annotated[float, Before(percent), Limits(0, 100)]
+PercentAboveZero = Annotated[float, Before(percent), Limits(above=0, most=100)]
+Size = Annotated[int, Parsed(quantity(parse_size, positive=True))]
+GuestMemory = Annotated[int, Parsed(quantity(plausible.GUEST_MEMORY.parsed, positive=True))]
+HostMemory = Annotated[int, Parsed(quantity(plausible.HOST_MEMORY.parsed, positive=True))]
+MemoryOrZero = Annotated[int, Parsed(quantity(plausible.GUEST_MEMORY.parsed))]
+VolumeSize = Annotated[int, Parsed(quantity(plausible.VOLUME.parsed, positive=True))]
+Capacity = Annotated[int, Parsed(quantity(plausible.DATASTORE.parsed, positive=True))]
+Duration = Annotated[float, Parsed(quantity(parse_duration, positive=True))]
+DurationOrZero = Annotated[float, Parsed(quantity(parse_duration))]
+StepDuration = Annotated[Duration, After(_step)]
+CoreSpeed = Annotated[float, Parsed(quantity(plausible.CORE.parsed, positive=True))]
+CpuLimit = Annotated[float, Parsed(quantity(plausible.CPU_LIMIT.parsed, positive=True))]
+CpuReservation = Annotated[float, Parsed(quantity(plausible.CPU_LIMIT.parsed))]
+Rate = Annotated[float, Parsed(quantity(parse_rate, positive=True))]
+LinkRate = Annotated[float, Parsed(quantity(plausible.LINK.parsed, positive=True))]
+Proportion = Annotated[float, Parsed(quantity(parse_share))]
+ByteRate = Annotated[float, Parsed(quantity(plausible.WRITES.parsed, positive=True))]
+
+
+def switch(noun: str, example: str) -> Callable[[object], object]:
+    """Return a validator of settings that ``true`` switches on with their defaults.
+
+    ``noun`` and ``example`` are for the message that refuses other values.
+    """
+
+    def mapping(value: object) -> object:
+        if value is False or value is None:
+            return None
+        if value is True:
+            return {}
+        if not isinstance(value, dict):
+            raise InvalidInput(f"{shown(value)} is no {noun}; write true, false or {example}")
+        return value
+
+    return mapping

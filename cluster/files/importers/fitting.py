@@ -1,0 +1,149 @@
+"""Adjustments without which the datacenter file of an inventory would be refused."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm, Volume
+from fusion.base.plausible import GUEST_MEMORY
+from fusion.spec import MOST_MEMORY_RATIO
+from fusion.units import format_size
+
+_TIB = 1 << 40
+#: Volumes of one VM that the datacenter file allows.
+_MOST_VOLUMES = 64
+_LEAST_VOLUME_BYTES = 1 << 20
+_LEAST_MEMORY_BYTES = int(GUEST_MEMORY.least)
+
+
+def fit(inventory: Inventory) -> None:
+    """Adjust VMs that fit on no host, and datastores that are too small; remarks name each."""
+    largest: dict[Cluster, Host] = {}
+    rooms: dict[Cluster, set[tuple[int, int]]] = {}
+    for host in inventory.hosts:
+        rooms.setdefault(host.cluster, set()).add((host.all_cores, host.memory_bytes))
+        other = largest.setdefault(host.cluster, host)
+        if (host.all_cores, host.memory_bytes) > (other.all_cores, other.memory_bytes):
+            largest[host.cluster] = host
+    for vm in inventory.vms:
+        if not any(
+            vm.vcpus <= cores and vm.memory_bytes <= memory for cores, memory in rooms[vm.cluster]
+        ):
+            _shrink(vm, largest[vm.cluster])
+        if vm.memory_bytes < _LEAST_MEMORY_BYTES:
+            vm.remarks.append(f"{format_size(vm.memory_bytes)} of memory there")
+            vm.memory_bytes = _LEAST_MEMORY_BYTES
+        _fit_cpu(vm)
+        _fit_volumes(vm)
+    _overcommit(inventory)
+    _fit_datastores(inventory)
+    _assume_places(inventory)
+    unknown = sum(vm.start and vm.percent is None for vm in inventory.vms)
+    if unknown:
+        inventory.assume(
+            "vms", f"running VMs without a workload have the usual load of 10 % ({unknown:,})"
+        )
+
+
+def _assume_places(inventory: Inventory) -> None:
+    """State what a table of racks and arrays would add."""
+    inventory.assume("hosts", "hosts keep nothing for a management domain (dom0)")
+    if not all(host.rack for host in inventory.hosts):
+        inventory.assume("hosts", "hosts without a rack are in one rack; --table can name racks")
+    if not all(datastore.array for datastore in inventory.datastores):
+        inventory.assume(
+            "storage", "datastores without an array are on one array; --table can name arrays"
+        )
+
+
+def _shrink(vm: Vm, host: Host) -> None:
+    """Reduce a VM to the size of ``host``; more than that it could not use at a time."""
+    if vm.vcpus > host.all_cores:
+        vm.remarks.append(f"{vm.vcpus} vCPUs there, more than any host has cores")
+        larger = vm.vcpus / host.all_cores
+        if vm.percent is not None:
+            vm.percent = min(vm.percent * larger, 100.0)
+        if vm.samples is not None:
+            vm.samples = (vm.samples * larger).clip(max=100.0)
+        vm.shares = 0
+        vm.vcpus = host.all_cores
+    if vm.memory_bytes > host.memory_bytes:
+        size = format_size(vm.memory_bytes)
+        vm.remarks.append(f"{size} of memory there, more than any host has")
+        vm.memory_bytes = host.memory_bytes
+
+
+def _overcommit(inventory: Inventory) -> None:
+    """Let the VMs of a cluster have more memory than their hosts where they have it in the export.
+
+    Other programs overcommit memory without being asked.
+    """
+    needed = Counter[Host]()
+    for vm in inventory.vms:
+        if vm.start and vm.host is not None:
+            needed[vm.host] += vm.memory_bytes
+    for host, memory_bytes in needed.items():
+        tenths = -(-10 * memory_bytes // host.memory_bytes)
+        ratio = min(tenths / 10, MOST_MEMORY_RATIO)
+        host.cluster.memory_ratio = max(host.cluster.memory_ratio, ratio)
+    for cluster in inventory.clusters:
+        if cluster.memory_ratio > 1:
+            cluster.remarks.append("running VMs have more memory than a host there")
+
+
+def _fit_cpu(vm: Vm) -> None:
+    """Bring reservation and limit to values that the VM can use."""
+    most_mhz = vm.vcpus * vm.mhz
+    if not 10 <= vm.limit_mhz < most_mhz:
+        vm.limit_mhz = 0
+    vm.reservation_mhz = min(vm.reservation_mhz, vm.limit_mhz or most_mhz)
+    if vm.reservation_mhz < 10:
+        vm.reservation_mhz = 0
+
+
+def _fit_volumes(vm: Vm) -> None:
+    if not vm.volumes:
+        vm.remarks.append("no disk there")
+        vm.volumes = (Volume(_LEAST_VOLUME_BYTES),)
+    if len(vm.volumes) > _MOST_VOLUMES:
+        *kept, last = vm.volumes[:_MOST_VOLUMES]
+        rest = sum(volume.size_bytes for volume in vm.volumes[_MOST_VOLUMES - 1 :])
+        vm.remarks.append(f"{len(vm.volumes)} disks there; the last volume stands for the others")
+        vm.volumes = (*kept, Volume(rest, last.datastore, last.thin))
+
+
+def _fit_datastores(inventory: Inventory) -> None:
+    """Assume missing datastores and capacities, and make volumes thin where they would not fit."""
+    _place_volumes(inventory)
+    sizes, thick = Counter[Datastore | None](), Counter[Datastore | None]()
+    for vm in inventory.vms:
+        for volume in vm.volumes:
+            sizes[volume.datastore] += volume.size_bytes
+            thick[volume.datastore] += 0 if volume.thin else volume.size_bytes
+    full = set()
+    for datastore in inventory.datastores:
+        if not datastore.capacity_bytes:
+            datastore.capacity_bytes = (2 * sizes[datastore] // _TIB + 1) * _TIB
+            datastore.remarks.append("assumed capacity")
+        if thick[datastore] > datastore.capacity_bytes:
+            full.add(datastore)
+            datastore.remarks.append("all volumes thin, since thick ones would not fit")
+    for vm in inventory.vms:
+        if any(volume.datastore in full for volume in vm.volumes):
+            vm.volumes = tuple(
+                Volume(volume.size_bytes, volume.datastore, volume.thin or volume.datastore in full)
+                for volume in vm.volumes
+            )
+
+
+def _place_volumes(inventory: Inventory) -> None:
+    """Put volumes whose datastore is not known on one of their own."""
+    unnamed = Datastore("unnamed")
+    for vm in inventory.vms:
+        if any(volume.datastore is None for volume in vm.volumes):
+            vm.volumes = tuple(
+                Volume(volume.size_bytes, volume.datastore or unnamed, volume.thin)
+                for volume in vm.volumes
+            )
+            unnamed.remarks = ["assumed, for volumes whose datastore is not in the export"]
+    inventory.datastores += [unnamed] if unnamed.remarks else []

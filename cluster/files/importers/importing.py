@@ -1,0 +1,98 @@
+"""Import of an export of any known kind."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from cluster.files.datacenter.reading.text import read_text
+from cluster.files.importers.fitting import fit
+from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.loads.files import LoadFiles
+from cluster.files.importers.loads.joined import Joined
+from cluster.files.importers.names import rename
+from cluster.files.importers.places import apply_places
+from cluster.files.importers.proxmox import COMMAND, read_resources
+from cluster.files.importers.rvtools.reader import (
+    TABLE_OF_LOADS,
+    is_sheet,
+    read_folder,
+    read_rvtools,
+)
+from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, is_workbook
+from cluster.files.importers.totals import totals
+from cluster.files.importers.writer import datacenter_text
+from fusion.errors import InvalidInput
+
+#: Beginnings of JSON, after a byte-order mark.
+_JSON = ("[", "{")
+
+
+@dataclass(frozen=True, slots=True)
+class Imported:
+    """Datacenter file with the inventory that it describes.
+
+    ``renamed`` has the new names by the old ones, for each key of the file, and ``exported`` the
+    totals of the export, which differ where VMs had to be made smaller. ``joined`` tells which VMs
+    got measured loads.
+    """
+
+    text: str
+    inventory: Inventory
+    renamed: dict[str, dict[str, str]]
+    exported: dict[str, int]
+    joined: Joined | None = None
+
+
+def import_export(
+    source: Path,
+    tables: Sequence[Path] = (),
+    encoding: str | None = None,
+    loads: LoadFiles | None = None,
+) -> Imported:
+    """Return the datacenter file for the export at ``source``, with the places in ``tables`` and
+    the measured ``loads``.
+
+    Raises ``InvalidInput`` if it is of no known kind, or has values that cannot be read.
+    """
+    path = source
+    try:
+        inventory = _inventory(source, encoding)
+        for path in tables:
+            apply_places(path, inventory, encoding)
+    except OSError as error:
+        raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
+    exported = totals(inventory)
+    joined = None if loads is None else loads.join(inventory)
+    fit(inventory)
+    renamed = rename(inventory)
+    if loads is not None:
+        loads.name_traces(inventory)
+    return Imported(datacenter_text(inventory), inventory, renamed, exported, joined)
+
+
+def _inventory(source: Path, encoding: str | None) -> Inventory:
+    if source.is_dir():
+        return read_folder(source, encoding)
+    with source.open("rb") as file:
+        beginning = file.read(4)
+    if is_workbook(beginning):
+        return read_rvtools(source)
+    if is_sheet(source.name):
+        raise InvalidInput(
+            f"{source} is one sheet of several; name the folder with all CSV files of the export"
+        )
+    try:
+        text = read_text(source, MAX_FILE_BYTES)
+    except InvalidInput as error:
+        raise InvalidInput(f"{source} {error}") from None
+    if text.lstrip().startswith(_JSON):
+        return read_resources(text, source.name)
+    first = next((line.strip() for line in text.splitlines() if line.strip()), "")
+    begins = f"it begins with {first[:60]!r}" if first else "it is empty"
+    raise InvalidInput(
+        f"{source} is no export that can be imported, and no trace of a known form: {begins}; "
+        f"{TABLE_OF_LOADS}, and inventories are workbooks or folders of RVTools, or the output "
+        f"of: {COMMAND}"
+    )

@@ -1,0 +1,184 @@
+"""Hosts, VMs and datastores of an export, independent of the program that wrote it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from fusion.units import format_count
+
+if TYPE_CHECKING:
+    from cluster.files.traces.trace_set import Samples
+
+#: Speed of cores where an export does not have it.
+ASSUMED_MHZ = 2500
+
+#: Place of assumptions on loads, in the section of VMs. Measured loads can replace them.
+ASSUMED_LOADS = "loads"
+
+#: Missing hosts in a sentence.
+_MOST_NAMES = 3
+
+
+@dataclass(slots=True, eq=False)
+class Cluster:
+    """Cluster with the settings that exports have.
+
+    Here as below, ``group`` tells entries of equal names apart, and ``remarks`` follow the line of
+    an entry in the file.
+    """
+
+    name: str
+    group: str = ""
+    ha: bool = True
+    drs: str = "off"  # off, manual or automatic
+    power_management: str = "off"
+    stops_isolated_vms: bool = False
+    baseline: str = ""
+    memory_ratio: float = 1.0  # memory of VMs for each byte of a host, if they may have more
+    rules: list[Rule] = field(default_factory=list)
+    remarks: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, eq=False)
+class Rule:
+    """Rule for VMs that share a host, or avoid it."""
+
+    name: str
+    together: bool
+    vms: list[Vm]
+
+
+@dataclass(slots=True, eq=False)
+class Host:
+    name: str
+    cluster: Cluster
+    sockets: int
+    cores: int  # of each socket
+    mhz: int
+    memory_bytes: int
+    rack: str = ""
+    generation: str = ""
+    power_class: str = ""  # class of its processors, from which its power follows
+    start: bool = True
+    group: str = ""
+    remarks: list[str] = field(default_factory=list)
+
+    @property
+    def all_cores(self) -> int:
+        return self.sockets * self.cores
+
+
+@dataclass(slots=True, eq=False)
+class Datastore:
+    """Datastore. Without a capacity, one is assumed."""
+
+    name: str
+    capacity_bytes: int = 0
+    array: str = ""
+    group: str = ""
+    remarks: list[str] = field(default_factory=list)
+
+
+@dataclass(frozen=True, slots=True)
+class Volume:
+    size_bytes: int
+    datastore: Datastore | None = None
+    thin: bool = True
+
+
+@dataclass(slots=True, eq=False)
+class Vm:
+    """VM with its host there, if that is known. ``percent`` is its load, None if that is not.
+
+    ``assumes_load`` is set where it follows from the load of hosts, and ``missing_host`` where the
+    export has a VM without its host. ``identity`` is that of the program that runs it, and
+    ``guest_name`` the name that its guest has in the network.
+
+    ``samples`` are measured loads in per cent, one for each interval of the inventory's loads, and
+    ``trace`` is the file that has them.
+    """
+
+    name: str
+    cluster: Cluster
+    host: Host | None
+    vcpus: int
+    mhz: int
+    memory_bytes: int
+    start: bool
+    percent: float | None = None
+    assumes_load: bool = False
+    missing_host: str = ""
+    identity: str = ""
+    guest_name: str = ""
+    samples: Samples | None = None
+    trace: str = ""
+    volumes: tuple[Volume, ...] = ()
+    networks: tuple[str, ...] = ()
+    ha: bool = True
+    priority: str = "medium"
+    limit_mhz: int = 0
+    reservation_mhz: int = 0
+    shares: int = 0
+    group: str = ""
+    remarks: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, eq=False)
+class Skipped:
+    """Rows of a sheet that are left out for one reason; in other exports, numbers of entries."""
+
+    reason: str
+    source: str
+    noun: str
+    rows: list[int] = field(default_factory=list)
+
+
+@dataclass(slots=True, eq=False)
+class Inventory:
+    """Content of an export.
+
+    ``assumptions`` are sentences on what it lacks, by the key of the file to which they apply.
+    Measured loads begin at ``loads_from``, a date, and have a sample each ``loads_interval_s``.
+    """
+
+    name: str
+    source: str
+    clusters: list[Cluster] = field(default_factory=list)
+    hosts: list[Host] = field(default_factory=list)
+    vms: list[Vm] = field(default_factory=list)
+    datastores: list[Datastore] = field(default_factory=list)
+    skipped: dict[str, Skipped] = field(default_factory=dict)
+    assumptions: dict[str, str] = field(default_factory=dict)
+    loads_from: str = ""
+    loads_interval_s: float = 0.0
+
+    def skip(self, reason: str, source: str, row: int, noun: str = "rows") -> None:
+        """Record a row that is left out."""
+        self.skipped.setdefault(reason, Skipped(reason, source, noun)).rows.append(row)
+
+    def assume(self, key: str, sentence: str) -> None:
+        """Record an assumption on the values below ``key``, once."""
+        self.assumptions[sentence] = key
+
+    def state_power(self) -> None:
+        """State how many hosts have a power that follows from their processors."""
+        known = sum(bool(host.power_class) for host in self.hosts)
+        if known:
+            self.assume(
+                "hosts",
+                f"the power of {known:,} of {format_count(len(self.hosts), 'host')} is that of "
+                "servers with such processors; write the watts of yours if you have measured them",
+            )
+
+    def state_missing_hosts(self, remedy: str) -> None:
+        """State how many VMs run on hosts that the export does not have."""
+        without = [vm for vm in self.vms if vm.missing_host]
+        names = list(dict.fromkeys(vm.missing_host for vm in without))
+        if names:
+            more = f" and {len(names) - _MOST_NAMES} more" if len(names) > _MOST_NAMES else ""
+            self.assume(
+                "vms",
+                f"{len(without):,} of {format_count(len(self.vms), 'VM')} have no first host, as "
+                f"theirs are not in the export ({', '.join(names[:_MOST_NAMES])}{more}); {remedy}",
+            )

@@ -1,0 +1,54 @@
+"""Loads whose cells name their unit: ``500 MHz``, ``12,5 %``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+from cluster.files.importers.loads.metrics import Unit, unit_of
+from cluster.files.importers.loads.readings import Load
+from cluster.files.traces import tables
+from cluster.files.traces.grouping import GroupedNumbers
+from fusion.errors import InvalidInput
+
+_PLAIN = re.compile(r"[0-9]+\.[0-9]+", re.ASCII)
+_WITH_UNIT = re.compile(r"(.*[0-9][.,]?)\s*(%|[a-z]{3,8})", re.IGNORECASE | re.ASCII)
+
+
+class LoadCells:
+    """Reader of the loads in ``columns`` of one kind."""
+
+    def __init__(self, path: Path, source: str, header: tables.Header, *columns: int) -> None:
+        self._numbers = GroupedNumbers(path, source, header, *columns, bare=_bare)
+        self._source, self._header = source, header
+        self._has_points = header.delimiter == ","  # programs write 71.250 there
+
+    def of(self, row: Sequence[str], line: int, column: int, unit: Unit | None) -> Load:
+        """Return the load in a cell, in ``unit`` if that is known, or else in its own one.
+
+        Raises ``InvalidInput`` with its place.
+        """
+        cell = row[column] if column < len(row) else ""
+        if cell.isdecimal() or (self._has_points and _PLAIN.fullmatch(cell)):
+            return Load(float(cell), unit)
+        amount = self._numbers.of(row, line, column)
+        found = _WITH_UNIT.fullmatch(cell.strip())
+        own = unit_of(found[2]) if found else None
+        if own is None or own == unit:
+            return Load(amount, unit)
+        if unit is None:
+            return Load(amount, own)
+        if own.kind is not unit.kind:
+            place = tables.place_of(self._source, line, self._header, column)
+            raise InvalidInput(
+                f"{place}: {cell.strip()[:40]!r} has another unit than its column or the cells "
+                "above; write all loads in one"
+            )
+        return Load(amount * own.factor / unit.factor, unit)
+
+
+def _bare(cell: str) -> str:
+    """Return a cell without the unit that it names."""
+    found = _WITH_UNIT.fullmatch(cell.strip())
+    return found[1] if found and unit_of(found[2]) else cell.strip()

@@ -1,0 +1,134 @@
+"""Files of measured loads: exports that are read, and traces that are written."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import numpy as np
+
+from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.loads.joined import Joined
+from cluster.files.importers.loads.joining import join_loads
+from cluster.files.importers.loads.json_series import JSON, read_json
+from cluster.files.importers.loads.metrics import unit_named
+from cluster.files.importers.loads.readings import Measured
+from cluster.files.importers.loads.table_form import form_of
+from cluster.files.importers.loads.tables import read_table
+from cluster.files.importers.loads.workbooks import read_workbook
+from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, is_workbook
+from cluster.files.output_files import reported, title_of, write_new_files
+from cluster.files.traces import plain_csv, tables
+from cluster.files.traces.formats import trace_files
+from cluster.files.traces.trace_set import DIGITS
+from fusion.errors import InvalidInput, Refused
+
+#: Characters at the beginning of a file that show whether it is JSON.
+_BEGINNING = 1000
+
+#: Load that is no share of a VM.
+_MOST_PERCENT = 100.0
+
+
+@dataclass(frozen=True, slots=True)
+class LoadFiles:
+    """Exports of loads for an inventory, whose traces are written to ``folder``.
+
+    ``unit`` is that of loads without one, as the user wrote it.
+    """
+
+    paths: Sequence[Path]
+    folder: Path
+    unit: str | None = None
+
+    def join(self, inventory: Inventory) -> Joined:
+        """Give the VMs of ``inventory`` these loads. Raises ``InvalidInput``."""
+        unit = None if self.unit is None else unit_named(self.unit)
+        exports = []
+        for path in self.paths:
+            try:
+                exports.append(read_loads(path))
+            except OSError as error:
+                raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
+        return join_loads(inventory, exports, unit)
+
+    def name_traces(self, inventory: Inventory) -> None:
+        """Give each VM with a load the name of its trace, by that of the VM."""
+        taken: set[str] = set()
+        for vm in inventory.vms:
+            if vm.samples is None:
+                continue
+            name = vm.name
+            while name.casefold() in taken:  # some file systems ignore the letter case
+                name += "~"
+            taken.add(name.casefold())
+            vm.trace = f"{self.folder.name}/{name}.txt"
+
+    def traces(self, inventory: Inventory) -> Iterator[tuple[Path, str]]:
+        """Yield the file of each trace with its text."""
+        for vm in inventory.vms:
+            if vm.samples is not None:
+                percent = np.round(vm.samples.astype(np.float64), DIGITS).tolist()
+                yield self.folder.parent / vm.trace, "\n".join(map(repr, percent)) + "\n"
+
+
+def write_traces(traces: Iterable[tuple[Path, str]], *, force: bool) -> None:
+    """Write traces to their folder. Raises ``Refused`` if it exists, unless ``force``."""
+    texts = list(traces)
+    if not texts:
+        return
+    folder = texts[0][0].parent
+    with reported(folder):
+        if folder.exists() and not force:
+            raise Refused(
+                f"{title_of(folder)} exists already; name another datacenter file, or replace both "
+                "with --force"
+            )
+        folder.mkdir(exist_ok=True)
+    write_new_files(texts)
+
+
+def read_loads(path: Path, source: str | None = None) -> Measured:
+    """Return the loads in the export at ``path``, or in all files of a folder.
+
+    Raises ``InvalidInput``, and ``OSError`` if it cannot be read.
+    """
+    source = path.name if source is None else source
+    if path.is_dir():
+        return _read_folder(path)
+    if path.stat().st_size > MAX_FILE_BYTES:
+        raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
+    if tables.is_empty(path):
+        raise InvalidInput(f"{path} is empty; export the loads again")
+    with path.open("rb") as file:
+        beginning = file.read(4)
+    if is_workbook(beginning):
+        return read_workbook(path, source)
+    with tables.open_text(path) as text:
+        is_json = text.read(_BEGINNING).lstrip().startswith(JSON)
+    return read_json(path, source) if is_json else read_table(path, source)
+
+
+def _read_folder(folder: Path) -> Measured:
+    files = trace_files(folder)
+    if not files:
+        raise InvalidInput(f"{folder} has no files with loads")
+    found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/")) for file in files]
+    return Measured(
+        [series for each in found for series in each.series],
+        [summary for each in found for summary in each.summaries],
+    )
+
+
+def are_loads_alone(path: Path) -> bool:
+    """Return whether ``path`` has loads in a form or a unit that traces do not have."""
+    try:
+        found = read_loads(path)
+    except (InvalidInput, OSError):
+        return False
+    if found.summaries or path.is_dir() or tables.find_header(path, plain_csv.recognises) is None:
+        return True
+    form = form_of(path)
+    highest = max((max(each.loads, default=0.0) for each in found.series), default=0.0)
+    return form is None or form.metric is not None or highest > _MOST_PERCENT

@@ -1,0 +1,208 @@
+"""Join of measured loads with the VMs of an inventory."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+import numpy as np
+
+from cluster.files.importers.inventory import ASSUMED_LOADS, Inventory, Vm
+from cluster.files.importers.loads.joined import Joined, shortened
+from cluster.files.importers.loads.matching import VmFinder, has_lost_letters
+from cluster.files.importers.loads.metrics import Unit
+from cluster.files.importers.loads.readings import Measured, Readings, Summary
+from cluster.files.importers.loads.timeline import Timeline, timeline_of
+from cluster.files.importers.loads.unknown_units import units_of
+from cluster.files.traces.quantities import CORES, PERCENT
+from cluster.files.traces.trace_set import CLIPPED, FILLED, Samples
+from fusion.arrays import Floats
+from fusion.errors import InvalidInput
+from fusion.units import format_count, format_duration
+
+#: Share of instants with different loads up to which these are readings of one VM.
+_FEW_APART = 0.05
+
+#: Interval up to which means show the peaks that matter to sizes.
+_LONGEST_S = 3600.0
+
+#: Reason for which VMs get no load, with its remedy.
+_SEVERAL = "several different loads at one time, so export Instance, or name VMs apart"
+
+_UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
+
+#: Half hours in a day, for loads without times.
+_HALF_HOUR_S, _HALF_HOURS = 1800.0, 48
+
+
+def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | None) -> Joined:
+    """Give the VMs of ``inventory`` the loads in ``exports``.
+
+    ``unit`` is that of loads whose export does not tell it. Raises ``InvalidInput`` if it is
+    needed, or if no load is one of these VMs.
+    """
+    joined = Joined()
+    series: dict[Vm, list[Readings]] = {}
+    summaries: dict[Vm, list[tuple[float, float]]] = {}  # means and peaks in per cent
+    for export in exports:
+        both: list[Readings | Summary] = [*export.series, *export.summaries]
+        finder = VmFinder(inventory.vms, {(each.name, each.identity) for each in both})
+        units = units_of(both, unit, joined.notes)
+        for readings in export.series:
+            vm = _only(finder, readings, joined)
+            if vm is not None:
+                unit_of_one = readings.metric.unit or units.get(readings.source)
+                readings.metric = readings.metric._replace(unit=unit_of_one)
+                series.setdefault(vm, []).append(readings)
+        for summary in export.summaries:
+            vm = _only(finder, summary, joined)
+            if vm is not None:
+                one = units.get(summary.source)
+                summaries.setdefault(vm, []).append(_percent(vm, summary, one))
+    joined.left_out = {why: list(dict.fromkeys(names)) for why, names in joined.left_out.items()}
+    timed = {vm: _readings(vm, found) for vm, found in series.items()}
+    for vm in [vm for vm, (at_s, _, apart) in timed.items() if apart or not len(at_s)]:
+        reason = _SEVERAL if timed[vm][2] else "no readings"
+        if vm.start or timed[vm][2]:
+            joined.leave_out(reason, vm.name)
+        del timed[vm]
+    _check_sizes([float(loads.mean()) for _, loads, _ in timed.values()])
+    timeline = timeline_of([at_s for at_s, _, _ in timed.values()])
+    for vm, (at_s, loads, _) in timed.items():
+        _set(vm, timeline, at_s, loads, joined)
+    _set_summaries(
+        {vm: found for vm, found in summaries.items() if vm.samples is None}, timeline, joined
+    )
+    if not joined.vms:
+        raise InvalidInput(f"--loads: no VM gets a load: {'; '.join(joined.reasons())}")
+    _state(inventory, timeline, joined)
+    return joined
+
+
+def _only(finder: VmFinder, load: Readings | Summary, joined: Joined) -> Vm | None:
+    """Return the VM that a load belongs to, None if it is not certain."""
+    found = finder.find(load.name, load.identity)
+    if len(found) == 1:
+        if has_lost_letters(load.name):
+            joined.guessed[load.name] = found[0].name
+        return found[0]
+    reason = "a name that several VMs have" if found else "no VM of that name"
+    joined.leave_out(reason, load.name or load.identity)
+    return None
+
+
+def _readings(vm: Vm, series: Sequence[Readings]) -> tuple[Floats, Floats, bool]:
+    """Return the instants and loads in per cent of a VM, in the order of time, and whether several
+    loads exclude each other.
+
+    Of several metrics, the preferred one counts for the time that it covers. A VM that moved has a
+    series for each host.
+    """
+    at_s, loads = np.zeros(0), np.zeros(0)
+    for rank in sorted({each.metric.rank for each in series}):
+        same_rank = [each for each in series if each.metric.rank == rank]
+        times = np.concatenate([np.array(each.at_s) for each in same_rank])
+        values = np.concatenate(
+            [np.array(each.loads) * _percent_of_one(vm, each.metric.unit) for each in same_rank]
+        )
+        used = ~np.isnan(values)
+        if len(at_s):
+            used &= (times < at_s.min()) | (times > at_s.max())
+        at_s, loads = np.append(at_s, times[used]), np.append(loads, values[used])
+    order = np.argsort(at_s, kind="stable")
+    at_s, loads = at_s[order], loads[order]
+    same = np.diff(at_s) == 0
+    apart = same & ~np.isclose(np.diff(loads), 0, atol=0.01)
+    return at_s, loads, bool(apart.sum() > _FEW_APART * len(at_s))
+
+
+def _percent_of_one(vm: Vm, unit: Unit | None) -> float:
+    """Return the load in per cent that one of ``unit`` is for ``vm``."""
+    unit = unit or Unit(PERCENT)
+    if unit.kind is PERCENT:
+        return unit.factor
+    return 100 * unit.factor / (vm.vcpus * (1 if unit.kind is CORES else vm.mhz))
+
+
+def _check_sizes(means: Sequence[float]) -> None:
+    """Raise ``InvalidInput`` if VMs have far more load than processors, by a wrong unit."""
+    if means and np.median(means) > 100:
+        raise InvalidInput(
+            f"--loads: VMs have {np.median(means):,.0f} % of their vCPUs as load; correct the unit "
+            "in the name of the column, or --load-unit"
+        )
+
+
+def _set(vm: Vm, timeline: Timeline, at_s: Floats, loads: Floats, joined: Joined) -> None:
+    samples, missing = timeline.samples(at_s, loads)
+    if samples is None:
+        joined.leave_out("readings on other days than the rest only", vm.name)
+        return
+    joined.count(FILLED, missing)
+    joined.count(CLIPPED, int((samples > 100.0005).sum()))
+    _give(vm, samples, joined)
+
+
+def _percent(vm: Vm, summary: Summary, unit: Unit | None) -> tuple[float, float]:
+    """Return the mean and the peak of ``vm`` in per cent; without a peak, the mean twice."""
+    both = summary.mean, summary.peak or summary.mean
+    mean, peak = (each.amount * _percent_of_one(vm, each.unit or unit) for each in both)
+    return mean, max(mean, peak)
+
+
+def _set_summaries(
+    summaries: Mapping[Vm, Sequence[tuple[float, float]]], timeline: Timeline, joined: Joined
+) -> None:
+    """Give VMs without times a day in which their peaks coincide, and their means are kept."""
+    if summaries and not timeline.count:
+        timeline.interval_s, timeline.count = _HALF_HOUR_S, _HALF_HOURS
+    _check_sizes([mean for found in summaries.values() for mean, _ in found])
+    peaks = 0
+    for vm, found in summaries.items():
+        mean, peak = found[0]
+        if any(each != found[0] for each in found):
+            joined.leave_out(_UNTIMED, vm.name)
+            continue
+        rest = max((mean * timeline.count - peak) / max(timeline.count - 1, 1), 0.0)
+        samples = np.full(timeline.count, rest, dtype=np.float32)
+        samples[0] = peak
+        peaks += peak > mean
+        _give(vm, samples, joined)
+    if peaks:
+        joined.notes.append(
+            f"{format_count(peaks, 'VM')} with a mean and a peak, and no times: all peaks are "
+            f"taken to coincide, for {format_duration(timeline.interval_s)}"
+        )
+    if summaries and not peaks:
+        joined.notes.append("loads without times and peaks are constant")
+
+
+def _give(vm: Vm, samples: Samples, joined: Joined) -> None:
+    vm.samples = samples.clip(0, 100)
+    vm.percent, vm.assumes_load = float(vm.samples.mean()), False
+    joined.vms += 1
+
+
+def _state(inventory: Inventory, timeline: Timeline, joined: Joined) -> None:
+    """State what is assumed for VMs without a load."""
+    inventory.loads_interval_s = timeline.interval_s
+    inventory.loads_from = timeline.begin
+    lasts = format_duration(timeline.count * timeline.interval_s)
+    begin = f" from {timeline.begin}" if timeline.begin else ""
+    joined.period = f", {lasts}{begin}, one each {format_duration(timeline.interval_s)}"
+    if timeline.interval_s > _LONGEST_S:
+        joined.notes.append(
+            f"means of {format_duration(timeline.interval_s)} hide shorter peaks; export shorter "
+            "intervals if sizes matter"
+        )
+    if not any(vm.start and vm.assumes_load for vm in inventory.vms):
+        places = inventory.assumptions
+        inventory.assumptions = {text: at for text, at in places.items() if at != ASSUMED_LOADS}
+    joined.without = [vm.name for vm in inventory.vms if vm.start and vm.samples is None]
+    if joined.without:
+        one = len(joined.without) == 1
+        vms = "1 running VM" if one else f"{len(joined.without):,} running VMs"
+        inventory.assume(
+            "vms",
+            f"{vms} without a measured load keep{'s' * one} that of the inventory "
+            f"({shortened(joined.without)})",
+        )

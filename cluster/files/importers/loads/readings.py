@@ -1,0 +1,66 @@
+"""Measured loads in the form that all exports are converted to."""
+
+from __future__ import annotations
+
+import math
+from array import array
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from cluster.files.importers.loads.metrics import Metric, Unit
+
+
+@dataclass(slots=True)
+class Readings:
+    """Series of readings of one VM, in any order. A missing one is NaN or not there.
+
+    ``identity`` is that of the VM in the program that runs it, where the export has it.
+    """
+
+    source: str
+    name: str
+    identity: str
+    metric: Metric
+    at_s: array[float] = field(default_factory=lambda: array("d"))
+    loads: array[float] = field(default_factory=lambda: array("d"))
+
+    @property
+    def amounts_without_unit(self) -> Sequence[float]:
+        """Lowest and highest load, if nothing tells their unit."""
+        known = [] if self.metric.unit else [each for each in self.loads if not math.isnan(each)]
+        return (min(known), max(known)) if known else ()
+
+
+class Load(NamedTuple):
+    """Load in a unit, which is ``None`` where nothing tells it."""
+
+    amount: float
+    unit: Unit | None
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """Mean and highest load of one VM, from an export without times.
+
+    Without a ``peak``, only the mean is known.
+    """
+
+    source: str
+    name: str
+    identity: str
+    mean: Load
+    peak: Load | None
+
+    @property
+    def amounts_without_unit(self) -> Sequence[float]:
+        """Loads whose unit nothing tells."""
+        return [each.amount for each in (self.mean, self.peak) if each and each.unit is None]
+
+
+@dataclass(frozen=True, slots=True)
+class Measured:
+    """Content of one export."""
+
+    series: Sequence[Readings] = ()
+    summaries: Sequence[Summary] = ()

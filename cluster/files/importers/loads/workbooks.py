@@ -1,0 +1,49 @@
+"""Reader of measured loads in workbooks: of Live Optics, and tables that were saved as such."""
+
+from __future__ import annotations
+
+import csv
+import tempfile
+from pathlib import Path
+
+from cluster.files.importers.loads.readings import Measured
+from cluster.files.importers.loads.summaries import summaries_in
+from cluster.files.importers.loads.table_form import form_of
+from cluster.files.importers.loads.tables import read_table
+from cluster.files.importers.tables import cells
+from cluster.files.importers.tables.table import Sheet, plain
+from cluster.files.importers.tables.workbook import Workbook
+from fusion.errors import InvalidInput
+
+#: Sheet with the means and peaks of VMs.
+_LIVE_OPTICS = "vmperformance"
+
+
+def read_workbook(path: Path, source: str) -> Measured:
+    """Return the loads in the workbook at ``path``, which the user calls ``source``.
+
+    Raises ``InvalidInput`` if no sheet has any.
+    """
+    workbook = Workbook(path)
+    if "vinfo" in map(plain, workbook.names):
+        raise InvalidInput(
+            f"{source} is an inventory and has no loads by time; name it first, and files with "
+            "loads after --loads"
+        )
+    # Other sheets of Live Optics have numbers of processors.
+    names = [name for name in workbook.names if plain(name) == _LIVE_OPTICS] or workbook.names
+    for sheet in workbook.sheets(names):
+        with tempfile.TemporaryDirectory() as folder:
+            table = _saved(sheet, Path(folder) / f"{path.stem}.csv")
+            if form_of(table) or summaries_in(table):
+                return read_table(table, f"{source}, {sheet.title}")
+    raise InvalidInput(
+        f"{source} has neither the sheet VM Performance of Live Optics nor a table of loads"
+    )
+
+
+def _saved(sheet: Sheet, file: Path) -> Path:
+    """Write ``sheet`` as a spreadsheet saves it, with the same numbers of lines."""
+    with file.open("w", encoding="utf-8", newline="") as stream:
+        csv.writer(stream).writerows([cells.text(each) for each in row] for row in sheet.rows)
+    return file

@@ -1,0 +1,88 @@
+"""Racks of hosts and arrays of datastores, from a small table, since exports have neither."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TypeVar
+
+from cluster.files.importers.inventory import Datastore, Host, Inventory
+from cluster.files.importers.names import is_same_host, short
+from cluster.files.importers.tables.csv_files import read_csv
+from cluster.files.importers.tables.table import Columns, Row, Sheet, table_of
+from cluster.files.importers.tables.workbook import Workbook, is_workbook
+from fusion.base.names import closest
+from fusion.errors import InvalidInput
+
+_COLUMNS = Columns(
+    names={
+        "host": ("host", "hostname"),
+        "rack": ("rack",),
+        "mhz": ("mhz", "speed"),
+        "datastore": ("datastore",),
+        "array": ("array",),
+    },
+    required={},
+)
+_PAIRS = (("host", "rack"), ("host", "mhz"), ("datastore", "array"))
+
+Named = TypeVar("Named", Host, Datastore)
+
+
+def apply_places(path: Path, inventory: Inventory, encoding: str | None) -> None:
+    """Set the racks, speeds and arrays in the table at ``path``.
+
+    Raises ``InvalidInput`` for other tables, and for names that the export does not have.
+    """
+    for sheet in sheets_of(path, encoding):
+        table = table_of(sheet, _COLUMNS)
+        if not any(set(pair) <= set(table.columns) for pair in _PAIRS):
+            raise InvalidInput(
+                f"{sheet.title}: there are no columns host and rack, or datastore and array; name "
+                "them so in the first row"
+            )
+        found = 0
+        for row in table.rows():
+            found += bool(row.text("host") or row.text("datastore"))
+            for host in _named(row, "host", inventory.hosts):
+                host.rack = row.text("rack") or host.rack
+                _set_speed(host, row.whole("mhz"), inventory)
+            for datastore in _named(row, "datastore", inventory.datastores):
+                datastore.array = row.text("array") or datastore.array
+        table.check()
+        if not found:
+            raise InvalidInput(
+                f"{sheet.title} names no host and no datastore; save the table again"
+            )
+
+
+def sheets_of(path: Path, encoding: str | None = None) -> Sequence[Sheet]:
+    """Return the first sheet of a workbook, or the one of a CSV file."""
+    with path.open("rb") as file:
+        beginning = file.read(4)
+    if is_workbook(beginning):
+        workbook = Workbook(path)
+        return workbook.sheets(workbook.names[:1])
+    return [read_csv(path, encoding)]
+
+
+def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
+    """Return the entries that a row names, also without their domain."""
+    written = row.text(key).casefold()
+    if not written:
+        return []
+    found = [each for each in entries if each.name.casefold() == written]
+    found = found or [each for each in entries if is_same_host(each.name, written)]
+    if not found:
+        close = closest(short(written), (short(each.name) for each in entries))
+        hint = f"did you mean {close}?" if close else f"name a {key} of the export"
+        raise InvalidInput(f"{row.place(key)}: there is no {key} {row.text(key)!r}; {hint}")
+    return found
+
+
+def _set_speed(host: Host, mhz: int, inventory: Inventory) -> None:
+    if mhz:
+        host.mhz = mhz
+        for vm in inventory.vms:
+            if vm.host is host:
+                vm.mhz = mhz

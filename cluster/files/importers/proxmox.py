@@ -1,0 +1,175 @@
+"""Reader of the resources of a Proxmox VE cluster, as its command ``pvesh`` prints them."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from cluster.files.importers.inventory import (
+    ASSUMED_MHZ,
+    Cluster,
+    Datastore,
+    Host,
+    Inventory,
+    Vm,
+    Volume,
+)
+from cluster.files.importers.tables import cells
+from fusion.errors import InvalidInput
+
+COMMAND = "pvesh get /cluster/resources --output-format json"
+
+_GUESTS = ("qemu", "lxc")
+_DISKS = ("images", "rootdir")
+_NUMBERS = ("maxcpu", "maxmem", "maxdisk", "cpu", "vmid", "shared", "template")
+
+Resource = Mapping[str, Any]
+
+
+def read_resources(text: str, source: str) -> Inventory:
+    """Return the content of ``text``. Raises ``InvalidInput`` if it is no list of resources."""
+    resources = _resources(text, source)
+    inventory = Inventory(source.partition(".")[0], source)
+    cluster = Cluster("default")
+    nodes = [each for each in resources if each["type"] == "node"]
+    inventory.hosts += _hosts(nodes, cluster, inventory)
+    inventory.clusters.append(cluster)
+    inventory.datastores += _datastores(resources, inventory)
+    hosts = {host.name: host for host in inventory.hosts}
+    for resource in resources:
+        if resource["type"] in _GUESTS:
+            vm = _vm(resource, cluster, hosts, inventory)
+            inventory.vms += [vm] if vm is not None else []
+    inventory.state_missing_hosts("write the file as a user who may see all nodes")
+    inventory.assume("hosts", f"cores have {ASSUMED_MHZ} MHz, and each thread counts as a core")
+    inventory.assume("vms", "VMs have only their first disk, on the largest datastore they can use")
+    return inventory
+
+
+def _resources(text: str, source: str) -> Sequence[Resource]:
+    """Return the entries of ``text``, which the web interface wraps in a mapping."""
+    try:
+        found = json.loads(text)
+    except (ValueError, RecursionError) as error:
+        place = f", line {error.lineno}" if isinstance(error, json.JSONDecodeError) else ""
+        raise InvalidInput(f"{source}{place}: not JSON; write the file with: {COMMAND}") from None
+    if isinstance(found, dict):
+        found = found.get("data", found)
+    resources = (
+        [each for each in found if isinstance(each, dict)] if isinstance(found, list) else []
+    )
+    resources = [each for each in resources if isinstance(each.get("type"), str)]
+    if not any(each["type"] == "node" and each.get("node") for each in resources):
+        raise InvalidInput(f"{source}: there is no node in it; write the file with: {COMMAND}")
+    return _checked(resources, source)
+
+
+def _checked(resources: Sequence[Resource], source: str) -> Sequence[Resource]:
+    """Return each resource once. Raises ``InvalidInput`` for cells that are no numbers, and for
+    clusters that were joined although their names are the same.
+    """
+    found: dict[str, Resource] = {}
+    for number, resource in enumerate(resources):
+        name = cells.text(resource.get("id")) or f"{resource['type']} {number}"
+        if found.setdefault(name, resource) != resource:
+            raise InvalidInput(
+                f"{source}: {name} is there twice, with other values; import one cluster at a time"
+            )
+        for key in _NUMBERS:
+            value = resource.get(key)
+            if not (value in (None, "") or isinstance(value, bool) or _is_number(value)):
+                raise InvalidInput(f"{source}, {name}, {key}: {str(value)[:40]!r} is not a number")
+    return list(found.values())
+
+
+def _is_number(value: object) -> bool:
+    return cells.decimal(value) is not None
+
+
+def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) -> list[Host]:
+    """Return the nodes. One that is down has no size there, and gets that of the largest."""
+    largest = max(nodes, key=lambda node: (_number(node, "maxcpu"), _number(node, "maxmem")))
+    if not (_number(largest, "maxcpu") and _number(largest, "maxmem")):
+        raise InvalidInput(
+            f"{inventory.source}: no node has a size; write the file while the nodes are up"
+        )
+    hosts = []
+    for node in nodes:
+        known = _number(node, "maxcpu") > 0 and _number(node, "maxmem") > 0
+        sized = node if known else largest
+        host = Host(
+            name=cells.text(node.get("node")),
+            cluster=cluster,
+            sockets=1,
+            cores=int(_number(sized, "maxcpu")),
+            mhz=ASSUMED_MHZ,
+            memory_bytes=int(_number(sized, "maxmem")),
+            start=node.get("status") != "offline",
+        )
+        host.remarks += [] if host.start else ["offline there"]
+        host.remarks += [] if known else ["assumed size"]
+        hosts.append(host)
+    return hosts
+
+
+def _datastores(resources: Sequence[Resource], inventory: Inventory) -> list[Datastore]:
+    """Return the storage for disks: shared one once, and local one for each node."""
+    found: dict[tuple[str, str], Datastore] = {}
+    for resource in resources:
+        content = str(resource.get("content", ""))
+        if resource["type"] != "storage" or not any(kind in content for kind in _DISKS):
+            continue
+        name, node = cells.text(resource.get("storage")), cells.text(resource.get("node"))
+        if not _number(resource, "shared"):
+            name, group = f"{name}.{node}", node
+        else:
+            group = ""
+        datastore = found.setdefault((name, group), Datastore(name, group=group))
+        capacity = int(_number(resource, "maxdisk"))
+        datastore.capacity_bytes = max(datastore.capacity_bytes, capacity)
+    return [each for each in found.values() if each.capacity_bytes]  # others are offline
+
+
+def _vm(
+    resource: Resource, cluster: Cluster, hosts: Mapping[str, Host], inventory: Inventory
+) -> Vm | None:
+    """Return a VM or container, None if it is left out."""
+    node = cells.text(resource.get("node"))
+    # Containers can have a part of a core.
+    vcpus, memory = math.ceil(_number(resource, "maxcpu")), int(_number(resource, "maxmem"))
+    vmid = int(_number(resource, "vmid"))
+    if _number(resource, "template"):
+        inventory.skip("templates", inventory.source, vmid, "VM ids")
+        return None
+    if not (vcpus and memory):
+        inventory.skip("VMs without a size, whose node is down", inventory.source, vmid, "VM ids")
+        return None
+    running = resource.get("status") == "running"
+    load = _number(resource, "cpu")
+    disk = int(_number(resource, "maxdisk"))
+    usable = [each for each in inventory.datastores if each.group in ("", node)]
+    datastore = max(usable, key=lambda each: (not each.group, each.capacity_bytes), default=None)
+    return Vm(
+        name=cells.text(resource.get("name")) or f"vm-{vmid}",
+        cluster=cluster,
+        host=hosts.get(node),
+        missing_host="" if node in hosts else node,
+        vcpus=vcpus,
+        mhz=ASSUMED_MHZ,
+        memory_bytes=memory,
+        start=running,
+        percent=min(max(100 * load, 0.0), 100.0) if running else None,
+        volumes=(Volume(disk, datastore),) if disk else (),
+        ha=resource.get("hastate") not in (None, "", "ignored", "disabled"),
+        group=str(vmid),
+        identity=str(vmid),
+        remarks=["a container there"] if resource["type"] == "lxc" else [],
+    )
+
+
+def _number(resource: Resource, key: str) -> float:
+    """Return a number of ``resource``, 0 if it is missing."""
+    value = resource.get(key)
+    return cells.decimal(value) or float(value is True)

@@ -1,0 +1,153 @@
+"""Columns of the sheets of RVTools, under their names in all versions.
+
+Names are plain: without case, blanks, punctuation and unit. With the option DBColumnNames, columns
+have other names, which begin with that of the sheet (``vInfoCPUs``); that prefix is removed. FC
+Inventory Tool, which exports FusionCompute, has the same sheets with some names of its own.
+"""
+
+from __future__ import annotations
+
+from cluster.files.importers.tables.table import Columns
+
+_VM = ("vm", "vmname")
+_ID = ("vmid", "objectid", "uuid")
+_SERVER = ("visdkserver", "vcenter", "vcenterserver")
+
+INFO = Columns(
+    prefix="vinfo",
+    names={
+        "vm": _VM,
+        "power": ("powerstate",),
+        "connection": ("connectionstate",),
+        "template": ("template",),
+        "placeholder": ("srmplaceholder",),
+        "cpus": ("cpus", "vcpus"),
+        "memory": ("memory",),
+        "disk": ("totaldiskcapacity", "totaldisk"),
+        "provisioned": ("provisioned",),
+        "priority": ("harestartpriority", "dasrestartpriority"),
+        "rules": ("clusterrules", "clusterrule"),
+        "rule_names": ("clusterrulenames", "clusterrulename"),
+        "path": ("path",),
+        "datacenter": ("datacenter",),
+        "cluster": ("cluster",),
+        "host": ("host", "esxhost"),
+        "id": _ID,
+        "guest_name": ("dnsname",),
+        "server": _SERVER,
+        **{f"network{number}": (f"network#{number}", f"network{number}") for number in range(1, 9)},
+    },
+    required={"vm": "VM", "cpus": "CPUs", "memory": "Memory"},
+    telling=("vm", "cpus", "memory"),
+)
+
+HOST = Columns(
+    prefix="vhost",
+    names={
+        "host": ("host", "name", "hostname"),
+        "datacenter": ("datacenter",),
+        "cluster": ("cluster",),
+        "maintenance": ("inmaintenancemode", "maintenance"),
+        "fault_domain": ("vsanfaultdomainname",),
+        "rack": ("rack", "rackname"),
+        "model": ("cpumodel",),
+        "mhz": ("speed", "cpumhz"),
+        "sockets": ("#cpu", "numcpu"),
+        "cores_per_socket": ("corespercpu",),
+        "cores": ("#cores", "numcpucores", "cpucores"),
+        "usage": ("cpuusage", "overallcpuusage"),
+        "memory": ("#memory", "memorysize", "memorytotal", "memory"),
+        "generation": ("maxevc", "maxevcmodekey"),
+        "baseline": ("currentevc", "currentevcmodekey"),
+        "server": _SERVER,
+    },
+    required={"host": "Host", "memory": "# Memory"},
+    telling=("host", "memory", "cores"),
+)
+
+CPU = Columns(
+    prefix="vcpu",
+    names={
+        "vm": _VM,
+        "id": _ID,
+        "host": ("host",),
+        "server": _SERVER,
+        "most": ("max", "maxcpuusage"),
+        "used": ("overall", "overallcpuusage"),
+        "shares": ("shares", "cpuweight"),
+        "reservation": ("reservation", "cpureservationmhz"),
+        "limit": ("limit", "reservationlimit", "cpulimitmhz"),
+    },
+    required={"vm": "VM"},
+    telling=("vm", "most", "used"),
+)
+
+DISK = Columns(
+    prefix="vdisk",
+    names={
+        "vm": _VM,
+        "id": _ID,
+        "host": ("host",),
+        "server": _SERVER,
+        "capacity": ("capacity",),
+        "thin": ("thin", "thinprovisioned", "thinprovision"),
+        "path": ("path", "diskpath"),
+        "datastore": ("datastore",),
+    },
+    required={"vm": "VM"},
+    telling=("vm", "capacity", "thin"),
+)
+
+NETWORK = Columns(
+    prefix="vnetwork",
+    names={
+        "vm": _VM,
+        "id": _ID,
+        "host": ("host",),
+        "server": _SERVER,
+        "network": ("network", "name", "portgroup"),
+        "mac": ("macaddress",),
+    },
+    required={"vm": "VM"},
+    telling=("vm", "network", "mac"),
+)
+
+CLUSTER = Columns(
+    prefix="vcluster",
+    names={
+        "name": ("name", "cluster", "clustername"),
+        "ha": ("haenabled", "dasenabled", "enabled"),
+        "admission": ("admissioncontrolenabled",),
+        "failover": ("failoverlevel",),
+        "isolation": ("isolationresponse",),
+        "drs": ("drsenabled",),
+        "drs_behaviour": ("drsdefaultvmbehavior",),
+        "dpm": ("dpmenabled",),
+        "dpm_behaviour": ("dpmdefaultbehavior", "defaultdpmbehavior"),
+        "server": _SERVER,
+    },
+    required={"name": "Name"},
+    telling=("name", "ha"),
+)
+
+DATASTORE = Columns(
+    prefix="vdatastore",
+    names={
+        "name": ("name", "datastore", "datastorename"),
+        "capacity": ("capacity",),
+        "server": _SERVER,
+    },
+    required={"name": "Name"},
+    telling=("name", "capacity"),
+)
+
+#: Sheets that are read, by plain name.
+SHEETS = {
+    "vinfo": INFO,
+    "vhost": HOST,
+    "vcpu": CPU,
+    "vdisk": DISK,
+    "vnetwork": NETWORK,
+    "vcluster": CLUSTER,
+    "vdatastore": DATASTORE,
+}

@@ -1,0 +1,103 @@
+"""Loads of VMs, and their shares of processors, in an RVTools export."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from cluster.files.importers.inventory import ASSUMED_LOADS, Cluster, Host, Inventory, Vm
+from cluster.files.importers.rvtools.hosts import HostRow
+from cluster.files.importers.rvtools.vms import VmRows, links_to
+from cluster.files.importers.tables.table import Table
+
+#: Load up to which a host without VMs is really empty, as a share of the mean of its cluster.
+_IDLE_SHARE = 0.25
+
+
+def read_loads(cpus: Table, vms: VmRows) -> None:
+    """Set the load of running VMs at the time of the export, and their shares, limits and
+    reservations.
+    """
+    if not vms:
+        return
+    links = links_to(cpus, vms[0][0].table)
+    for own, vm in vms:
+        row = next(iter(links.find(own) or ()), None)
+        if row is None:
+            continue
+        most_mhz, used_mhz = row.whole("most") or vm.vcpus * vm.mhz, row.amount("used")
+        if vm.start and used_mhz is not None:
+            vm.percent = min(max(100 * used_mhz / most_mhz, 0.0), 100.0)
+        vm.limit_mhz = max(int(row.amount("limit") or 0), 0)  # -1: none
+        vm.reservation_mhz, vm.shares = row.whole("reservation"), row.whole("shares")
+    cpus.check()
+
+
+def assume_loads(hosts: Sequence[HostRow], inventory: Inventory) -> None:
+    """Divide the load of each host among its running VMs without a load of their own, and do the
+    same in each cluster for VMs whose hosts are not in the export.
+    """
+    running: dict[Host, list[Vm]] = {}
+    elsewhere: dict[Cluster, list[Vm]] = {}
+    known_mhz: defaultdict[Host, float] = defaultdict(float)
+    for vm in inventory.vms:
+        if not vm.start:
+            continue
+        if vm.percent is not None and vm.host is not None:
+            known_mhz[vm.host] += vm.percent / 100 * vm.vcpus * vm.mhz
+        elif vm.host is not None:
+            running.setdefault(vm.host, []).append(vm)
+        elif vm.percent is None:
+            elsewhere.setdefault(vm.cluster, []).append(vm)
+    for each in hosts:
+        vms = running.get(each.host, [])
+        if not vms or each.used_mhz is None:
+            continue
+        _divide(max(each.used_mhz - known_mhz[each.host], 0.0), vms)
+        inventory.assume(
+            ASSUMED_LOADS,
+            "VMs have equal shares of the load of their host, as the export has no loads of VMs",
+        )
+    divided = sum(_assume_of_cluster(hosts, vms, inventory) for vms in elsewhere.values())
+    if divided:
+        inventory.assume(
+            ASSUMED_LOADS,
+            "loads of running VMs without a first host follow from those of the hosts of their "
+            f"cluster ({divided:,})",
+        )
+
+
+def _divide(load_mhz: float, vms: Sequence[Vm]) -> None:
+    percent = min(100 * load_mhz / sum(vm.vcpus * vm.mhz for vm in vms), 100.0)
+    for vm in vms:
+        vm.percent, vm.assumes_load = percent, True
+
+
+def _assume_of_cluster(hosts: Sequence[HostRow], vms: Sequence[Vm], inventory: Inventory) -> int:
+    """Assume the load of the ``vms`` of one cluster that have no host, and return their number; 0
+    if the load of the hosts is not known.
+
+    Where hosts have other names on one of the sheets, some seem to have no VMs. Then their load is
+    that of these VMs. Hosts that are not exported at all are as busy as the others.
+    """
+    cluster = vms[0].cluster
+    used_mhz = {
+        each.host: each.used_mhz
+        for each in hosts
+        if each.host.cluster is cluster and each.host.start and each.used_mhz is not None
+    }
+    if not used_mhz:
+        return 0
+    running = [vm for vm in inventory.vms if vm.start and vm.cluster is cluster]
+    taken, mean_mhz = {vm.host for vm in running}, sum(used_mhz.values()) / len(used_mhz)
+    free = [
+        mhz for host, mhz in used_mhz.items() if host not in taken and mhz > _IDLE_SHARE * mean_mhz
+    ]
+    missing = len({vm.missing_host for vm in running if vm.host is None})
+    load_mhz = sum(free)
+    if missing > len(free):
+        load_mhz = max(load_mhz, missing * mean_mhz)
+    known = (vm for vm in running if vm.host is None and vm.percent is not None)
+    load_mhz -= sum((vm.percent or 0.0) / 100 * vm.vcpus * vm.mhz for vm in known)
+    _divide(max(load_mhz, 0.0), vms)
+    return len(vms)

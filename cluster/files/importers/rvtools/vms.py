@@ -1,0 +1,183 @@
+"""VMs of an RVTools export."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeAlias
+
+from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
+from cluster.files.importers.names import is_same_host, short
+from cluster.files.importers.rvtools.hosts import MIB, HostRow
+from cluster.files.importers.rvtools.links import Links
+from cluster.files.importers.tables.table import Row, Table
+
+#: Restart priorities in vSphere, and the ones that stand for them.
+_PRIORITIES = {"highest": "high", "high": "high", "low": "low", "lowest": "low"}
+#: Power states in several programs.
+_ON = ("poweredon", "on", "running", "started")
+_OFF = ("poweredoff", "off", "stopped", "shutoff", "suspended", "paused")
+_NETWORKS = tuple(f"network{number}" for number in range(1, 9))
+
+#: VMs with their rows on the sheet vInfo.
+VmRows: TypeAlias = Sequence[tuple[Row, Vm]]
+
+
+def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmRows:
+    """Add the VMs to ``inventory``, and return them with their rows."""
+    locations = _Locations(info, hosts)
+    seen: set[tuple[str, ...]] = set()
+    found = []
+    for row in info.rows():
+        reason = _reason_to_skip(row, seen)
+        located = None if reason else locations.find(row)
+        if located is None:
+            reason = reason or "VMs whose host and cluster are not in the export"
+            inventory.skip(reason, info.sheet.title, row.number)
+            continue
+        cluster, host = located
+        found.append((row, _vm(row, cluster, host, locations.mhz(cluster, host))))
+    info.check()
+    if "power" not in info.columns:
+        inventory.assume("vms", "all VMs are running, as the export has no Powerstate")
+    inventory.vms += [vm for _, vm in found]
+    inventory.state_missing_hosts("check the names of hosts on vInfo and vHost")
+    return found
+
+
+def _reason_to_skip(row: Row, seen: set[tuple[str, ...]]) -> str:
+    """Return the reason why ``row`` is left out, empty if it is a VM."""
+    if not row.text("vm") or not row.has_any("power", "host", "cluster"):
+        return "rows that are no VMs, such as totals"
+    if row.yes("template"):
+        return "templates"
+    if row.yes("placeholder"):
+        return "placeholders of Site Recovery Manager"
+    if not (row.whole("cpus") and row.mib("memory")):
+        return "VMs without a size"
+    # Merged exports without the column of their vCenters have VMs of the same identity.
+    identity = row.text("server"), row.text("id"), row.text("vm").casefold()
+    if identity[1]:
+        if identity in seen:
+            return "repeated VMs"
+        seen.add(identity)
+    return ""
+
+
+def links_to(table: Table, info: Table) -> Links[list[Row]]:
+    """Return links from VMs to their rows on another sheet, by identity or else by name."""
+    both = table.columns.keys() & info.columns.keys()
+    # Without their vCenters, VMs of a merged export can have the same identity.
+    identity = ("server", "id") if "server" in both else ("id", "vm")
+    links = Links[list[Row]](table, info, identity if "id" in both else ("server", "host", "vm"))
+    for row in table.rows():
+        links.add(row, []).append(row)
+    if "host" in links.keys:
+        _link_by_name(links, table, info)
+    return links
+
+
+def _link_by_name(links: Links[list[Row]], table: Table, info: Table) -> None:
+    """Add rows of ``table`` to ``links`` for VMs whose host has another name there.
+
+    That is safe where one host has a VM of that name.
+    """
+    named, namesakes = (Links[list[Row]](one, info, ("server", "vm")) for one in (table, info))
+    for each, sheet in ((named, table), (namesakes, info)):
+        for row in sheet.rows():
+            each.add(row, []).append(row)
+    for row in info.rows():
+        rows = named.find(row) or []
+        alone = (
+            len(namesakes.find(row) or ()) == 1 and len({each.text("host") for each in rows}) == 1
+        )
+        if alone and links.find(row) is None:
+            links.add(row, rows)
+
+
+class _Locations:
+    """Hosts and clusters of VMs."""
+
+    def __init__(self, info: Table, hosts: Sequence[HostRow]) -> None:
+        table = hosts[0].row.table
+        self._hosts = Links[Host](table, info, ("server", "host"))
+        self._clusters = Links[Cluster](table, info, ("server", "datacenter", "cluster"))
+        self._mhz: dict[int, int] = {}
+        self._by_short_name: dict[str, list[Host]] = {}
+        for each in hosts:
+            self._hosts.add(each.row, each.host)
+            self._by_short_name.setdefault(short(each.host.name), []).append(each.host)
+            self._clusters.add(each.row, each.host.cluster)
+            self._mhz.setdefault(id(each.host.cluster), each.host.mhz)
+        self._only = hosts[0].host.cluster if len(self._mhz) == 1 else None
+
+    def find(self, row: Row) -> tuple[Cluster, Host | None] | None:
+        """Return the cluster and host of a VM, None if the export has neither.
+
+        Some exports have a part of the hosts, and all VMs.
+        """
+        by_host = "host" in self._hosts.keys
+        host = (self._hosts.find(row) or self._without_domain(row)) if by_host else None
+        if host is not None:
+            return host.cluster, host
+        if "cluster" in self._clusters.keys and row.text("cluster"):
+            cluster = self._clusters.find(row)
+        else:
+            cluster = None if by_host and row.text("host") else self._only
+        return None if cluster is None else (cluster, None)
+
+    def _without_domain(self, row: Row) -> Host | None:
+        """Return the only host with the name in ``row``, if one of the two has no domain."""
+        name, server = row.text("host"), row.text("server")
+        found = [
+            host
+            for host in self._by_short_name.get(short(name), ())
+            if is_same_host(host.name, name) and (host.group == server or not host.group)
+        ]
+        return found[0] if len(found) == 1 else None
+
+    def mhz(self, cluster: Cluster, host: Host | None) -> int:
+        return self._mhz[id(cluster)] if host is None else host.mhz
+
+
+def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int) -> Vm:
+    power, priority = _power(row), row.text("priority").casefold()
+    orphaned = row.text("connection").casefold() == "orphaned"  # its host no longer has it
+    vm = Vm(
+        name=row.text("vm"),
+        cluster=cluster,
+        host=host,
+        vcpus=row.whole("cpus"),
+        mhz=mhz,
+        memory_bytes=row.mib("memory") * MIB,
+        start=power in _ON and not orphaned,
+        networks=tuple(dict.fromkeys(filter(None, map(row.text, _NETWORKS)))),
+        ha=priority != "disabled",
+        priority=_PRIORITIES.get(priority, "medium"),
+        group=row.text("server"),
+        missing_host=row.text("host") if host is None else "",
+        identity=row.text("id"),
+        guest_name=row.text("guest_name"),
+    )
+    if orphaned or power == "suspended":
+        vm.remarks.append("orphaned there" if orphaned else "suspended there")
+    return vm
+
+
+def _power(row: Row) -> str:
+    """Return the power state of a VM. Text that is none is a mistake."""
+    if "power" not in row.table.columns:
+        return "on"
+    power = row.text("power").casefold().replace(" ", "")
+    if power not in (*_ON, *_OFF):
+        row.report("power", row.value("power"), "a power state such as poweredOn")
+    return power
+
+
+def read_networks(table: Table, vms: VmRows) -> None:
+    """Set the networks of VMs where vInfo does not have them."""
+    if not vms or "network" not in table.columns or "network1" in vms[0][0].table.columns:
+        return
+    links = links_to(table, vms[0][0].table)
+    for own, vm in vms:
+        names = (row.text("network") for row in links.find(own) or ())
+        vm.networks = tuple(dict.fromkeys(filter(None, names)))

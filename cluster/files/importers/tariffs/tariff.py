@@ -1,0 +1,117 @@
+"""Tariff of a study from one or several tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+from statistics import median
+
+import numpy as np
+
+from cluster.files.importers.tariffs.reader import Readings, read_readings
+from cluster.files.importers.tariffs.titles import Quantity
+from fusion.errors import InvalidInput
+from fusion.studies.matching import DAY_S, Match, matched
+from fusion.studies.tariff import Rate, Tariff
+from fusion.units import format_count, format_duration
+
+
+def read_tariff(
+    paths: Sequence[Path], starts_at: datetime, until_s: float, currency: str
+) -> tuple[Tariff, Sequence[str]]:
+    """Return the tariff of a study that begins at ``starts_at``, and notes on it.
+
+    Other prices of the study are in ``currency``. Raises ``InvalidInput``.
+    """
+    found: list[Readings] = []
+    for path in paths:
+        try:
+            found += read_readings(path)
+        except OSError as error:
+            raise InvalidInput(f"--tariff: {path} cannot be read: {error.strerror}") from error
+        except InvalidInput as error:
+            raise InvalidInput(f"--tariff: {error}") from None
+    own = _currency(found, currency)
+    start_s = starts_at.replace(tzinfo=UTC).timestamp()
+    rates, notes = dict[Quantity, Rate](), [*_on_zones(found)]
+    for quantity in Quantity:
+        parts = [each for each in found if each.quantity is quantity]
+        if parts:
+            rates[quantity], more = _rate(_joined(parts), start_s, until_s)
+            notes += more
+    return Tariff(rates.get(Quantity.PRICE), rates.get(Quantity.CARBON), own), notes
+
+
+def _currency(found: Sequence[Readings], usual: str) -> str:
+    """Return the currency of all prices. Raises ``InvalidInput`` if there are several."""
+    named = [(each.source, each.currency) for each in found if each.currency]
+    named += [("the datacenter file", usual)] if usual else []
+    if not named:
+        return ""
+    first, currency = named[0]
+    for source, other in named:
+        if other.casefold() != currency.casefold():
+            raise InvalidInput(
+                f"--tariff: prices are in {currency} in {first}, and in {other} in {source}; "
+                "convert them to one currency"
+            )
+    return currency
+
+
+def _on_zones(found: Sequence[Readings]) -> Iterator[str]:
+    """Yield a note if tables are in several time zones."""
+    sources = {each.zone: each.source for each in found if each.zone}
+    if len(sources) > 1:
+        zones = ", ".join(f"{source} in {zone}" for zone, source in sources.items())
+        yield f"{zones}: times count as they are written, so that one of them is some hours off"
+
+
+def _joined(parts: Sequence[Readings]) -> Readings:
+    """Return the values of several tables as one, for example of each month."""
+    if len(parts) == 1:
+        return parts[0]
+    if len({each.daily for each in parts}) > 1:
+        raise InvalidInput(
+            f"--tariff: {parts[0].source} and {parts[1].source} both have a {parts[0].quantity}, "
+            "and one of them has no dates; leave one out"
+        )
+    at_s = np.concatenate([each.at_s for each in parts])
+    order = np.argsort(at_s, kind="stable")
+    values = np.concatenate([each.values for each in parts])[order]
+    missing = sum(each.missing for each in parts)
+    return replace(parts[0], at_s=at_s[order], values=values, missing=missing)
+
+
+def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, list[str]]:
+    """Return the rate of a study that begins at ``start_s``, and notes on it."""
+    at_s, values, source = readings.at_s, readings.values, readings.source
+    if readings.daily:
+        if at_s[0] > 0:  # the last value of the day before holds
+            at_s, values = np.append(0.0, at_s), np.append(values[-1], values)
+        ends_s = DAY_S
+    else:
+        steps = np.diff(at_s)
+        ends_s = float(at_s[-1]) + (median(steps[steps > 0].tolist()) if steps.any() else DAY_S)
+    notes = []
+    if readings.missing:
+        missing = format_count(readings.missing, f"{readings.quantity} value")
+        notes.append(f"{source}: {missing} missing; the one before counts")
+    found = matched(at_s, values, ends_s, start_s, until_s)
+    if found is None:
+        lasting = format_duration(ends_s - float(at_s[0]))
+        raise InvalidInput(
+            f"--tariff: {source} has values for {lasting} only, at another time than the study, "
+            f"which begins at {_date(start_s)}; add those of a whole day"
+        )
+    if found.match is not Match.SAME_TIME and not readings.daily:
+        notes.append(
+            f"{source} has no {readings.quantity} for {_date(start_s)}; that of the "
+            f"{found.match.value} counts, from {_date(found.begins_s)} on"
+        )
+    return found.rate, notes
+
+
+def _date(at_s: float) -> str:
+    return f"{datetime.fromtimestamp(at_s, UTC):%Y-%m-%d %H:%M}"

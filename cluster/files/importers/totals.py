@@ -1,0 +1,75 @@
+"""Totals of an inventory, to be compared with those of the export."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby
+
+from cluster.files.importers.inventory import Inventory
+from fusion.units import format_size
+
+#: Ranges of rows in a sentence.
+_MOST_RANGES = 6
+
+
+def totals(inventory: Inventory) -> dict[str, int]:
+    """Return counts and sizes, by the keys of the command's JSON output."""
+    vms = inventory.vms
+    return {
+        "clusters": len(inventory.clusters),
+        "hosts": len(inventory.hosts),
+        "cores": sum(host.all_cores for host in inventory.hosts),
+        "vms": len(vms),
+        "running": sum(vm.start for vm in vms),
+        "vcpus": sum(vm.vcpus for vm in vms),
+        "memory_bytes": sum(vm.memory_bytes for vm in vms),
+        "disk_bytes": sum(volume.size_bytes for vm in vms for volume in vm.volumes),
+        "datastores": len(inventory.datastores),
+        "networks": len({network for vm in vms for network in vm.networks}),
+        "racks": len({host.rack for host in inventory.hosts}),
+    }
+
+
+def skipped(inventory: Inventory) -> Iterator[str]:
+    """Yield a sentence for each kind of rows that is left out."""
+    for each in inventory.skipped.values():
+        noun = each.noun.removesuffix("s") if len(each.rows) == 1 else each.noun
+        yield f"{each.reason}: {len(each.rows)} ({each.source}, {noun} {_ranges(each.rows)})"
+
+
+def _ranges(rows: Sequence[int]) -> str:
+    """Return ``rows`` with ranges: ``3, 7 to 9``."""
+    ranges = []
+    for _, members in groupby(enumerate(rows), lambda pair: pair[1] - pair[0]):
+        numbers = [row for _, row in members]
+        ranges.append(f"{numbers[0]} to {numbers[-1]}" if len(numbers) > 1 else f"{numbers[0]}")
+    more = ", ..." if len(ranges) > _MOST_RANGES else ""
+    return ", ".join(ranges[:_MOST_RANGES]) + more
+
+
+def reduced(exported: Mapping[str, int], inventory: Inventory) -> Iterator[str]:
+    """Yield a sentence if VMs were made smaller than in the export, which has ``exported``."""
+    found = totals(inventory)
+    if found["vcpus"] < exported["vcpus"] or found["memory_bytes"] < exported["memory_bytes"]:
+        yield (
+            f"reduced: VMs that are larger than any host of their cluster; the export has "
+            f"{exported['vcpus']} vCPUs and {format_size(exported['memory_bytes'])} of memory"
+        )
+
+
+def warnings(inventory: Inventory) -> Iterator[str]:
+    """Yield sentences on an export without VMs, and on clusters whose running VMs have more memory
+    than their hosts.
+    """
+    if not inventory.vms:
+        yield f"{inventory.source} has no VMs; see the rows that are left out"
+    for cluster in inventory.clusters:
+        needed = sum(vm.memory_bytes for vm in inventory.vms if vm.start and vm.cluster is cluster)
+        there = sum(
+            host.memory_bytes for host in inventory.hosts if host.start and host.cluster is cluster
+        )
+        if needed > there * cluster.memory_ratio:
+            yield (
+                f"cluster {cluster.name}: running VMs have {format_size(needed)} of memory, and "
+                f"hosts {format_size(there)}, so not all of them will start"
+            )

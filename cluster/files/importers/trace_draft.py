@@ -1,0 +1,189 @@
+"""Draft of a datacenter file for a set of traces, with hosts that have room for its VMs."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import numpy as np
+
+from cluster.files.datacenter.schema.values import MAX_COUNT, NAME
+from cluster.files.importers.yaml_text import escaped, mapping, scalar, size
+from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
+from cluster.files.traces.selection import Selection
+from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
+from fusion.errors import InvalidInput
+from fusion.hosts.compute.power_classes import assumed_watts
+from fusion.spec import GIB, Dom0
+from fusion.units import format_count, format_size
+
+#: Size of a VM where the trace does not have it.
+VCPUS, MHZ, MEMORY_GIB = 1, 2600, 2
+
+#: Least size of a host; larger VMs get larger hosts.
+SOCKETS, CORES, HOST_GIB = 2, 16, 256
+
+#: vCPUs for each core.
+VCPUS_PER_CORE = 4
+
+
+#: Class of the processors of hosts, from which their power follows.
+POWER_CLASS = "icelake"
+
+#: Interval of heartbeats: a sample of most traces.
+HEARTBEAT_S = 300
+
+#: Hosts that a launched datacenter runs in a process each; more share processes.
+PROCESSES = 16
+
+
+@dataclass(frozen=True, slots=True)
+class Draft:
+    """Text of a datacenter file, and what is worth knowing about it."""
+
+    text: str
+    summary: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Peak:
+    """Most VMs, vCPUs and bytes of memory that are there at one time."""
+
+    vms: int
+    vcpus: int
+    memory_bytes: int
+
+
+def is_trace_set(path: Path) -> bool:
+    """Return whether ``path`` is a file or folder of traces, or a folder of such folders."""
+    try:
+        if recognised(path) is not Format.PLANETLAB:
+            return True
+        files = trace_files(path)
+    except InvalidInput:  # no text, or several folders
+        folders = sorted(each for each in path.iterdir() if each.is_dir()) if path.is_dir() else ()
+        return any(map(is_trace_set, folders))
+    return path.is_dir() and bool(files) and has_one_column(files[0])
+
+
+def draft(path: Path, target: Path) -> Draft:
+    """Return a datacenter file for the traces at ``path``, to be written to ``target``.
+
+    Raises ``InvalidInput`` if they cannot be read.
+    """
+    form = recognised(path)
+    if form is Format.PLANETLAB:
+        vms = [TracedVm(each.name) for each in trace_files(path)]
+        found = TraceSet(tuple(vms[:MAX_COUNT]), 300.0)
+    else:
+        found = read(path, str(path), form, Selection(MAX_COUNT), loaded=False)
+    if not found.vms:
+        raise InvalidInput(f"{path} has no VMs")
+    if 2 * found.corrections[CLIPPED] > sum(len(vm.percent) for vm in found.vms) > 0:
+        raise InvalidInput(
+            f"{path}: most loads are above 100 %; name their unit in the column, as in cpu [MHz]"
+        )
+    peak = peak_of(found.vms)
+    text = "\n".join(_lines(path, target, form, found, peak)) + "\n"
+    return Draft(text, (_summary(found, peak), *found.notes))
+
+
+def peak_of(vms: Sequence[TracedVm]) -> Peak:
+    """Return the largest sums over the VMs that are there together."""
+    created = np.array([vm.created_s for vm in vms])
+    deleted = np.array([vm.deleted_s for vm in vms])
+    sizes = np.array([(1, vm.vcpus or VCPUS, vm.memory_bytes or MEMORY_GIB * GIB) for vm in vms])
+    # At one instant, deletions come first: their room is free for new VMs.
+    creations_last = np.repeat([1, 0], len(vms))
+    order = np.lexsort((creations_last, np.concatenate([created, deleted])))
+    there = np.cumsum(np.concatenate([sizes, -sizes])[order], axis=0).max(axis=0)
+    return Peak(*there.tolist())
+
+
+def _lines(path: Path, target: Path, form: Format, found: TraceSet, peak: Peak) -> Iterator[str]:
+    """Yield the lines of the file."""
+    folder = os.path.relpath(path.absolute(), target.absolute().parent)
+    if folder.startswith("../.."):
+        folder = str(path.absolute())
+    name = path.absolute().name.partition(".")[0]
+    yield f"# Made from the traces in {escaped(folder)}: {_summary(found, peak)}."
+    yield f"datacenter: {scalar(name) if NAME.fullmatch(name) else 'traces'}"
+    yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter ones make simulations slower"
+    cores, memory_gib = _host(found.vms)
+    hosts = _hosts(found.vms, peak, cores, memory_gib)
+    if hosts > PROCESSES:
+        yield f"hosts_per_actor: {-(-hosts // PROCESSES)}  # when launched"
+    yield ""
+    yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs for each core and some free memory."
+    watts = assumed_watts(POWER_CLASS, SOCKETS * cores, memory_gib * GIB)
+    yield f"# They draw {watts[0]:.0f} to {watts[-1]:.0f} W, as servers with such processors do."
+    yield "hosts:"
+    yield "  - " + mapping(
+        (
+            ("name", f'"host-{{:0{len(str(hosts))}d}}"' if hosts > 1 else "host"),
+            ("count", str(hosts) if hosts > 1 else ""),
+            ("sockets", str(SOCKETS)),
+            ("cores", str(cores)),
+            ("mhz", str(MHZ)),
+            ("memory", f"{memory_gib}GiB"),
+            ("power", POWER_CLASS),
+        )
+    )
+    count = len(found.vms)
+    load = (("kind", "traces"), ("folder", scalar(folder)), ("format", form.value))
+    assumed = _assumed_size(found.vms)
+    yield ""
+    if assumed:
+        yield f"# Assumed: {', '.join(assumed)}, which the trace does not have."
+    yield "vms:"
+    yield "  - " + mapping(
+        (
+            ("name", f'"vm-{{:0{len(str(count))}d}}"'),
+            ("count", str(count) if count == MAX_COUNT else ""),
+            *assumed.items(),
+            ("workload", mapping(load)),
+        )
+    )
+
+
+def _host(vms: Sequence[TracedVm]) -> tuple[int, int]:
+    """Return the cores per socket and the GiB of a host that can take the largest VM twice."""
+    cores, memory_gib, dom0 = CORES, HOST_GIB, Dom0()
+    while SOCKETS * cores - dom0.vcpus < max(vm.vcpus for vm in vms):
+        cores *= 2
+    while memory_gib * GIB - dom0.memory_bytes < 2 * max(vm.memory_bytes for vm in vms):
+        memory_gib *= 2
+    return cores, memory_gib
+
+
+def _hosts(vms: Sequence[TracedVm], peak: Peak, cores: int, memory_gib: int) -> int:
+    """Return the number of hosts that have room for ``peak``.
+
+    Where the VMs are spread evenly, each host can then take the largest one as well.
+    """
+    dom0 = Dom0()
+    vcpus = (SOCKETS * cores - dom0.vcpus) * VCPUS_PER_CORE
+    largest_bytes = max(vm.memory_bytes or MEMORY_GIB * GIB for vm in vms)
+    memory_bytes = memory_gib * GIB - dom0.memory_bytes - largest_bytes
+    return math.ceil(max(peak.vcpus / vcpus, peak.memory_bytes / memory_bytes))
+
+
+def _assumed_size(vms: Sequence[TracedVm]) -> dict[str, str]:
+    """Return the keys of a size that the trace does not have for all VMs, with assumed values."""
+    keys = (
+        ("vcpus", str(VCPUS), [vm.vcpus for vm in vms]),
+        ("mhz", str(MHZ), [vm.mhz for vm in vms]),
+        ("memory", size(MEMORY_GIB * GIB), [vm.memory_bytes for vm in vms]),
+    )
+    return {key: value for key, value, found in keys if not all(found)}
+
+
+def _summary(found: TraceSet, peak: Peak) -> str:
+    first = "the first " if len(found.vms) == MAX_COUNT else ""
+    return (
+        f"{first}{format_count(len(found.vms), 'VM')}, at most {peak.vms:,} at a time with "
+        f"{format_count(peak.vcpus, 'vCPU')} and {format_size(peak.memory_bytes)} of memory"
+    )

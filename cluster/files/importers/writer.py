@@ -1,0 +1,211 @@
+"""Writer of datacenter files from inventories, with a line for each host and VM."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from cluster.files.datacenter.loader import MAX_FILE_BYTES
+from cluster.files.importers.inventory import (
+    ASSUMED_LOADS,
+    Cluster,
+    Datastore,
+    Host,
+    Inventory,
+    Rule,
+    Vm,
+    Volume,
+)
+from cluster.files.importers.totals import skipped
+from cluster.files.importers.yaml_text import comment, escaped, listing, mapping, scalar, size
+from fusion.errors import InvalidInput
+from fusion.spec import SHARES_PER_VCPU
+
+#: Hosts that a launched datacenter runs in a process each; more share processes.
+_PROCESSES = 16
+
+
+def datacenter_text(inventory: Inventory) -> str:
+    """Return the datacenter file of an inventory whose names are usable.
+
+    Raises ``InvalidInput`` if it would be too large to be read.
+    """
+    text = "\n".join(_lines(inventory)) + "\n"
+    if len(text.encode()) > MAX_FILE_BYTES:
+        raise InvalidInput(
+            f"{inventory.source}: {len(inventory.vms):,} VMs make a datacenter file of more than "
+            f"{MAX_FILE_BYTES >> 20} MiB, which would not be read; import fewer clusters at a time"
+        )
+    return text
+
+
+def _lines(inventory: Inventory) -> Iterator[str]:
+    yield f"# Imported from {escaped(inventory.source)}. Values that it does not have are marked as"
+    yield "# assumed, or are the defaults."
+    yield from (f"# Left out: {escaped(sentence)}" for sentence in skipped(inventory))
+    yield from _assumptions("datacenter", inventory)
+    yield f"datacenter: {scalar(inventory.name)}"
+    if len(inventory.hosts) > _PROCESSES:
+        shared = -(-len(inventory.hosts) // _PROCESSES)
+        yield f"hosts_per_actor: {shared}  # when launched; write 1 for a process each"
+    if inventory.loads_from:
+        yield f"starts_at: {inventory.loads_from}  # that of the measured loads"
+    several = len(inventory.clusters) > 1  # with one cluster, nothing has to name it
+    yield from _section("clusters", inventory)
+    for cluster in inventory.clusters:
+        yield f"  - {_cluster(cluster)}{comment(cluster.remarks)}"
+    if inventory.datastores:
+        yield from _section("storage", inventory)
+        yield "  arrays:"
+        arrays: dict[str, list[Datastore]] = {}
+        for datastore in inventory.datastores:
+            arrays.setdefault(datastore.array, []).append(datastore)
+        for name, datastores in arrays.items():
+            yield f"    - name: {scalar(name)}"
+            yield "      datastores:"
+            yield from (f"        - {_datastore(each)}" for each in datastores)
+    yield from _section("hosts", inventory)
+    for host in inventory.hosts:
+        yield f"  - {_host(host, several)}{comment(host.remarks)}"
+    if inventory.vms:
+        yield from _section("vms", inventory)
+        for vm in inventory.vms:
+            yield f"  - {_vm(vm, several, inventory)}{comment(vm.remarks)}"
+
+
+def _section(key: str, inventory: Inventory) -> Iterator[str]:
+    yield ""
+    yield from _assumptions(key, inventory)
+    yield f"{key}:"
+
+
+def _assumptions(key: str, inventory: Inventory) -> Iterator[str]:
+    for sentence, place in inventory.assumptions.items():
+        if key == ("vms" if place == ASSUMED_LOADS else place):
+            yield f"# Assumed: {escaped(sentence)}."
+
+
+def _cluster(cluster: Cluster) -> str:
+    names = Counter[str]()
+    return mapping(
+        (
+            ("name", scalar(cluster.name)),
+            ("ha", "" if cluster.ha else "false"),
+            ("drs", _automation(cluster.drs)),
+            ("power_management", _automation(cluster.power_management)),
+            ("isolation_response", "stop" if cluster.stops_isolated_vms else ""),
+            (
+                "memory_overcommit",
+                mapping([("ratio", scalar(cluster.memory_ratio))])
+                if cluster.memory_ratio > 1
+                else "",
+            ),
+            ("cpu_baseline", cluster.baseline),
+            (
+                "rules",
+                listing(_rule(each, names) for each in cluster.rules) if cluster.rules else "",
+            ),
+        )
+    )
+
+
+def _automation(automation: str) -> str:
+    return {"off": "", "automatic": "true"}.get(automation) or (
+        "" if automation == "off" else mapping([("automation", automation)])
+    )
+
+
+def _rule(rule: Rule, names: Counter[str]) -> str:
+    name = escaped(rule.name).replace(":", "-")[:200]
+    names[name] += 1
+    return mapping(
+        (
+            ("name", scalar(name if names[name] == 1 else f"{name} {names[name]}")),
+            ("kind", "keep-together" if rule.together else "keep-apart"),
+            ("strength", "should"),
+            ("vms", listing(scalar(vm.name) for vm in rule.vms)),
+        )
+    )
+
+
+def _datastore(datastore: Datastore) -> str:
+    pairs = ("name", scalar(datastore.name)), ("capacity", size(datastore.capacity_bytes))
+    return mapping(pairs) + comment(datastore.remarks)
+
+
+def _host(host: Host, several: bool) -> str:
+    return mapping(
+        (
+            ("name", scalar(host.name)),
+            ("cluster", scalar(host.cluster.name) if several else ""),
+            ("rack", scalar(host.rack) if host.rack else ""),
+            ("sockets", str(host.sockets)),
+            ("cores", str(host.cores)),
+            ("mhz", str(host.mhz)),
+            ("memory", size(host.memory_bytes)),
+            ("dom0", "none"),
+            ("cpu_generation", host.generation),
+            ("power", host.power_class),
+            ("start", "" if host.start else "false"),
+        )
+    )
+
+
+def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
+    return mapping(
+        (
+            ("name", scalar(vm.name)),
+            ("cluster", scalar(vm.cluster.name) if several else ""),
+            ("initial_host", scalar(vm.host.name) if vm.host is not None else ""),
+            ("start", "" if vm.start else "false"),
+            ("vcpus", str(vm.vcpus)),
+            ("mhz", str(vm.mhz)),
+            ("memory", size(vm.memory_bytes)),
+            ("workload", _workload(vm, inventory)),
+            ("cpu", _cpu(vm)),
+            ("volumes", listing(map(_volume, vm.volumes))),
+            (
+                "nics",
+                listing(f"{{network: {scalar(each)}}}" for each in vm.networks)
+                if vm.networks
+                else "",
+            ),
+            ("ha", "" if vm.ha else "false"),
+            ("restart_priority", "" if vm.priority == "medium" else vm.priority),
+        )
+    )
+
+
+def _workload(vm: Vm, inventory: Inventory) -> str:
+    if vm.trace:
+        interval = f"{inventory.loads_interval_s:g}s"
+        return mapping((("kind", "trace"), ("file", scalar(vm.trace)), ("interval", interval)))
+    if vm.percent is None:
+        return ""
+    return mapping(
+        (
+            ("kind", "constant"),
+            ("percent", scalar(float(vm.percent))),
+            ("assumed", "true" if vm.start else ""),  # that of one instant tells no peak
+        )
+    )
+
+
+def _cpu(vm: Vm) -> str:
+    usual = vm.shares in (0, SHARES_PER_VCPU * vm.vcpus)
+    pairs = (
+        ("shares", "" if usual else str(vm.shares)),
+        ("limit", str(vm.limit_mhz or "")),
+        ("reservation", str(vm.reservation_mhz or "")),
+    )
+    return mapping(pairs) if any(value for _, value in pairs) else ""
+
+
+def _volume(volume: Volume) -> str:
+    return mapping(
+        (
+            ("size", size(volume.size_bytes)),
+            ("datastore", "" if volume.datastore is None else scalar(volume.datastore.name)),
+            ("thin", "" if volume.thin else "false"),
+        )
+    )

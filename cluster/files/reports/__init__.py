@@ -1,0 +1,1 @@
+"""Parts of all HTML reports: page, tables and charts."""

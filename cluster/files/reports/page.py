@@ -1,0 +1,53 @@
+"""Frame of all reports: a page without external resources."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from collections.abc import Mapping
+from importlib.resources import files
+
+from cluster.files.reports.charts.elements import Child, Markup, element, joined
+
+
+def document(title: str, *content: Child, more_style: str = "") -> Markup:
+    """Return a page with the style and script of all reports, and pictures that it contains. It
+    loads nothing else.
+    """
+    style, script = _resource("page.css") + more_style, _resource("cursor.js")
+    digest = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
+    policy = (
+        f"default-src 'none'; img-src data:; style-src 'unsafe-inline'; "
+        f"script-src 'sha256-{digest}'"
+    )
+    return Markup(
+        "<!doctype html>\n"
+        '<html lang="en"><head><meta charset="utf-8">'
+        f'<meta http-equiv="Content-Security-Policy" content="{policy}">'
+        '<meta name="viewport" content="width=device-width, initial-scale=1">'
+        '<meta name="color-scheme" content="light dark">'
+        f"{element('title', title)}<style>{style}</style></head>\n"
+        f"<body>{element('main', *content)}<script>{script}</script></body></html>\n"
+    )
+
+
+def section(title: str, content: Child, note: str = "") -> Markup:
+    heading = element("h2", title, element("small", note) if note else None)
+    return element("section", heading, content, aria_label=title)
+
+
+def provenance(command: str, facts: Mapping[str, str]) -> Markup:
+    """Return the command that repeats the experiment, and the versions behind its result."""
+    rows = [
+        element("div", element("dt", name), element("dd", fact)) for name, fact in facts.items()
+    ]
+    return joined(
+        [
+            element("pre", element("code", command), tabindex="0"),
+            element("dl", rows, class_="provenance"),
+        ]
+    )
+
+
+def _resource(name: str) -> str:
+    return files(__package__).joinpath(name).read_text(encoding="utf-8")

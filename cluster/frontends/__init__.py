@@ -1,0 +1,1 @@
+"""Interfaces for clients of other products: FusionCompute and libvirt."""

@@ -1,0 +1,26 @@
+"""Objects that only clients use, such as folders. The VRM keeps them as annotations."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+
+from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
+from cluster.frontends.rest.call import Call
+from cluster.frontends.rest.errors import not_found
+
+
+async def add_object(call: Call, *kind: str, labels: Labels) -> tuple[str, ...]:
+    """Store an object of ``kind``, such as ``"folder"``, and return the parts of its URN."""
+    identity = sha256(call.request_id().encode()).hexdigest()[:8].upper()
+    parts = (*kind, identity)
+    await annotate(call, parts, labels)
+    return parts
+
+
+async def find_object(call: Call, *parts: str) -> Labels:
+    """Return the labels of a stored object. Raises ``RestError`` if it does not exist."""
+    *kind, identity = parts
+    found = (await annotations_below(call, *kind)).get(identity)
+    if found is None:
+        raise not_found(f"there is no object {call.urns.of(*parts)}")
+    return found

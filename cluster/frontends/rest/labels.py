@@ -1,0 +1,93 @@
+"""Texts that clients give VMs, and that only they use: the VRM keeps them as labels of each VM.
+
+A label has the name of its JSON key, after its object if it is nested: ``osOptions.osType``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from hashlib import sha256
+
+from cluster.frontends.rest.errors import invalid
+from cluster.frontends.rest.fields import Fields
+from cluster.rpc.v1.common_pb2 import Label, VmSpec
+from fusion.vms.rules import LONGEST_LABEL, name_violations
+
+#: Keys of the body of a request, and of the objects in it, whose values become labels.
+RESOURCE_GROUP = "resourceGroup"
+TOP = ("description", "group", "uuid", "externalUuid", "parentObjUrn", RESOURCE_GROUP)
+NESTED = {
+    "osOptions": ("osType", "osVersion", "guestOSName", "hostname"),
+    "properties": (
+        "bootOption",
+        "bootFirmware",
+        "vmVncKeymapSetting",
+        "clockMode",
+        "isHpet",
+        "secureVmType",
+    ),
+}
+
+#: Label with the template for whose disks alone a VM exists.
+IMAGE_OF = "imageOf"
+
+#: Label of VMs that are templates for clients.
+IS_TEMPLATE = "isTemplate"
+
+_NOT_IN_NAMES = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+
+def labels_of(spec: VmSpec) -> dict[str, str]:
+    return {label.name: label.value for label in spec.labels}
+
+
+def label_messages(labels: Mapping[str, str]) -> list[Label]:
+    return [Label(name=name, value=value) for name, value in sorted(labels.items()) if value]
+
+
+def given_labels(body: Fields, config: Fields) -> dict[str, str]:
+    """Return the labels in the body of a request; one that is given empty is removed.
+
+    ``config`` has the properties of the VM. Clients write ``osOptions`` also as ``osOption``.
+    """
+    given = {name: body.text(name) or "" for name in TOP if name in body}
+    options = body.fields("osOptions" if "osOptions" in body else "osOption")
+    for place, fields in (("osOptions", options), ("properties", config.fields("properties"))):
+        names = (name for name in NESTED[place] if name in fields)
+        given |= {f"{place}.{name}": fields.text(name) or "" for name in names}
+    if "clonedVmUUID" in body:
+        given["uuid"] = body.text("clonedVmUUID") or ""
+    for name, value in given.items():
+        if len(value) > LONGEST_LABEL:
+            raise invalid(f"{name}: longer than {LONGEST_LABEL} characters")
+    return given
+
+
+def emulator_name(shown: str, mark: str = "") -> str:
+    """Return a name that the emulator allows for a VM or template that is called ``shown``.
+
+    It is always the same one, except that with each ``mark`` it is another one.
+    """
+    if not mark and not any(name_violations(shown)):
+        return shown
+    kept = "".join(one if one in _NOT_IN_NAMES else "-" for one in shown)[:50].strip("-._")
+    return f"{kept or 'vm'}-{sha256((shown + mark).encode()).hexdigest()[:8]}"
+
+
+def shown_name(spec: VmSpec, labels: Mapping[str, str]) -> str:
+    return labels.get("name") or spec.name
+
+
+def name_label(shown: str, name: str) -> dict[str, str]:
+    """Return the label that keeps the name ``shown`` of a VM whose own ``name`` differs."""
+    return {"name": "" if shown == name else shown}
+
+
+def uuid_of(urn: str, labels: Mapping[str, str]) -> str:
+    """Return the UUID that a client gave the VM with ``urn``, or one that never changes."""
+    if labels.get("uuid"):
+        return labels["uuid"]
+    digits = sha256(urn.encode()).hexdigest()
+    return "-".join(
+        (digits[:8], digits[8:12], f"8{digits[13:16]}", f"8{digits[17:20]}", digits[20:32])
+    )

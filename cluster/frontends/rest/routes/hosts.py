@@ -1,0 +1,203 @@
+"""Hosts: list, details, use, power and maintenance."""
+
+from __future__ import annotations
+
+import grpc
+
+from cluster.frontends.rest.annotations import (
+    annotate,
+    annotations_below,
+    described,
+    refuse_changes,
+)
+from cluster.frontends.rest.call import Call, Json
+from cluster.frontends.rest.errors import invalid, unsupported
+from cluster.frontends.rest.host_addresses import host_addresses
+from cluster.frontends.rest.joint_tasks import joint
+from cluster.frontends.rest.network_queries import find_switch
+from cluster.frontends.rest.rights import Right
+from cluster.frontends.rest.routing import SITE, Routes
+from cluster.frontends.rest.rules import is_in, rule_with_index
+from cluster.frontends.rest.views.clusters import cpu_resource, memory_resource
+from cluster.frontends.rest.views.hosts import STATUS, host_counts, host_view
+from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.v1 import common_pb2, vrm_pb2
+
+routes = Routes()
+
+HOST = f"{SITE}/hosts/{{host}}"
+
+
+@routes.get(f"{SITE}/hosts")
+async def list_hosts(call: Call) -> Json:
+    found = await _in_scope(call)
+    addresses = await host_addresses(call)
+    ip, status = call.query.text("ip"), call.query.text("status")
+    for name in filter(None, map(call.query.text, ("name", "hostRealName"))):
+        found = [host for host in found if name.lower() in host.spec.name.lower()]
+    if (index := call.query.integer("drsRuleIndex")) is not None:
+        rule = await rule_with_index(call, index)
+        found = [host for host in found if is_in(host.spec.name, rule.hosts)]
+    if ip is not None:
+        found = [host for host in found if ip in addresses[host.spec.name]]
+    if status is not None:
+        found = [host for host in found if STATUS.get(host.state) == status.lower()]
+    if call.query.integer("resourceGroupFlag") not in (None, 1):
+        raise invalid("resourceGroupFlag: expected 1 (in no group), as all hosts are")
+    texts = await annotations_below(call, "hosts")
+    return call.page(
+        "hosts",
+        found,
+        lambda host: described(
+            host_view(call.urns, host, addresses[host.spec.name]), texts.get(host.spec.name)
+        ),
+    )
+
+
+@routes.get(f"{SITE}/hosts/statistics")
+async def count_hosts(call: Call) -> Json:
+    return host_counts(await _in_scope(call))
+
+
+@routes.get(HOST)
+async def get_host(call: Call) -> Json:
+    return await _view(call, await host_of(call))
+
+
+async def _view(call: Call, host: vrm_pb2.Host) -> Json:
+    name, addresses = host.spec.name, await host_addresses(call)
+    texts = await annotations_below(call, "hosts")
+    return described(host_view(call.urns, host, addresses[name]), texts.get(name))
+
+
+@routes.get(f"{HOST}/computeResourceStatics")
+async def get_host_use(call: Call) -> Json:
+    host = await host_of(call)
+    return {"cpuResource": cpu_resource(host), "memResource": memory_resource(host)}
+
+
+@routes.post(f"{HOST}/action/poweron", Right.MANAGE_HOSTS)
+async def power_on(call: Call) -> Json:
+    return await _power(call, vrm_pb2.POWER_ACTION_ON, vrm_pb2.VMS_OF_HOST_REFUSE)
+
+
+@routes.post(f"{HOST}/action/poweroff", Right.MANAGE_HOSTS)
+async def power_off(call: Call) -> Json:
+    return await _power(call, vrm_pb2.POWER_ACTION_OFF, _treatment(call))
+
+
+@routes.post(f"{HOST}/action/reboot", Right.MANAGE_HOSTS)
+async def reboot(call: Call) -> Json:
+    return await _power(call, vrm_pb2.POWER_ACTION_REBOOT, _treatment(call))
+
+
+@routes.post(f"{HOST}/action/enterMaintenanceMode", Right.MANAGE_HOSTS)
+async def enter_maintenance(call: Call) -> Json:
+    """Migrate the VMs to other hosts, and take the host out of use."""
+    order = vrm_pb2.MaintenanceOrder(
+        request_id=call.request_id(), host=call.path["host"], vms=vrm_pb2.VMS_OF_HOST_MIGRATE
+    )
+    return call.started(await call.ask(call.vrm.EnterMaintenance, order))
+
+
+@routes.post(f"{HOST}/action/exitMaintenanceMode", Right.MANAGE_HOSTS)
+async def exit_maintenance(call: Call) -> Json:
+    order = vrm_pb2.MaintenanceOrder(request_id=call.request_id(), host=call.path["host"])
+    return call.started(await call.ask(call.vrm.LeaveMaintenance, order))
+
+
+@routes.post(f"{HOST}/action/MigrateAllVms", Right.MANAGE_HOSTS)
+async def migrate_all_vms(call: Call) -> Json:
+    """Migrate the VMs of a host that stays in use. Its task fails if one of them cannot leave."""
+    name = (await host_of(call)).spec.name
+    query = vrm_pb2.ListVmsQuery(host=name, without_use=True)
+    vms = [vm.id for vm in (await call.ask(call.vrm.ListVms, query)).vms]
+    parts = []
+    for vm in vms:
+        order = vrm_pb2.MigrateVmOrder(request_id=call.request_id(), vm=vm, together=vms)
+        try:
+            parts.append((await call.ask(call.vrm.MigrateVm, order)).id)
+        except grpc.aio.AioRpcError as failure:
+            if failure.code() in NO_ANSWER:
+                raise
+            parts.append(vm)
+    return joint(call, "host.empty", ("hosts", name), parts)
+
+
+@routes.put(HOST, Right.MANAGE_HOSTS)
+async def modify_host(call: Call) -> Json:
+    """Change the description of a host. All else has to be as it is."""
+    host = await host_of(call)
+    name = host.spec.name
+    refuse_changes(call.body, await _view(call, host), ("description",), "host")
+    if "description" in call.body:
+        texts = (await annotations_below(call, "hosts")).get(name, {})
+        texts["description"] = call.body.text("description") or ""
+        await annotate(call, ("hosts", name), texts)
+    return joint(call, "host.modify", ("hosts", name))
+
+
+@routes.post(f"{SITE}/hosts", Right.MANAGE_HOSTS)
+@routes.delete(HOST, Right.MANAGE_HOSTS)
+async def change_hosts(call: Call) -> Json:
+    raise unsupported(
+        "the hosts of the emulator are those of its datacenter file; to add one, give it there "
+        "'start: false', and switch it on later"
+    )
+
+
+async def host_of(call: Call) -> vrm_pb2.Host:
+    request = vrm_pb2.ListHostsQuery(names=[call.path["host"]])
+    (host,) = await _ask(call, request)
+    return host
+
+
+async def _ask(call: Call, request: vrm_pb2.ListHostsQuery) -> list[vrm_pb2.Host]:
+    """Return hosts, in their present states also just after a restart of the VRM."""
+    hosts = (await call.ask(call.vrm.ListHosts, request)).hosts
+    silent = any(host.state == common_pb2.HOST_STATE_DISCONNECTED for host in hosts)
+    if silent and await call.wait_for_states():
+        hosts = (await call.ask(call.vrm.ListHosts, request)).hosts
+    return list(hosts)
+
+
+async def _in_scope(call: Call) -> list[vrm_pb2.Host]:
+    """Return the hosts of the object ``scope``. Every host reaches all datastores."""
+    request, scope = vrm_pb2.ListHostsQuery(), call.query.text("scope") or call.urns.site
+    if scope == "default":
+        return []  # hosts outside clusters
+    kind, *identity = call.urns.parts(scope) or ("",)
+    if len(identity) != 1 and kind:
+        raise invalid("scope: give the URN of a cluster, host, switch or datastore")
+    if kind == "clusters":
+        request.cluster = identity[0]
+    elif kind == "hosts":
+        request.names.extend(identity)
+    elif kind == "datastores":
+        stores = vrm_pb2.ListDatastoresQuery(names=identity)
+        await call.ask(call.vrm.ListDatastores, stores)
+    elif kind == "dvswitchs":
+        uplinks = (await find_switch(call, "uplinks", name=identity[0])).uplinks
+        request.names.extend({uplink.host: 0 for uplink in uplinks if uplink.switch == identity[0]})
+        if uplinks and not request.names:
+            return []
+    elif kind:
+        raise invalid("scope: give the URN of a cluster, host, switch or datastore")
+    return await _ask(call, request)
+
+
+async def _power(
+    call: Call, action: vrm_pb2.PowerAction.ValueType, vms: vrm_pb2.VmsOfHost.ValueType
+) -> Json:
+    order = vrm_pb2.PowerHostOrder(
+        request_id=call.request_id(), host=call.path["host"], action=action, vms=vms
+    )
+    return call.started(await call.ask(call.vrm.PowerHost, order))
+
+
+def _treatment(call: Call) -> vrm_pb2.VmsOfHost.ValueType:
+    """Return the treatment of running VMs: shut down by mode ``safe``, cut off by ``force``."""
+    mode = (call.body.text("mode") or "safe").lower()
+    if mode not in ("safe", "force"):
+        raise invalid("mode: expected safe or force")
+    return vrm_pb2.VMS_OF_HOST_SHUT_DOWN if mode == "safe" else vrm_pb2.VMS_OF_HOST_ABANDON

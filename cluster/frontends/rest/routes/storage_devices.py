@@ -1,0 +1,73 @@
+"""Storage resources and units, which are arrays and their devices."""
+
+from __future__ import annotations
+
+from cluster.frontends.rest.call import Call, Json
+from cluster.frontends.rest.errors import RestError, not_found, unsupported
+from cluster.frontends.rest.joint_tasks import joint
+from cluster.frontends.rest.rights import Right
+from cluster.frontends.rest.routes.hosts import list_hosts
+from cluster.frontends.rest.routing import SITE, Routes
+from cluster.frontends.rest.storage_queries import all_units, datastores, layouts
+from cluster.frontends.rest.views.storage_devices import resource_view, unit_view
+
+routes = Routes()
+
+RESOURCES, UNITS = f"{SITE}/storageresources", f"{SITE}/storageunits"
+
+#: Code by which clients see that they need not add a storage resource.
+EXISTS = "10410021"
+
+#: Values of ``useState`` by whether a unit has a datastore; others select all.
+_IN_USE = {"used": True, "true": True, "unused": False, "false": False, "free": False}
+
+
+def _selected(call: Call, views: list[Json]) -> list[Json]:
+    """Return those of ``views`` that the query selects by name and type."""
+    name, kind = call.query.text("name"), call.query.text("type")
+    if name is not None:
+        views = [view for view in views if name.lower() in view["name"].lower()]
+    if kind is not None:
+        views = [view for view in views if kind.lower() == view["storageType"].lower()]
+    return views
+
+
+@routes.get(RESOURCES)
+@routes.get(f"{RESOURCES}/queryallstorageresource")
+async def list_resources(call: Call) -> Json:
+    arrays, stores = await layouts(call), await datastores(call)
+    views = [resource_view(call.urns, *each, stores) for each in enumerate(arrays, 1)]
+    return call.page("storeResInfoList", _selected(call, views), dict)
+
+
+@routes.post(RESOURCES, Right.MANAGE_STORAGE)
+async def add_resource(call: Call) -> Json:
+    name = call.body.text("name")
+    if any(array.array == name for array in await layouts(call)):
+        raise RestError(409, EXISTS, f"there is a storage resource {name} already")
+    raise unsupported("the emulator does not have arrays besides those of its datacenter file")
+
+
+@routes.get(f"{RESOURCES}/{{resource}}/querystorageresourcehosts")
+async def list_hosts_of_resource(call: Call) -> Json | bytes:
+    """Return all hosts, since each reaches every array."""
+    number = call.path["resource"]
+    if number not in map(str, range(1, len(await layouts(call)) + 1)):
+        raise not_found(f"there is no storage resource {number}")
+    return await list_hosts(call)
+
+
+@routes.get(UNITS)
+@routes.get(f"{UNITS}/queryallstorageunit")
+async def list_units(call: Call) -> Json:
+    units, stores = await all_units(call), await datastores(call)
+    if (used := _IN_USE.get((call.query.text("useState") or "").lower())) is not None:
+        units = [unit for unit in units if bool(unit.parts) == used]
+    views = [unit_view(call.urns, unit, stores) for unit in units]
+    return call.page("suList", _selected(call, views), dict)
+
+
+@routes.post(f"{UNITS}/action/refresh", Right.MANAGE_STORAGE)
+async def refresh_units(call: Call) -> Json:
+    """Search for new storage, which never is there."""
+    return joint(call, "storage.refresh", ("storageunits", ""))

@@ -1,0 +1,20 @@
+"""Sites in the JSON of FusionCompute."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cluster.frontends.rest.settings import RestSettings
+from cluster.frontends.rest.urns import Urns
+
+
+def site_view(urns: Urns, settings: RestSettings) -> dict[str, Any]:
+    return {
+        **urns.both(),
+        "name": settings.datacenter,
+        "description": "",
+        "ip": settings.address,
+        "isDC": True,
+        "isSelf": True,
+        "status": "normal",
+    }

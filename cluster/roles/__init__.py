@@ -1,0 +1,1 @@
+"""Parties of a datacenter. The same code runs live and simulated."""

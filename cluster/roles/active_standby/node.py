@@ -1,0 +1,377 @@
+"""Node of a pair: the active one runs the role, and the other stores its records."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Protocol, runtime_checkable
+
+import grpc
+import structlog
+from prometheus_client.registry import Collector
+
+from cluster.roles.active_standby.disks import disk_error
+from cluster.roles.active_standby.gate import Gate, Waits
+from cluster.roles.active_standby.node_service import NodeService
+from cluster.roles.active_standby.replica import Replica
+from cluster.roles.active_standby.replication import Replication
+from cluster.roles.active_standby.seat_store import SeatStore, ignore
+from cluster.roles.active_standby.witness import WitnessClient
+from cluster.rpc.services import add_services
+from cluster.rpc.v1 import replicas_pb2 as pb
+from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
+from cluster.runtime.clock import Clock
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network, Stubs
+from cluster.runtime.role import Role
+from cluster.runtime.stores import CopiedStores
+from cluster.telemetry.metrics.pair_nodes import NodeMetrics, NodeView
+from fusion.policy import vrm_pair
+from fusion.policy.vrm_pair import ACTIVE, Change, PairRole, Seat, Switchover
+from fusion.spec import Datacenter
+
+log = structlog.get_logger()
+
+#: Lease of the pair, in heartbeat intervals.
+LEASE = 6.0
+
+
+class ActiveRole(Role, Protocol):
+    """Role of a pair."""
+
+    def note_standby(self, ready: bool) -> None:
+        """Record that the other node has become the standby, or that there is none."""
+        ...
+
+
+@runtime_checkable
+class RecordsTakeovers(Protocol):
+    """Role with a log of events."""
+
+    def note_takeover(self, switchover: Switchover) -> None:
+        """Record that this node has become active in place of the other one."""
+        ...
+
+
+#: Makes the role, whose messages have to wait at the gate. It has to pass its database, as soon as
+#: that is open, to the function.
+MakeRole = Callable[[Gate, Callable[[LoggedStore], None]], ActiveRole]
+
+
+class _RoleLost(Exception):
+    """The node is not active any more."""
+
+
+@dataclass(frozen=True, slots=True)
+class PairTimes:
+    """Lease of the pair, and the interval of heartbeats between its nodes, in emulated seconds."""
+
+    lease_s: float
+    interval_s: float
+
+    @staticmethod
+    def of(datacenter: Datacenter) -> PairTimes:
+        """Return the usual ones: a lease of six heartbeats."""
+        interval_s = datacenter.heartbeat_interval_s
+        return PairTimes(lease_s=LEASE * interval_s, interval_s=interval_s)
+
+
+@dataclass(frozen=True, slots=True)
+class NodeNames:
+    """Names of a node, of the ``other`` one, of their ``pair``, and of the database of its role."""
+
+    node: str
+    other: str
+    pair: str
+    store: str
+
+
+class PairNode:
+    """Process of a node. ``lost_role`` is called when its role has ended because the other node is
+    active, or because its disk has failed.
+
+    ``boot`` names the present start of its machine. Stores do not survive power failures, so those
+    of an earlier start may be old.
+    """
+
+    def __init__(
+        self,
+        names: NodeNames,
+        *,
+        clock: Clock,
+        network: Network,
+        stores: CopiedStores,
+        times: PairTimes,
+        make_role: MakeRole,
+        lost_role: Callable[[], None],
+        boot: str = "",
+    ) -> None:
+        self._names = names
+        self._clock = clock
+        self._network = network
+        self._stores = stores
+        self._times = times
+        self._make_role = make_role
+        self._lost_role = lost_role
+        self._boot = boot
+        self._stubs = Stubs(network, VrmNodeStub)
+        self._seats: SeatStore | None = None
+        self._replication: Replication | None = None  # while the role runs
+        self._waits = Waits(clock.now)
+        self._disk_error = ""
+        #: Copy of the other node's database, as it was before this one became active.
+        self.replica: Replica | None = None
+        #: Gate of the last run of the role here.
+        self.gate: Gate | None = None
+        #: Instant at which this node began to be the active one, or not to be.
+        self.since_s = 0.0
+
+    @property
+    def seat(self) -> Seat:
+        """Present state of the node."""
+        return self._seats.seat if self._seats is not None else Seat()
+
+    @property
+    def last_switchover(self) -> Switchover:
+        """The latest one that this node has stored."""
+        return self._seats.last if self._seats is not None else Switchover()
+
+    def describe(self) -> pb.NodeRole:
+        """Return the role of the node, for operators."""
+        seat, replication, replica = self.seat, self._replication, self.replica
+        missing, lag_s = replication.lag() if replication is not None else (0, 0.0)
+        role = pb.NodeRole(
+            role=self._role_word(),
+            term=seat.term,
+            missing=missing,
+            lag_s=lag_s,
+            since_s=self.since_s,
+            last_switchover=pb.Switchover(**self.last_switchover._asdict()),
+            disk_error=self._disk_error,
+            serves=replication is not None and replication.serves,
+            waits=seat.role in ACTIVE and not vrm_pair.may_act(seat, 0, self._clock.now()),
+        )
+        if replica is not None and seat.role not in ACTIVE:
+            role.generation, role.stored = replica.generation, replica.stored
+            role.disk_error = self._disk_error or replica.disk_error
+        return role
+
+    def _role_word(self) -> str:
+        seat = self.seat
+        if not seat.quiet:
+            return seat.role
+        if self._replication is not None:
+            return "released"
+        return "failed" if self._disk_error else "starting"
+
+    def collector(self, datacenter: str) -> Collector:
+        """Return the metrics of the node, which any thread may collect."""
+        return NodeMetrics(datacenter, self._names.pair, self._names.node, self._view)
+
+    def _view(self) -> NodeView:
+        role, replication = self.describe(), self._replication
+        return NodeView(
+            role=self.seat.role,
+            term=role.term,
+            missing=role.missing,
+            lag_s=role.lag_s,
+            last=self.last_switchover,
+            waits=self._waits.ended,
+            waited_s=self._waits.total_s,
+            waiting=replication.gate.waiting if replication is not None else 0,
+            disk_failed=bool(role.disk_error),
+        )
+
+    def release(self) -> bool:
+        """Begin a planned switchover; return False without a standby that can take over."""
+        seats = self._seats
+        if seats is None or self._replication is None:
+            return False
+        if seats.seat.role is not PairRole.PAIRED or seats.seat.asked is not None:
+            return False
+        seats.set(vrm_pair.release(seats.seat))
+        return True
+
+    async def run(self, serving: Callable[[], None]) -> None:
+        """Serve until cancelled, as the active node or as the other one."""
+        seats = self._seats = SeatStore.open(self._stores)
+        lease_s, now_s = self._times.lease_s, self._clock.now()
+        has_store = self._has_store()
+        seats.set(vrm_pair.restart(seats.seat, now_s, lease_s, has_store=has_store))
+        witness = WitnessClient(
+            self._names.pair,
+            self._names.node,
+            seats,
+            self._network,
+            self._clock,
+            interval_s=self._times.interval_s,
+        )
+        replica = self.replica = Replica(
+            self._names.store, self._stores, seats, self._clock, lease_s
+        )
+        service = NodeService(self.describe, self.release, self._ask_other, witness.read)
+        server = await self._network.serve(
+            self._names.node, lambda it: add_services(it, replica, service)
+        )
+        try:
+            serving()
+            while True:
+                try:
+                    await self._take_part(seats, witness, replica)
+                except Exception as error:
+                    self._disk_error = disk_error(error)
+                    if not self._disk_error:
+                        raise
+                await self._stand_aside(seats)
+        finally:
+            await server.stop()
+            seats.close()
+
+    async def _take_part(self, seats: SeatStore, witness: WitnessClient, replica: Replica) -> None:
+        await self._check_store(seats, witness)
+        while True:
+            if seats.seat.role in ACTIVE:
+                try:
+                    await self._act(seats, witness, planned=replica.was_released)
+                finally:
+                    replica.forget()
+            else:
+                await self._follow(seats, witness, replica)
+
+    async def _stand_aside(self, seats: SeatStore) -> None:
+        """Be silent after a failed write, until a standby has had the time to take over."""
+        log.error("the disk of the node fails", node=self._names.node, error=self._disk_error)
+        lease_s = self._times.lease_s
+        seats.set(vrm_pair.restart(seats.seat, self._clock.now(), lease_s, has_store=True))
+        await self._clock.sleep(lease_s + 2 * self._times.interval_s)
+
+    async def _check_store(self, seats: SeatStore, witness: WitnessClient) -> None:
+        """Give up the role if the stores are older than the pair's records, or may be."""
+        if seats.boot != self._boot and seats.seat.asked is None:  # no grant can be under way
+            seats.set(vrm_pair.distrust(seats.seat))
+        rebooted = seats.boot != self._boot and seats.seat.role is not PairRole.JOINING
+        if rebooted or seats.seat.role in ACTIVE:
+            present, other = await asyncio.gather(witness.read(), self._ask_other())
+            # Only the witness can stop a node that needs no acknowledgements.
+            while present is None and (rebooted or seats.seat.role is not PairRole.PAIRED):
+                await self._clock.sleep(self._times.interval_s / 4)
+                present = await witness.read()
+            seat = vrm_pair.distrust(seats.seat) if rebooted else seats.seat
+            if seat.role in ACTIVE and other is not None and _has_more(other, seat, seats.sent):
+                seat = Seat(term=seat.term)
+            seats.set(seat)
+        seats.set_boot(self._boot)
+
+    async def _ask_other(self, ask_witness: bool = False) -> pb.NodeRole | None:
+        """Return the role of the other node; ``None`` without an answer."""
+        limit_s = (1 + ask_witness) * self._times.interval_s
+        request = pb.GetRoleRequest(ask_witness=ask_witness)
+        try:
+            return await self._stubs[self._names.other].GetRole(request, timeout=limit_s)
+        except grpc.aio.AioRpcError:
+            return None
+
+    def _has_store(self) -> bool:
+        connection = self._stores.open(self._names.store)
+        try:
+            (schema,) = connection.execute("PRAGMA user_version").fetchone()
+            return bool(schema)
+        finally:
+            connection.close()
+
+    async def _follow(self, seats: SeatStore, witness: WitnessClient, replica: Replica) -> None:
+        """Store the records of the active node, until this one gets its role."""
+        replica.begin()
+        # At the launch, the first node is to get the role if it runs.
+        yields = self._names.node > self._names.other
+        self.since_s, self._disk_error = self._clock.now(), ""
+        try:
+            while seats.seat.role not in ACTIVE:
+                if seats.seat.asked:
+                    await witness.resolve()
+                    continue
+                left_s = seats.seat.promise_end_s - self._clock.now()
+                if left_s > 0:
+                    replica.released.clear()
+                    with suppress(TimeoutError):
+                        async with self._clock.timeout(left_s):
+                            await replica.released.wait()
+                    continue
+                present = await witness.read()
+                if present and not present.number and yields:
+                    yields = False
+                    await self._clock.sleep(self._times.interval_s)
+                elif present and vrm_pair.may_take(seats.seat, present, self._clock.now()):
+                    seats.set(vrm_pair.ask(seats.seat, Change.TAKE))
+                else:
+                    await self._clock.sleep(self._times.interval_s)
+        finally:
+            replica.end()
+
+    async def _act(self, seats: SeatStore, witness: WitnessClient, *, planned: bool) -> None:
+        """Run the role until the other node is active."""
+        if seats.last.target != self._names.node:
+            now_s = self._clock.now()
+            seats.set_last(seats.last.followed_by(self._names.node, now_s, planned=planned))
+        seats.set(vrm_pair.begin_run(seats.seat))
+        replication = Replication(
+            self._names.other,
+            seats,
+            self._network,
+            self._clock,
+            stores=self._stores,
+            name=self._names.store,
+            lease_s=self._times.lease_s,
+            interval_s=self._times.interval_s,
+            waits=self._waits,
+        )
+        self.gate, self.since_s = replication.gate, self._clock.now()
+        role = self._make_role(replication.gate, replication.follow)
+        replication.note_standby = role.note_standby
+
+        changed = asyncio.Event()
+
+        def serving() -> None:
+            replication.serves, self._disk_error = True, ""
+            if seats.announced < seats.last.total and isinstance(role, RecordsTakeovers):
+                role.note_takeover(seats.last)
+                seats.set_announced()
+
+        def follow_seat() -> None:
+            replication.follow_seat()
+            changed.set()
+
+        async def consult() -> None:
+            while seats.seat.role in ACTIVE:
+                changed.clear()
+                await witness.resolve()
+                if seats.seat.quiet:  # the other node may be active by now
+                    await witness.read()
+                    await self._clock.sleep(self._times.interval_s / 4)
+                else:
+                    await changed.wait()
+            raise _RoleLost
+
+        seats.changed, self._replication = follow_seat, replication
+        try:
+            async with asyncio.TaskGroup() as work:
+                work.create_task(role.run(serving))
+                work.create_task(replication.run())
+                work.create_task(consult())
+        except ExceptionGroup as failures:
+            others = failures.split(_RoleLost)[1]
+            replication.gate.failed = bool(disk_error(others))
+            if others is None or replication.gate.failed:
+                self._lost_role()
+            if others is not None:
+                raise others from None
+        finally:
+            seats.changed, self._replication = ignore, None
+
+
+def _has_more(other: pb.NodeRole, seat: Seat, sent: tuple[int, int]) -> bool:
+    """Return whether the ``other`` node has records of this one that its stores lack."""
+    follows = other.role == PairRole.STANDBY and other.term == vrm_pair.standby_term(seat)
+    return follows and (other.generation, other.stored) > sent

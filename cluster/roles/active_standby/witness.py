@@ -1,0 +1,90 @@
+"""Witness of the pairs: a record of the present term of each, and its client."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+
+import grpc
+
+from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.rpc.errors import unary
+from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Stubs
+from cluster.runtime.parties import ARBITER
+from fusion.policy import vrm_pair
+from fusion.policy.vrm_pair import Change, Term
+
+
+class WitnessService(replicas_pb2_grpc.WitnessServicer):
+    """Grants terms. ``store`` saves each, after the name of its pair, before the node gets it."""
+
+    def __init__(self, store: Callable[[str, Term], None] = lambda *_: None) -> None:
+        #: Present terms, by the name of the pair.
+        self.terms: defaultdict[str, Term] = defaultdict(Term)
+        self._store = store
+
+    @unary
+    async def Read(self, request: replicas_pb2.ReadTermRequest) -> replicas_pb2.Term:
+        return replicas_pb2.Term(**self.terms[request.pair]._asdict())
+
+    @unary
+    async def Change(self, request: replicas_pb2.ChangeTermRequest) -> replicas_pb2.Term:
+        present = self.terms[request.pair]
+        term = vrm_pair.decide(present, request.replaced, request.holder, alone=request.alone)
+        if term != present:
+            self._store(request.pair, term)
+            self.terms[request.pair] = term
+        return replicas_pb2.Term(**term._asdict())
+
+
+class WitnessClient:
+    """Requests of ``node`` of a ``pair`` to the witness; its seat follows the answers."""
+
+    def __init__(
+        self,
+        pair: str,
+        node: str,
+        seats: SeatStore,
+        network: Network,
+        clock: Clock,
+        *,
+        interval_s: float,
+    ) -> None:
+        self._pair = pair
+        self._node = node
+        self._seats = seats
+        self._stubs = Stubs(network, replicas_pb2_grpc.WitnessStub)
+        self._clock = clock
+        self._interval_s = interval_s
+
+    async def read(self) -> Term | None:
+        """Return the record, which the seat has followed; ``None`` without an answer."""
+        request = replicas_pb2.ReadTermRequest(pair=self._pair)
+        try:
+            answer = await self._stubs[ARBITER].Read(request, timeout=self._interval_s)
+        except grpc.aio.AioRpcError:
+            return None
+        return self._follow(answer)
+
+    async def resolve(self) -> None:
+        """Repeat the request of the seat until it is answered."""
+        while asked := self._seats.seat.asked:
+            request = replicas_pb2.ChangeTermRequest(
+                pair=self._pair,
+                replaced=self._seats.seat.term,
+                holder=self._node,
+                alone=asked is not Change.PAIR,
+            )
+            try:
+                answer = await self._stubs[ARBITER].Change(request, timeout=self._interval_s)
+            except grpc.aio.AioRpcError:
+                await self._clock.sleep(self._interval_s / 4)
+            else:
+                self._follow(answer)
+
+    def _follow(self, answer: replicas_pb2.Term) -> Term:
+        term = Term(answer.number, answer.holder, answer.alone)
+        self._seats.set(vrm_pair.resolve(self._seats.seat, self._node, term))
+        return term

@@ -1,0 +1,557 @@
+"""Agent: the role of a process that runs one or more hosts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+
+import grpc
+import structlog
+
+from cluster.roles.agent import vm_network
+from cluster.roles.agent.black_box import build as black_box
+from cluster.roles.agent.fault_tolerance.pairs import AgentPairs
+from cluster.roles.agent.fault_tolerance.stream import follow_over
+from cluster.roles.agent.guest_clusters import build as guest_clusters
+from cluster.roles.agent.guest_faults.guest_watch import GuestWatch
+from cluster.roles.agent.hibernation.orders import ImageOrders
+from cluster.roles.agent.host.array_client import ArrayStubs
+from cluster.roles.agent.host.background import Background
+from cluster.roles.agent.host.connectivity import Connectivity
+from cluster.roles.agent.host.host_clocks import HostClocks
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.host.notices import DatedNotices, NoticeQueue
+from cluster.roles.agent.host.requests import Requests
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.isolation.isolation import IsolationMonitor
+from cluster.roles.agent.isolation.peer_service import PeerService
+from cluster.roles.agent.memory.reclaim import MemoryReclaim
+from cluster.roles.agent.migration.announcements import Announcements
+from cluster.roles.agent.migration.context import MigrationContext, MigrationLinks
+from cluster.roles.agent.migration.framing import receive_over
+from cluster.roles.agent.migration.memory_digest import MemoryDigests
+from cluster.roles.agent.migration.service import AgentMigrations
+from cluster.roles.agent.networks.firewall import HostFirewall
+from cluster.roles.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.networks.parts import NetworkContext
+from cluster.roles.agent.networks.peers import Peers
+from cluster.roles.agent.reporting.report_details import ReportDetails
+from cluster.roles.agent.reporting.reporter import Reporter
+from cluster.roles.agent.service.agent_service import AgentService
+from cluster.roles.agent.service.power_service import HostPowerService
+from cluster.roles.agent.snapshots.holding import GuestHolds
+from cluster.roles.agent.snapshots.service import HostSnapshotService
+from cluster.roles.agent.snapshots.taking import SnapshotTaker
+from cluster.roles.agent.vms.client_exchanges import ClientExchanges
+from cluster.roles.agent.vms.disk_loads import DiskLoads
+from cluster.roles.agent.vms.guest_service import GuestService
+from cluster.roles.agent.vms.host_volumes import HostVolumes
+from cluster.roles.agent.vms.leases import LeaseRenewals
+from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.reservations import HostReservations
+from cluster.roles.agent.vms.slow_guests import SlowGuests
+from cluster.roles.agent.vms.starter import DomainStarter
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.roles.agent.vms.volume_opening import VolumeOpener
+from cluster.roles.agent.vms.volume_plugging import VolumePlugger
+from cluster.roles.agent.volumes.service import HostMoves
+from cluster.rpc.services import Services, add_services
+from cluster.rpc.v1 import images_pb2_grpc
+from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
+from cluster.runtime.black_box_files import BoxFiles
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane, Stubs
+from cluster.runtime.role import Endpoint
+from cluster.telemetry.metrics.agent import AgentCounters
+from fusion.errors import NotFound, Refused
+from fusion.fleet.disks import DiskTotals, DiskUse
+from fusion.fleet.frames import MemoryUse
+from fusion.fleet.numa import NumaUse
+from fusion.fleet.paces import GuestPaces
+from fusion.fleet.sharing import SharedMemory
+from fusion.fleet.view import FleetView
+from fusion.spec import HostSpec, VmSpec
+from fusion.vms.guest_faults.faults import GuestFault
+from fusion.vms.states import VmState, vm_id
+
+log = structlog.get_logger()
+
+NOTHING_AROUND = Surroundings()
+
+
+class Agent:
+    """Role of a process that runs hosts: serves requests, advances the model, reports to the VRM.
+
+    ``hosts`` come with their incarnation, 0 where powered off. Hosts keep running without a VRM.
+    Regular heartbeats begin ``first_heartbeat_s`` after the first registration. ``view_now`` and
+    ``counters`` may be read from any thread: metrics do (``cluster.telemetry.metrics.hosts``,
+    ``cluster.telemetry.metrics.agent``). Without ``box_files``, the hosts have no black box.
+    """
+
+    def __init__(
+        self,
+        *,
+        hosts: Sequence[tuple[HostSpec, int]],
+        endpoint: Endpoint,
+        tick_s: float,
+        heartbeat_interval_s: float,
+        clock: Clock,
+        network: Network,
+        surroundings: Surroundings = NOTHING_AROUND,
+        first_heartbeat_s: float = 0.0,
+        box_files: BoxFiles | None = None,
+    ) -> None:
+        self.counters = AgentCounters()
+        names = [spec.name for spec, _ in hosts]
+        network = firewall = HostFirewall(network, clock, surroundings.network, names)
+        self._endpoint = endpoint
+        self._network = network
+        self._surroundings = surroundings
+        self._clock = clock
+        self._host_group = HostGroup(hosts, tick_s=tick_s, clock=clock)
+        self._requests = Requests(self._host_group, self.counters)
+        self._host_group.booted.follow(self._note_booted)
+        #: Services of capabilities, and their parts for checks.
+        self.services = Services()
+        arrays, notices = ArrayStubs(network), NoticeQueue(self.counters.notices)
+        self._notices = notices
+        #: Clocks of the hosts; read-only.
+        self.clocks = HostClocks((spec.name for spec, _ in hosts), clock)
+        dated = DatedNotices(notices, self.clocks)
+        background = self._background = Background(
+            self._host_group, notices, clock, interval_s=heartbeat_interval_s
+        )
+        connectivity = Connectivity(
+            surroundings.arrays,
+            incarnation=self._host_group.incarnation,
+            lease_s=surroundings.lease_s,
+            silence_s=surroundings.heartbeat_misses * heartbeat_interval_s,
+            now_s=clock.now(),
+        )
+        #: Copies of VMs on the hosts of this process, with their leases; read-only.
+        self.copies = VmCopies(self._host_group, dated, clock)
+        disk_loads = self._build_storage(arrays, connectivity)
+        if box_files is not None:
+            black_box.build(
+                box_files,
+                self._host_group,
+                copies=self.copies,
+                renewals=self._renewals,
+                connectivity=connectivity,
+                notices=notices,
+                background=background,
+                services=self.services,
+                arrays=surroundings.arrays,
+                tick_s=tick_s,
+                clock=clock,
+            )
+        self._watch_guests(dated)
+        self._isolation = IsolationMonitor(
+            surroundings=surroundings,
+            interval_s=heartbeat_interval_s,
+            host_group=self._host_group,
+            copies=self.copies,
+            connectivity=connectivity,
+            notices=dated,
+            clock=clock,
+            network=network,
+        )
+        peers: Peers | None = None
+        if surroundings.traffic:
+            peers = Peers(surroundings.process_of, network, clock, heartbeat_interval_s)
+        #: The distributed switch on these hosts; read-only.
+        self.switches = HostSwitches(surroundings.network, self._host_group, peers, clock)
+        firewall.follow(self.switches, self._host_group)
+        self._vm_network = vm_network.build(
+            NetworkContext(
+                party=endpoint.name,
+                surroundings=surroundings,
+                host_group=self._host_group,
+                switches=self.switches,
+                network=network,
+                clock=clock,
+                background=background,
+                services=self.services,
+                interval_s=heartbeat_interval_s,
+                notices=dated,
+            ),
+            self.copies,
+        )
+        #: Bandwidth, captures, counters and links of these hosts.
+        self.networks = self._vm_network.ports
+        if self.switches.enabled:
+            dom0 = self.networks.rates.dom0
+            disk_loads.served.follow(lambda use: dom0.serve_disks(use.host_row, use.dom0_bytes_s))
+        #: Requests between VMs, in datacenters that have any; read-only.
+        self.traffic = self._vm_network.traffic
+        opener = VolumeOpener(
+            surroundings.arrays,
+            arrays=arrays,
+            time_limit_s=surroundings.lease_s / 2,
+            clock=clock,
+        )
+        self._starter = DomainStarter(
+            host_group=self._host_group,
+            copies=self.copies,
+            opener=opener,
+            renewals=self._renewals,
+            membership=self._requests.membership,
+            switches=self.switches,
+            clock=clock,
+        )
+        self._plugger = VolumePlugger(
+            host_group=self._host_group,
+            copies=self.copies,
+            ledgers=self._ledgers,
+            opener=opener,
+            renewals=self._renewals,
+            membership=self._requests.membership,
+            clock=clock,
+            lease_s=surroundings.lease_s,
+        )
+        self._volumes = HostVolumes(self._host_group, self.copies, self._plugger, self._requests)
+        self.services.serve(self._volumes)
+        #: Digests of guest memory that left and that arrived, for checks from outside.
+        self.memory_digests = MemoryDigests()
+        #: Migrations out of the hosts of this process and to them; read-only.
+        self.migrations = AgentMigrations(
+            MigrationContext(
+                surroundings=surroundings,
+                host_group=self._host_group,
+                copies=self.copies,
+                ledgers=self._ledgers,
+                renewals=self._renewals,
+                opener=opener,
+                arrays=arrays,
+                switches=self.switches,
+                hosts=Stubs(network, receive_over, Plane.MIGRATION),
+                announcements=Announcements(
+                    gateway=surroundings.gateway,
+                    copies=self.copies,
+                    network=network,
+                    time_limit_s=surroundings.renewal_s,
+                    clock=clock,
+                ),
+                background=background,
+                links=MigrationLinks.of(
+                    self._host_group.specs,
+                    clock,
+                    self.networks.rates.host_flows if self.switches.enabled else None,
+                ),
+                clock=clock,
+                interval_s=heartbeat_interval_s,
+                counters=self.counters,
+                memory_digests=self.memory_digests,
+                dom0=self.networks.rates.dom0 if self.switches.enabled else None,
+            )
+        )
+        #: Fault-tolerant pairs with a primary or a standby here; read-only.
+        self.pairs = AgentPairs(
+            self.migrations.context, Stubs(network, follow_over, Plane.MIGRATION), network
+        )
+        self.migrations.make_way.follow(self.pairs.make_way)
+        #: Orders to hibernate VMs of these hosts, or to wake them here; read-only.
+        images = Stubs(network, images_pb2_grpc.ImagesStub, Plane.STORAGE)
+        self.image_orders = ImageOrders(self.migrations.context, images)
+        self.services.serve(
+            HostMoves(self.migrations.context, self.image_orders, self._requests, network)
+        )
+        self._snapshots = SnapshotTaker(
+            self.migrations.context,
+            Stubs(network, images_pb2_grpc.SnapshotsStub, Plane.STORAGE),
+            images,
+            self.image_orders,
+        )
+        #: Members of guest clusters on these hosts, in datacenters that have any; read-only.
+        self.members = guest_clusters.build(self.migrations.context, network, dated, self.services)
+        self._reporter = Reporter(
+            host_group=self._host_group,
+            membership=self._requests.membership,
+            details=ReportDetails(
+                self.copies, self._host_group.guest_faults, notices, connectivity, clock
+            ),
+            connectivity=connectivity,
+            switches=self.switches,
+            port_counters=self.networks.counters,
+            disk_loads=disk_loads,
+            volumes=self._volumes if surroundings.arrays else None,
+            endpoint=endpoint,
+            interval_s=heartbeat_interval_s,
+            first_heartbeat_s=first_heartbeat_s,
+            clock=clock,
+            network=network,
+            counters=self.counters,
+        )
+
+    def _build_storage(self, arrays: ArrayStubs, connectivity: Connectivity) -> DiskLoads:
+        """Build leases, ledgers and reservations; return the disk loads that renewals carry."""
+        surroundings, clock = self._surroundings, self._clock
+        disk_loads = DiskLoads(self._endpoint.name, self._host_group)
+        self._renewals = LeaseRenewals(
+            surroundings=surroundings,
+            arrays=arrays,
+            host_group=self._host_group,
+            copies=self.copies,
+            connectivity=connectivity,
+            disk_loads=disk_loads,
+            clock=clock,
+            counters=self.counters,
+        )
+        self._ledgers = Ledgers(
+            host_group=self._host_group,
+            copies=self.copies,
+            arrays=arrays,
+            time_limit_s=surroundings.renewal_s,
+            clock=clock,
+            background=self._background,
+        )
+        disk_loads.entries.answer_with(self._ledgers.limits.rates)
+        self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
+        self.services.serve(
+            HostReservations(
+                self._requests,
+                host_group=self._host_group,
+                copies=self.copies,
+                arrays=Stubs(self._network, ArraySharedVolumesStub, Plane.STORAGE),
+                time_limit_s=surroundings.renewal_s,
+                clock=clock,
+            )
+        )
+        return disk_loads
+
+    def _watch_guests(self, dated: DatedNotices) -> None:
+        """Reclaim the memory of guests, and respond to their faults."""
+        reclaim = MemoryReclaim(self._host_group, self.copies, dated)
+        GuestWatch(self._host_group, self.copies, dated)
+        self._renewals.on_silence.follow(reclaim.note_silence)
+        self._renewals.on_answer.follow(reclaim.note_answer)
+
+    @property
+    def view(self) -> FleetView:
+        """All hosts of this process after the last tick or request."""
+        return self._host_group.view
+
+    def view_now(self) -> FleetView:
+        """Return ``view`` with the processor time used since then."""
+        return self._host_group.view_now()
+
+    def spec_of(self, host: str, vm: int) -> VmSpec | None:
+        """Return the present specification of VM number ``vm``, if it is on ``host``; callable from
+        any thread.
+        """
+        return self._host_group.spec_of(host, vm)
+
+    def disk_use(self) -> DiskUse:
+        """Return the disk loads of VMs; callable from any thread."""
+        return self._host_group.disk_use
+
+    def disk_totals(self) -> DiskTotals:
+        """Return the reads and writes of VMs since they started here; callable from any thread."""
+        return self._host_group.disk_totals()
+
+    def memory_use(self) -> MemoryUse | None:
+        """Return the places of guest pages on overcommitted hosts; callable from any thread."""
+        return self._host_group.memory_use
+
+    def numa_use(self) -> NumaUse | None:
+        """Return the VMs on the NUMA nodes of hosts; callable from any thread."""
+        return self._host_group.numa_use
+
+    def guest_paces(self) -> GuestPaces | None:
+        """Return the speed of guests, None if all have full speed; callable from any thread."""
+        return self._host_group.guest_paces
+
+    def faulty_guests(self) -> list[tuple[str, int, GuestFault]]:
+        """Return host, VM number and fault of the guests that are not booted again; callable from
+        any thread.
+        """
+        return self._host_group.guest_faults.remaining()
+
+    def shared_memory(self) -> SharedMemory:
+        """Return the memory that linked clones share; callable from any thread."""
+        return self._host_group.shared_memory()
+
+    def has(self, host: str, vm: int) -> bool:
+        """Return whether ``host`` has VM number ``vm`` now; ``view`` may not show it yet."""
+        try:
+            return self._host_group.guest(host, vm)[0] is not VmState.STOPPED
+        except NotFound:
+            return False
+
+    def follow(self, seen: Callable[[FleetView], None]) -> None:
+        """Call ``seen`` with every new view, as soon as it exists."""
+        self._host_group.followers.append(seen)
+
+    def crash_guest(self, host: str, vm: int) -> None:
+        """Crash the guest of VM number ``vm``: worlds do so to test recovery.
+
+        Raises ``NotFound``, and ``Refused`` where its guest does not run, or its copy is void.
+        """
+        self._check_leased(host, vm)
+        with self._host_group.change() as fleet:
+            fleet.guest_faults.crash(host, vm)
+        log.warning("guest crashed", host=host, vm=vm_id(vm))
+
+    def hang_guest(self, host: str, vm: int) -> None:
+        """Let the guest of VM number ``vm`` hang. Raises as ``crash_guest`` does."""
+        self._check_leased(host, vm)
+        with self._host_group.change() as fleet:
+            fleet.guest_faults.hang(host, vm)
+        log.warning("guest hangs", host=host, vm=vm_id(vm))
+
+    def _check_leased(self, host: str, vm: int) -> None:
+        copy = self.copies.get(host, vm)
+        if copy is not None and not copy.leased(self._clock.now()):
+            raise Refused(f"{copy} has no lease; it may run elsewhere")
+
+    def add_load(self, host: str, vm: int, percent: float) -> None:
+        """Add ``percent`` to the load of VM number ``vm``, until set to 0. Raises ``NotFound``."""
+        if self._host_group.fault_load(host, vm)[0] == percent / 100.0:
+            return
+        with self._host_group.change() as fleet:
+            fleet.add_load(host, vm, percent)
+
+    def hog_memory(self, host: str, vm: int, rate_bytes_s: float) -> None:
+        """Let the guest of VM number ``vm`` write ``rate_bytes_s`` more memory, until set to 0.
+
+        Raises ``NotFound``.
+        """
+        if self._host_group.fault_load(host, vm)[1] == rate_bytes_s:
+            return
+        with self._host_group.change() as fleet:
+            fleet.hog_memory(host, vm, rate_bytes_s)
+
+    @property
+    def powered(self) -> Mapping[str, int]:
+        """Incarnations of the hosts that are on and have booted: a new object whenever any of them
+        changes.
+        """
+        return self._host_group.powered
+
+    def steal_cpu(self, host: str, percent: float) -> None:
+        """Take ``percent`` of ``host``'s processors from its VMs, until set to 0.
+
+        Processors return when the host is switched on again. Raises ``NotFound``.
+        """
+        with self._host_group.change() as fleet:
+            fleet.steal_cpu(host, self._built_mhz(host) * min(percent, 100.0) / 100.0)
+        self._host_group.current_view()  # so that views show it at once
+        log.warning("processors stolen", host=host, percent=percent)
+
+    def has_stolen_cpu(self, host: str) -> bool:
+        """Return whether the VMs of ``host`` lack processors that it is built with."""
+        hosts = self.view.hosts
+        usable_mhz = float(hosts.cpu_capacity_mhz[hosts.names.index(host)])
+        return usable_mhz < self._built_mhz(host)
+
+    def set_clock(self, host: str, ahead_s: float) -> None:
+        """Set the clock of ``host`` ahead by ``ahead_s``, until set to 0."""
+        changed = self.clocks.set_ahead(host, ahead_s)
+        if changed and (not ahead_s or host in self.powered):
+            self._report_clock(host)
+
+    def has_wrong_clock(self, host: str) -> bool:
+        return self.clocks.ahead_s(host) != 0.0
+
+    def forget_limits(self, host: str) -> None:
+        """Let ``host`` forget the limits of all volumes, until the VRM restores them."""
+        self._volumes.forget_limits(host)
+
+    def has_limits(self, host: str) -> bool:
+        return self._volumes.has_limits(host)
+
+    def _built_mhz(self, host: str) -> float:
+        """Return what the processors of ``host`` have for VMs without faults."""
+        built_mhz = next((s.vm_cpu_mhz for s in self._host_group.specs if s.name == host), 0.0)
+        return max(built_mhz, 0.0)
+
+    def _report_clock(self, host: str) -> None:
+        ahead_s = self.clocks.ahead_s(host)
+        how = f"is {abs(ahead_s):g} s {'ahead' if ahead_s > 0 else 'behind'}"
+        message = f"the clock of host {host} {how if ahead_s else 'is right again'}"
+        self._notices.add("host.clock", message, host=host, severe=bool(ahead_s))
+        self._host_group.vms_changed.set()
+        log.warning(message)
+
+    def _note_booted(self, hosts: Sequence[str]) -> None:
+        """Have ``hosts`` registered, and report their lasting faults: the VRM expects none."""
+        self._requests.membership.changed.set()
+        for host in hosts:
+            if self.clocks.ahead_s(host):
+                self._report_clock(host)
+            self.networks.links.report(host)
+
+    async def run(self, serving: Callable[[], None]) -> None:
+        """Serve until cancelled. ``Background`` handles unexpected failures."""
+        server = await self._network.serve(self._endpoint.name, self._register_services)
+        try:
+            async with asyncio.TaskGroup() as loops:
+                self._background.run_in(loops)
+                self._background.keep_running("keeping time", self._host_group.keep_time)
+                self._background.keep_running(
+                    "registering at the VRM", self._reporter.keep_registered
+                )
+                self._background.keep_running("reporting to the VRM", self._reporter.keep_reporting)
+                if self._surroundings.arrays:
+                    self._keep_leases()
+                self._vm_network.keep_running()
+                if self.members is not None:
+                    self._background.keep_running("following members", self.members.keep_following)
+                serving()
+        except Exception as error:
+            self._background.on_fatal_error(error)
+            raise
+        finally:
+            self._requests.commands.cancel()
+            await server.stop()
+
+    def _keep_leases(self) -> None:
+        keep = self._background.keep_running
+        keep("freezing VMs without a lease", self._renewals.freeze_without_lease)
+        for array in self._surroundings.arrays:
+            renew = partial(self._renewals.keep_renewing, array)
+            keep(f"renewing leases on array {array}", renew)
+        keep("checking for isolation", self._isolation.keep_watch)
+
+    def _register_services(self, server: grpc.aio.Server) -> None:
+        service = AgentService(
+            host_group=self._host_group,
+            copies=self.copies,
+            starter=self._starter,
+            plugger=self._plugger,
+            ledgers=self._ledgers,
+            migrations=self.migrations,
+            pairs=self.pairs,
+            image_orders=self.image_orders,
+            requests=self._requests,
+            dom0_loads=self.networks.rates.dom0_loads if self.switches.enabled else None,
+        )
+        power = HostPowerService(
+            host_group=self._host_group,
+            commands=self._requests.commands,
+            migrations=self.migrations,
+            pairs=self.pairs,
+            image_orders=self.image_orders,
+            membership=self._requests.membership,
+        )
+        snapshots = HostSnapshotService(
+            self._host_group,
+            self._requests.commands,
+            self._snapshots,
+            GuestHolds(self.migrations.context, self._snapshots),
+        )
+        guests = GuestService(
+            ledgers=self._ledgers,
+            copies=self.copies,
+            switches=self.switches,
+            exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, self._clock),
+            slow_guests=SlowGuests(self._host_group),
+            find_member=None if self.members is None else self.members.serving,
+            clock=self._clock,
+            counters=self.counters,
+        )
+        add_services(server, service, power, snapshots, guests, PeerService(self._host_group))
+        self.services.register(server)
+        self.migrations.register(server)
+        self.pairs.register(server)

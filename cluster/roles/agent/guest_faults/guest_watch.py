@@ -1,0 +1,46 @@
+"""Reports of guests that hang or have crashed, as their hosts detect them."""
+
+from __future__ import annotations
+
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.host.notices import DatedNotices
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from fusion.fleet.view import FleetView
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+
+#: Kind of the events.
+KIND = "vm.guest-fault"
+
+_RESPONSES = {
+    GuestFaultResponse.RESTART: "its host boots it again",
+    GuestFaultResponse.STOP: "the VM is to be stopped",
+    GuestFaultResponse.LEAVE: "it stays as it is until an operator reboots or stops the VM",
+    GuestFaultResponse.FAILOVER: "the VRM is to restart it",
+}
+
+#: Responses after which the guest works again.
+_RECOVERING = (GuestFaultResponse.RESTART, GuestFaultResponse.FAILOVER)
+
+
+class GuestWatch:
+    """Queues a notice for each fault of a guest that a host of the process detects.
+
+    It is an error only if the guest is not to boot again.
+    """
+
+    def __init__(self, host_group: HostGroup, copies: VmCopies, notices: DatedNotices) -> None:
+        self._faults = host_group.guest_faults
+        self._copies = copies
+        self._notices = notices
+        host_group.followers.append(self._follow)
+
+    def _follow(self, _: FleetView) -> None:
+        for detected in self._faults.take_detections():
+            copy = self._copies.get(detected.host, detected.vm)
+            if copy is not None:
+                self._notices.add_about_vm(
+                    KIND,
+                    copy,
+                    f"has a guest that {detected.fault.clause}; {_RESPONSES[detected.response]}",
+                    severe=detected.response not in _RECOVERING,
+                )

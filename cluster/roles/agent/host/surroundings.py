@@ -1,0 +1,70 @@
+"""Settings of the datacenter around the hosts of a process."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from fusion.availability.guest_clusters.spec import GuestClusterSpec
+from fusion.hosts.chassis import chassis_of
+from fusion.networks.switching.config import NetworkConfig
+from fusion.networks.traffic.specification import NO_TRAFFIC, Traffic, TrafficIndex
+from fusion.spec import Datacenter, IsolationResponse
+
+
+@dataclass(frozen=True, slots=True)
+class Surroundings:
+    """Arrays by name, limits of leases on them, and the hosts of each cluster.
+
+    Without arrays there are no leases, no storage heartbeats and no isolation. Without a
+    ``gateway``, locations of VMs are not announced.
+    """
+
+    arrays: tuple[str, ...] = ()
+    lease_s: float = 9.0
+    renewal_s: float = 3.0
+    heartbeat_misses: int = 3
+    hosts_of: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # by cluster
+    isolation_response: Mapping[str, IsolationResponse] = field(default_factory=dict)
+    gateway: bool = False
+    sample: float = 0.0  # share of migrated pages with real content, sent and compared
+    network: NetworkConfig | None = None  # the distributed switch at revision 0, if there is one
+    traffic: Traffic = field(default_factory=Traffic)  # between all VMs
+    traffic_index: TrafficIndex = NO_TRAFFIC
+    process_of: Mapping[str, str] = field(default_factory=dict)  # by host
+    guest_clusters: tuple[GuestClusterSpec, ...] = ()
+
+    @staticmethod
+    def of(datacenter: Datacenter) -> Surroundings:
+        """Return the settings that the hosts of ``datacenter`` need."""
+        return Surroundings(
+            arrays=tuple(array.name for array in datacenter.arrays),
+            lease_s=datacenter.lease_s,
+            renewal_s=datacenter.renewal_s,
+            heartbeat_misses=datacenter.heartbeat_misses,
+            hosts_of={
+                cluster.name: tuple(
+                    host.name for host in datacenter.hosts if host.cluster == cluster.name
+                )
+                for cluster in datacenter.clusters
+            },
+            isolation_response={
+                cluster.name: cluster.isolation_response for cluster in datacenter.clusters
+            },
+            gateway=bool(datacenter.clients),
+            sample=datacenter.sample,
+            network=datacenter.network,
+            traffic=datacenter.traffic,
+            traffic_index=TrafficIndex.of(datacenter.traffic),
+            process_of=_processes(datacenter),
+            guest_clusters=datacenter.guest_clusters,
+        )
+
+
+def _processes(datacenter: Datacenter) -> dict[str, str]:
+    """Return the process of each host, by a name that it can be called by."""
+    return {
+        host.name: chassis.hosts[0].name
+        for chassis in chassis_of(datacenter)
+        for host in chassis.hosts
+    }

@@ -1,0 +1,67 @@
+"""Processor time of a host that compression of pages takes."""
+
+from __future__ import annotations
+
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.networks.dom0_work import Dom0Work
+from cluster.runtime.clock import Clock
+
+#: Shortest time between two changes of the model, since each change is reported.
+INTERVAL_S = 1.0
+
+
+class PackingLoad:
+    """Sums the compression time of one migration, and applies it to the model of its host.
+
+    Where Dom0 has an account of its processors, the compression threads are part of it, and slow
+    down when it is full. Elsewhere they take processors from the VMs.
+    """
+
+    def __init__(
+        self,
+        host: str,
+        incarnation: int,
+        host_group: HostGroup,
+        clock: Clock,
+        dom0: Dom0Work | None = None,
+    ) -> None:
+        self._host = host
+        self._incarnation = incarnation
+        self._core_mhz = next(spec.core_mhz for spec in host_group.specs if spec.name == host)
+        self._host_group = host_group
+        self._clock = clock
+        self._dom0 = dom0 if dom0 is not None and dom0.counts(host) else None
+        self._since_s = clock.now()
+        self._packing_s = 0.0
+        self._taken_cores = 0.0
+
+    @property
+    def pace(self) -> float:
+        """Present speed of the compression threads, from 0 to 1."""
+        return 1.0 if self._dom0 is None else self._dom0.pace(self._host)
+
+    def packed(self, packing_s: float) -> None:
+        """Note compression that takes ``packing_s`` seconds of one processor at full speed."""
+        self._packing_s += packing_s
+        lasting_s = self._clock.now() - self._since_s
+        if lasting_s >= INTERVAL_S or (not self._taken_cores and lasting_s > 0):
+            # Slow threads need as many processors as fast ones.
+            self._take(self._packing_s / lasting_s / self.pace)
+            self._since_s += lasting_s
+            self._packing_s = 0.0
+
+    def end(self) -> None:
+        """Release the processors: nothing is compressed any longer."""
+        self._take(0.0)
+
+    def _take(self, cores: float) -> None:
+        if cores == self._taken_cores:
+            return
+        if self._dom0 is not None:
+            self._dom0.use(self._host, self, cores)
+        # A host that lost its power has released these processors already.
+        elif self._host_group.incarnation(self._host) == self._incarnation:
+            with self._host_group.change() as fleet:
+                more_mhz = cores * self._core_mhz - self._taken_cores * self._core_mhz
+                fleet.migrations.take_cpu(self._host, more_mhz)
+        self._taken_cores = cores

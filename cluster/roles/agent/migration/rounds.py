@@ -1,0 +1,218 @@
+"""Rounds of a migration: pages are sent at a limited rate while the guest writes more."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+
+from cluster.roles.agent.migration.context import MigrationContext
+from cluster.roles.agent.migration.packing_load import PackingLoad
+from cluster.roles.agent.migration.pages import PageWriter
+from cluster.roles.agent.migration.progress import ProgressFeed
+from cluster.roles.agent.migration.request import MigrationRequest
+from cluster.roles.agent.migration.stream import PageStream
+from cluster.roles.agent.migration.timeouts import MESSAGE_S, PACKING_S
+from fusion.hosts.memory.ram import GuestRam, PageBatch
+from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.migration.forecast import Sent, rest
+from fusion.migration.precopy import Precopy, RoundFacts, SendRound, Step
+from fusion.migration.wire import Cost, Path
+
+#: Shortest interval for counting the writes of a guest: real messages may take less time.
+LEAST_STEP_S = 0.01
+#: The forecast of a migration's end is computed again after this time, or after this share of the
+#: remaining time if that is longer.
+FORECAST_S = 1.0
+FORECAST_SHARE = 0.1
+
+
+class PrecopyRounds:
+    """Sends the memory ``ram`` of one guest over one stream, and records that in ``progress``.
+
+    ``check`` is called after every message; it raises if the guest is gone.
+    """
+
+    def __init__(
+        self,
+        request: MigrationRequest,
+        ram: GuestRam,
+        context: MigrationContext,
+        progress: ProgressFeed,
+        check: Callable[[], None],
+    ) -> None:
+        self.ram = ram
+        self.precopy = Precopy(request.settings, request.spec.memory_bytes)
+        self._request = request
+        self._host_group = context.host_group
+        self._clock = context.clock
+        self._link = context.links.egress[request.host]
+        self._progress = progress
+        self._counters = context.counters.migrations
+        self._check = check
+        self._writer = PageWriter(
+            request.seed, request.settings.compression, context.surroundings.sample
+        )
+        self._load = PackingLoad(
+            request.host, request.incarnation, self._host_group, self._clock, context.dom0
+        )
+        self._rate_bytes_s = context.links.bytes_s[request.host]  # recent rate on the wire
+        self._goodput_bytes_s = self._rate_bytes_s
+        self._hog_bytes_s = 0.0  # writes beside the guest's profile, without a throttle
+        self.written_s = self._clock.now()  # the guest's writes are counted up to here
+        self._forecast_due_s = -math.inf
+
+    def limit(self, bytes_s: float) -> None:
+        """Limit the rate to the capacity of the destination's network."""
+        self._goodput_bytes_s = min(self._goodput_bytes_s, bytes_s)
+        self._rate_bytes_s = self._goodput_bytes_s
+
+    def count_writes(self) -> float:
+        """Count the guest's writes up to now; return their pace without a throttle."""
+        self._check()
+        now_s = self._clock.now()
+        pace = self._host_group.write_pace(self._request.host, self._request.vm)
+        hog_bytes_s = self._host_group.hogged_bytes_s(self._request.host, self._request.vm)
+        self.ram.write(now_s - self.written_s, pace, hog_bytes_s)
+        self.written_s = now_s
+        unthrottled = 1.0 - self._progress.throttle_share
+        self._hog_bytes_s = hog_bytes_s / unthrottled
+        return min(1.0, pace / unthrottled)
+
+    async def send(self, stream: PageStream, due: PageBatch, step: SendRound) -> RoundFacts:
+        """Send a round of the pages in ``due``; return its figures once all were acknowledged."""
+        began_s = self._clock.now()
+        self._progress.round += 1
+        self._progress.begin_round(began_s, due.total_pages * PAGE_BYTES)
+        self._progress.changed()
+        skip_hot = self._request.settings.skip_hot
+        sent, passed = Cost(), 0
+        for piece in due.split(self._pages_at_most(due, step.rate_bytes_s)):
+            part = self.ram.without_hot(piece) if skip_hot else piece
+            sent += await self._send_part(stream, part, step.rate_bytes_s)
+            passed += piece.total_pages
+            self._check()
+            now_s = self._clock.now()
+            if now_s >= self.written_s + LEAST_STEP_S:
+                self._note(step, due, passed, Sent(now_s - began_s, sent), self.count_writes())
+        await self._end_round(stream)
+        self.count_writes()
+        return self._facts(step, Sent(self._clock.now() - began_s, sent))
+
+    async def send_last(self, stream: PageStream) -> None:
+        """Send the rest of a paused guest, as fast as possible."""
+        due = self.ram.take()
+        self._progress.begin_round(self._clock.now(), due.total_pages * PAGE_BYTES)
+        await self.send_at_once(stream, due)
+        await self._end_round(stream)
+
+    async def send_at_once(self, stream: PageStream, due: PageBatch) -> None:
+        """Send ``due`` as fast as possible, without waiting until all of it is acknowledged."""
+        self._progress.round += 1
+        # The guest wrote until it was paused, after the figures of the last round were computed.
+        self._progress.remaining_bytes = due.total_pages * PAGE_BYTES
+        for part in due.split(self._pages_at_most(due, math.inf)):
+            await self._send_part(stream, part, math.inf)
+            self._progress.remaining_bytes -= part.total_pages * PAGE_BYTES
+            self._check()
+
+    async def send_paid(self, stream: PageStream, due: PageBatch, pages: int) -> PageBatch:
+        """Send the first ``pages`` of ``due``, which take no time because they stand for pages sent
+        earlier; return the rest.
+        """
+        if pages <= 0:
+            return due
+        for part in next(due.split(pages)).split(self._writer.pages_at_most(math.inf)):
+            message, data, cost = self._writer.write(self._progress.round, part)
+            message.wire_bytes = 0
+            await stream.send(message, data)
+            self.sent(cost)
+        return due.after(pages)
+
+    def sent(self, cost: Cost) -> None:
+        """Add the cost of sent data to the figures."""
+        self._progress.raw_bytes += cost.raw_bytes
+        self._progress.wire_bytes += cost.wire_bytes
+        self._progress.zero_pages += cost.zero_pages
+        for last in self._progress.rounds[-1:]:
+            last.raw_bytes += cost.raw_bytes
+            last.wire_bytes += cost.wire_bytes
+        self._counters.raw_bytes += cost.raw_bytes
+        self._counters.wire_bytes += cost.wire_bytes
+
+    def end(self) -> None:
+        """Release the processors that compression uses."""
+        self._load.end()
+
+    def _pages_at_most(self, due: PageBatch, rate_bytes_s: float) -> int:
+        """Return the number of pages of ``due`` in one message."""
+        size_bytes = min(self._goodput_bytes_s, rate_bytes_s) * MESSAGE_S
+        packing = Cost.of(due, self._request.settings.compression)
+        if packing.packing_s:
+            threads = self._request.settings.compression_threads
+            packed_bytes_s = packing.raw_bytes * threads / packing.packing_s
+            size_bytes = min(size_bytes, packed_bytes_s * PACKING_S)
+        return self._writer.pages_at_most(size_bytes)
+
+    async def _send_part(self, stream: PageStream, part: PageBatch, rate_bytes_s: float) -> Cost:
+        """Send one message; return once the link carried it and the next one may be sent."""
+        if not len(part.group):
+            return Cost()
+        pages, data, cost = self._writer.write(self._progress.round, part)
+        await stream.send(pages, data)
+        # Meanwhile the destination's link carries it too, and the next message is compressed.
+        threads = self._request.settings.compression_threads * self._load.pace
+        packed_s = self._clock.now() + cost.packing_s / threads
+        paced_s = self._clock.now() + cost.wire_bytes / rate_bytes_s
+        await self._link.carry(self._request.migration, cost.wire_bytes)
+        wait_s = max(packed_s, paced_s) - self._clock.now()
+        if wait_s > 0:
+            await self._clock.sleep(wait_s)
+        self._load.packed(cost.packing_s)
+        self.sent(cost)
+        return cost
+
+    async def _end_round(self, stream: PageStream) -> None:
+        await stream.end_round(self._progress.round)
+        self._progress.checked_pages = stream.checked_pages
+
+    def _note(self, step: SendRound, due: PageBatch, passed: int, sent: Sent, pace: float) -> None:
+        """Update the figures of the round under way."""
+        progress = self._progress
+        dirty_bytes = self.ram.dirty_pages * PAGE_BYTES
+        progress.remaining_bytes = (due.total_pages - passed) * PAGE_BYTES + dirty_bytes
+        if sent.duration_s > 0:
+            progress.rate_bytes_s = sent.cost.raw_bytes / sent.duration_s
+            progress.dirty_bytes_s = dirty_bytes / sent.duration_s
+        now_s = self._clock.now()
+        if now_s >= self._forecast_due_s:
+            left_s = self._left_s(step, due.after(passed), sent, pace)
+            self._forecast_due_s = now_s + max(FORECAST_S, FORECAST_SHARE * left_s)
+            progress.ends_s = now_s + left_s
+
+    def _left_s(self, step: Step, due: PageBatch, sent: Sent, pace: float) -> float:
+        path = Path(self._rate_bytes_s, self._request.settings.compression_threads)
+        expected = rest(
+            self.ram,
+            self.precopy,
+            self._request.settings,
+            path,
+            pace,
+            hog_bytes_s=self._hog_bytes_s,
+            step=step,
+            due=due,
+            sent=sent,
+        )
+        return expected.duration_s
+
+    def _facts(self, step: SendRound, sent: Sent) -> RoundFacts:
+        """Return the figures of a round, with the rest estimated at the rate of this round."""
+        if math.isinf(step.rate_bytes_s) and sent.duration_s >= MESSAGE_S:
+            self._rate_bytes_s = sent.cost.wire_bytes / sent.duration_s
+        settings = self._request.settings
+        left = Cost.of(self.ram.left(), settings.compression)
+        return RoundFacts(
+            duration_s=sent.duration_s,
+            raw_bytes=sent.cost.raw_bytes,
+            left_bytes=left.raw_bytes,
+            left_s=Path(self._rate_bytes_s, settings.compression_threads).seconds(left),
+        )

@@ -1,0 +1,106 @@
+"""Locations of the VMs with which VMs of this process exchange traffic."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+
+from cluster.roles.vm_locations import VmLocation, VmLocations
+from cluster.rpc import networks
+from cluster.rpc.v1 import traffic_pb2 as pb
+from cluster.rpc.v1.traffic_pb2_grpc import PeersStub
+from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Question
+from cluster.runtime.network import Network, Stubs
+from cluster.runtime.parties import VRM
+from fusion.errors import NotFound
+
+
+class Peers:
+    """VMs by name: those here, and others as the VRM or their hosts last reported them.
+
+    ``followers`` are called after any location has changed.
+    """
+
+    def __init__(
+        self, process_of: Mapping[str, str], network: Network, clock: Clock, interval_s: float
+    ) -> None:
+        self._process_of = process_of
+        self._stubs = Stubs(network, PeersStub)
+        self._others = VmLocations(
+            ask=self._ask_vrm, clock=clock, interval_s=interval_s, changed=self._note_change
+        )
+        self.followers: list[Callable[[], None]] = []
+        #: Called with every VM whose location has changed.
+        self.moved: list[Callable[[str], None]] = []
+        #: Returns the location of a VM that is on these hosts.
+        self.own = Question[[str], VmLocation | None](lambda vm: None)
+        #: Calls the VRM whenever locations are requested, until cancelled.
+        self.keep_locating = self._others.keep_locating
+
+    def find(self, vm: str) -> VmLocation | None:
+        """Return the last location of a VM. If it has none, it is requested from the VRM."""
+        own, found = self.own(vm), self._others.last_location(vm)
+        if own is not None and (found is None or found.epoch <= own.epoch):
+            return own  # otherwise it has left, and this host does not know it yet
+        if found is None:
+            self.request(vm)
+        return found
+
+    def host_of(self, vm: str) -> str:
+        """Return the host of a VM; empty if it is not known, or on none."""
+        found = self.find(vm)
+        return found.host if found else ""
+
+    def process_of(self, host: str) -> str:
+        """Return the process that runs ``host``, by a name that it can be called by."""
+        return self._process_of[host]
+
+    def has_worked(self, vm: str) -> bool:
+        """Return whether the guest of a VM is known to have booted, so that it should answer."""
+        return self._others.has_worked(vm)
+
+    def request(self, vm: str) -> None:
+        """Request the location of a VM again, after it did not answer."""
+        self._others.request_location(vm)
+
+    def note(self, peers: Iterable[pb.Peer]) -> None:
+        """Note the locations that a host has announced, or that came with a VM.
+
+        Raises ``NotFound`` if there is no such host.
+        """
+        for peer in peers:
+            if peer.host not in self._process_of:
+                raise NotFound(f"there is no host {peer.host!r}")
+            self._others.note_announcement(location_from_message(peer), peer.name)
+
+    def message(self, vm: str) -> pb.Peer | None:
+        """Return the location of a VM for other hosts, if it is known."""
+        found = self.find(vm)
+        return None if found is None else location_to_message(vm, found)
+
+    async def _ask_vrm(self, vms: Sequence[str], time_limit_s: float) -> Sequence[VmLocation]:
+        request = pb.FindPeersRequest(names=vms)
+        reply = await self._stubs[VRM].FindPeers(request, timeout=time_limit_s)
+        return list(map(location_from_message, reply.peers))
+
+    def _note_change(self, vm: str, before: VmLocation | None) -> None:
+        for follower in self.followers:
+            follower()
+        for note_move in self.moved:
+            note_move(vm)
+
+
+def location_to_message(vm: str, location: VmLocation) -> pb.Peer:
+    number = location.vm_number
+    return pb.Peer(
+        name=vm,
+        vm_number=number,
+        host=location.host,
+        epoch=location.epoch,
+        ports=[networks.port_to_message(port, number) for port in location.ports],
+    )
+
+
+def location_from_message(peer: pb.Peer) -> VmLocation:
+    ports = tuple(networks.port_from_message(port, peer.name, peer.host) for port in peer.ports)
+    return VmLocation(peer.vm_number, peer.host, peer.epoch, ports, works=peer.works)

@@ -1,0 +1,56 @@
+"""Construction of the traffic between VMs, for datacenters that have any."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.roles.agent.networks.port_exchanges import PortExchanges
+from cluster.roles.agent.traffic.calls import ReceiverCalls
+from cluster.roles.agent.traffic.context import TrafficContext
+from cluster.roles.agent.traffic.intervals import SendingInterval
+from cluster.roles.agent.traffic.moves import TrafficStates
+from cluster.roles.agent.traffic.receivers import RequestReceivers
+from cluster.roles.agent.traffic.reports import ResultReports
+from cluster.roles.agent.traffic.senders import RequestSenders
+from cluster.roles.agent.traffic.service import HostTrafficService
+from cluster.rpc.services import Services
+from fusion.networks.traffic.results import RequestResults
+
+
+@dataclass(frozen=True, slots=True)
+class VmTraffic:
+    """Requests between VMs; bulk data is part of ``PortRates``."""
+
+    context: TrafficContext
+    results: RequestResults
+    senders: RequestSenders
+    receivers: RequestReceivers
+    states: TrafficStates
+    reports: ResultReports
+
+    def keep_running(self) -> None:
+        """Start all loops."""
+        keep = self.context.background.keep_running
+        keep("locating VMs", self.context.peers.keep_locating)
+        keep("announcing VMs", self.states.keep_announcing)
+        keep("reporting results of requests", self.reports.keep_reporting)
+        for every_s in self.context.surroundings.traffic_index.intervals_s:
+            interval = SendingInterval(self.senders, self.context, self.results, every_s)
+            keep("sending requests of VMs", interval.keep_sending)
+
+
+def build(context: TrafficContext, exchanges: PortExchanges, services: Services) -> VmTraffic:
+    """Build all parts."""
+    results = RequestResults(context.requests)
+    receivers = RequestReceivers(context, exchanges)
+    states = context.switches.vm_states = TrafficStates(context, results)
+    senders = RequestSenders(context, results, ReceiverCalls(context, receivers), exchanges)
+    services.serve(HostTrafficService(context, receivers, results))
+    return VmTraffic(
+        context,
+        results,
+        senders,
+        receivers,
+        states,
+        ResultReports(context, results),
+    )

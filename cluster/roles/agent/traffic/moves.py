@@ -1,0 +1,96 @@
+"""Moves of VMs between hosts: what they take along, and the announcements to their peers."""
+
+from __future__ import annotations
+
+import grpc
+import structlog
+from google.protobuf.message import DecodeError
+
+from cluster.roles.agent.host.schedule import Signal
+from cluster.roles.agent.traffic.context import TrafficContext
+from cluster.rpc.request_results import results_from_message, results_to_message
+from cluster.rpc.v1 import traffic_pb2 as pb
+from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub
+from cluster.runtime.network import Plane, Stubs
+from fusion.errors import FusionError
+from fusion.networks.traffic.results import RequestResults
+
+log = structlog.get_logger()
+
+#: Number of calls to a process that does not answer. Later, its VMs get no answer and ask the VRM.
+ATTEMPTS = 3
+
+
+class TrafficStates:
+    """Results of the requests of VMs, and the locations of their peers, which go with them.
+
+    So a VM that arrives needs no VRM to go on, and its peers learn where it is.
+    """
+
+    def __init__(self, context: TrafficContext, results: RequestResults) -> None:
+        self._context = context
+        self._index = context.surroundings.traffic_index
+        self._results = results
+        self._stubs = Stubs(context.network, HostTrafficStub, Plane.SERVICE)
+        self._arrived: dict[str, None] = {}
+        self._signal = Signal()
+
+    def export(self, vm: str) -> bytes:
+        """Return the state of a VM that leaves these hosts."""
+        peers = self._context.peers
+        found = [peers.message(other) for other in self._index.partners.get(vm, ())]
+        state = pb.TrafficState(peers=[peer for peer in found if peer is not None])
+        rows = self._results.rows_of(self._index.requests_of.get(vm, ()))
+        if len(rows):
+            results = self._results.read(rows, self._context.clock.now())
+            state.results.CopyFrom(results_to_message(results))
+        return state.SerializeToString()
+
+    def restore(self, host: str, number: int, vm: str, state: bytes) -> None:
+        """Continue with the state of a VM that arrived or starts on ``host``."""
+        if vm not in self._index.partners:
+            return
+        copy = self._context.copies.get(host, number)
+        epoch = 0 if copy is None else copy.epoch
+        for pair in self._index.requests_of.get(vm, ()):
+            self._results.begin(self._results.row(pair), epoch)
+        try:
+            found = pb.TrafficState.FromString(state)
+            results = results_from_message(found.results, len(self._context.requests))
+            self._context.peers.note(found.peers)
+        except (DecodeError, FusionError) as problem:
+            log.warning("results of requests did not arrive", vm=vm, reason=str(problem))
+        else:
+            self._results.restore(results, epoch, self._context.clock.now())
+        self._arrived[vm] = None
+        self._signal.set()
+
+    async def keep_announcing(self) -> None:
+        """Announce VMs that arrived or started here to the processes of their peers."""
+        peers = self._context.peers
+        while True:
+            await self._signal.wait()
+            arrived, self._arrived = self._arrived, {}
+            news: dict[str, dict[str, pb.Peer]] = {}
+            for vm in arrived:
+                message = peers.message(vm)
+                hosts = [peers.host_of(other) for other in self._index.partners[vm]]
+                for process in {peers.process_of(host): None for host in hosts if host}:
+                    if message is not None:
+                        news.setdefault(process, {})[vm] = message
+            for process, found in news.items():
+                request = pb.AnnouncePeersRequest(peers=found.values())
+                if process == self._context.party:
+                    peers.note(request.peers)
+                else:
+                    self._context.background.start("announcing VMs", self._send(process, request))
+
+    async def _send(self, process: str, request: pb.AnnouncePeersRequest) -> None:
+        for _ in range(ATTEMPTS):
+            try:
+                await self._stubs[process].AnnouncePeers(request, timeout=self._context.interval_s)
+                return
+            except grpc.aio.AioRpcError as failure:
+                code = failure.code().name
+            await self._context.clock.sleep(self._context.interval_s)
+        log.info("announcement failed", process=process, vms=len(request.peers), code=code)

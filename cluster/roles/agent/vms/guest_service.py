@@ -1,0 +1,186 @@
+"""gRPC service for clients of the guests on the hosts of a process."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+from typing import Protocol
+
+from cluster.roles.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.vms.client_exchanges import ClientExchanges
+from cluster.roles.agent.vms.ledger_memory import GuestSilent
+from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.slow_guests import SlowGuests
+from cluster.roles.agent.vms.starter import parse_vm_number
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.rpc.columns import check_lengths
+from cluster.rpc.errors import unary
+from cluster.rpc.v1 import service_pb2 as pb
+from cluster.rpc.v1 import service_pb2_grpc
+from cluster.runtime.clock import Clock
+from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
+from fusion.errors import InvalidInput
+from fusion.vms.guest.ledger import Ledger, LedgerEntry
+
+
+class ClusterMember(Protocol):
+    """Guest that keeps entries on the volume of its guest cluster."""
+
+    async def append(self, entry: LedgerEntry) -> None:
+        """Return once ``entry`` is on the volume."""
+
+    async def read_volume(self) -> Ledger:
+        """Return the entries on the volume."""
+
+    async def answer_epoch(self) -> int:
+        """Return the epoch at which it may answer now. Raises ``GuestSilent``."""
+
+
+#: Returns a VM as a member, if the volume with a name or index is that of its guest cluster.
+FindMember = Callable[[int, str], ClusterMember | None]
+
+
+class GuestService(service_pb2_grpc.GuestServicer):
+    """Answers for running guests whose host holds a lease; else UNAVAILABLE.
+
+    Calls during a hand-over to another host wait until it is decided which host has the VM.
+    """
+
+    def __init__(
+        self,
+        *,
+        ledgers: Ledgers,
+        copies: VmCopies,
+        switches: HostSwitches,
+        exchanges: ClientExchanges,
+        slow_guests: SlowGuests,
+        clock: Clock,
+        counters: AgentCounters,
+        find_member: FindMember | None = None,
+    ) -> None:
+        self._find_member = find_member
+        self._ledgers = ledgers
+        self._copies = copies
+        self._switches = switches
+        self._exchanges = exchanges
+        self._slow_guests = slow_guests
+        self._clock = clock
+        self._counters = counters
+
+    @unary
+    async def Append(self, request: pb.AppendRequest) -> pb.AppendReply:
+        ledgers, vm = self._ledgers, parse_vm_number(request.vm)
+        await self._pass_switch(vm, request.port)
+        began_s = self._clock.now()
+        try:
+            if request.volume and (member := self._member(vm, request.volume)):
+                return await self._append_to_cluster(vm, member, request)
+            memory = await ledgers.read(vm, request.volume)
+            entry = LedgerEntry(
+                request.client, request.number, request.size_bytes, request.overwrites
+            )
+            gate = memory.copy.gate
+            checkpoint = gate.next_checkpoint if gate is not None else 0
+            if request.durability == pb.DURABILITY_DISK:
+                await ledgers.append_durably(memory, entry)
+            else:
+                ledgers.append(memory, entry)
+            delay_s = self._slow_guests.delay_s(vm, self._clock.now() - began_s)
+            if delay_s > 0:
+                await self._clock.sleep(delay_s)
+            if gate is not None:
+                await gate.pass_output(checkpoint)
+            await self._exchanges.carry(vm, request.port, request.size_bytes)
+            await ledgers.check_may_answer(memory)
+        except GuestSilent:
+            self._counters.answers[CallOutcome.REFUSED] += 1
+            raise
+        self._counters.answers[CallOutcome.DONE] += 1
+        return pb.AppendReply(epoch=memory.copy.epoch)
+
+    def _member(self, vm: int, volume: str) -> ClusterMember | None:
+        return None if self._find_member is None else self._find_member(vm, volume)
+
+    async def _append_to_cluster(
+        self, vm: int, member: ClusterMember, request: pb.AppendRequest
+    ) -> pb.AppendReply:
+        """Answer once the entry is on the shared volume, whatever durability it asks for."""
+        if request.overwrites:
+            raise InvalidInput("a guest cluster appends entries, and does not overwrite any")
+        began_s = self._clock.now()
+        await member.append(LedgerEntry(request.client, request.number, request.size_bytes))
+        delay_s = self._slow_guests.delay_s(vm, self._clock.now() - began_s)
+        if delay_s > 0:
+            await self._clock.sleep(delay_s)
+        await self._exchanges.carry(vm, request.port, request.size_bytes)
+        reply = pb.AppendReply(epoch=await member.answer_epoch())
+        self._counters.answers[CallOutcome.DONE] += 1
+        return reply
+
+    @unary
+    async def AppendTogether(self, request: pb.AppendTogetherRequest) -> pb.AppendTogetherReply:
+        vms, durability = request.vm_number[:], request.durability[:]
+        columns = request.client, request.number[:], request.size_bytes[:]
+        check_lengths(len(vms), durability, *columns)
+        durable = [each == pb.DURABILITY_DISK for each in durability]
+        entries = list(map(LedgerEntry, *columns))
+        began_s = self._clock.now()
+        if not self._switches.enabled:
+            epochs = await self._ledgers.append_together(vms, entries, durable)
+            delay_s = self._slow_guests.delays_s(vms, self._clock.now() - began_s)
+        else:  # clients repeat the others separately, and then wait in vain
+            ports = request.port[:] or [0] * len(vms)
+            check_lengths(len(vms), ports)
+            rows = [row for row, vm in enumerate(vms) if self._passes(vm, ports[row])]
+            epochs = [0] * len(vms)
+            answers = await self._ledgers.append_together(
+                [vms[row] for row in rows],
+                [entries[row] for row in rows],
+                [durable[row] for row in rows],
+            )
+            delay_s = self._slow_guests.delays_s(vms, self._clock.now() - began_s)
+            answered = [(row, epoch) for row, epoch in zip(rows, answers, strict=True) if epoch]
+            delays_s = self._exchanges.delays(
+                [vms[row] for row, _ in answered],
+                [ports[row] for row, _ in answered],
+                [request.size_bytes[row] for row, _ in answered],
+            )
+            if delays_s.any() and not delay_s:
+                delay_s = [0.0] * len(vms)
+            for (row, epoch), late_s in zip(answered, delays_s.tolist(), strict=True):
+                if late_s < math.inf:
+                    epochs[row] = epoch
+                if 0 < late_s < math.inf:
+                    delay_s[row] += late_s
+        self._counters.answers[CallOutcome.DONE] += len(epochs) - epochs.count(0)
+        return pb.AppendTogetherReply(epoch=epochs, delay_s=delay_s)
+
+    @unary
+    async def ReadLedger(self, request: pb.ReadLedgerRequest) -> pb.ReadLedgerReply:
+        vm = parse_vm_number(request.vm)
+        await self._pass_switch(vm, request.port)
+        try:
+            if request.volume and (member := self._member(vm, request.volume)):
+                first, last = (await member.read_volume()).runs(request.client)
+                return pb.ReadLedgerReply(epoch=await member.answer_epoch(), first=first, last=last)
+            memory = await self._ledgers.read(vm, request.volume)
+            first, last = memory.ledger.runs(request.client)
+            if memory.copy.gate is not None:
+                await memory.copy.gate.pass_output(memory.copy.gate.next_checkpoint)
+                await self._ledgers.check_may_answer(memory)
+        except GuestSilent:
+            self._counters.answers[CallOutcome.REFUSED] += 1
+            raise
+        self._counters.answers[CallOutcome.DONE] += 1
+        return pb.ReadLedgerReply(epoch=memory.copy.epoch, first=first, last=last)
+
+    def _passes(self, vm: int, port: int) -> bool:
+        """Return whether the distributed switch lets a request reach the guest of a VM."""
+        return self._copies.newest(vm) is None or self._switches.admits(vm, port)
+
+    async def _pass_switch(self, vm: int, port: int) -> None:
+        """Return if the request reaches the guest; otherwise wait until the caller gives up."""
+        if self._switches.enabled and not self._passes(vm, port):
+            self._exchanges.refuse(vm, port)
+            await asyncio.get_running_loop().create_future()

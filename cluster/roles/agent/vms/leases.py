@@ -1,0 +1,264 @@
+"""Leases on arrays: renewals for all hosts of a process, and the freeze of VMs without one."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable, Mapping, Sequence
+from copy import deepcopy
+from operator import is_
+
+import grpc
+import structlog
+
+from cluster.roles.agent.host.array_client import ArrayStubs
+from cluster.roles.agent.host.call_failures import CallFailures
+from cluster.roles.agent.host.connectivity import Connectivity
+from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.host.schedule import IntervalSchedule
+from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.host.timer import InstantTimer
+from cluster.roles.agent.vms.disk_loads import DiskLoads
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.roles.agent.vms.vm_copy import (
+    NOT_FROZEN,
+    FreezeCause,
+    VmCopy,
+    apply_renewal,
+    extend_leases,
+)
+from cluster.rpc.v1 import storage_pb2
+from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
+from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
+from fusion.storage.pairs import ANSWER_SHARE
+
+log = structlog.get_logger()
+
+#: Sources of a renewal; each is a new object when it changes.
+_Sources = tuple[Sequence[VmCopy], Mapping[str, int], Mapping[str, int]]
+
+#: Renewals after which their message is copied: a message never frees the values that are replaced.
+_REUSES = 32
+
+
+class _RenewalTimes:
+    """Times of renewals on an array: at every interval, and repeatedly while unanswered."""
+
+    def __init__(self, array: str, interval_s: float, clock: Clock) -> None:
+        self._beats = IntervalSchedule(clock.now(), interval_s)
+        self._answer_limit_s = ANSWER_SHARE * interval_s
+        self._failures = CallFailures(f"renewal on array {array}", clock)
+        self._clock = clock
+        self._until_s: float | None = None  # time limit of the answer, while one is due
+
+    def next_s(self) -> float:
+        return self._beats.due_s if self._until_s is None else self._until_s
+
+    def note_sent(self) -> bool:
+        """Note that a renewal was sent; return whether the array is silent for too long."""
+        now_s, beats = self._clock.now(), self._beats
+        silent = self._until_s is not None and now_s > beats.due_s + beats.interval_s
+        if silent:
+            self._failures.note_failure("no answer for longer than an interval")
+        self._until_s = now_s + self._answer_limit_s
+        return silent
+
+    def note_answer(self) -> bool:
+        """Note an answer; return whether one was due."""
+        if self._until_s is None:
+            return False
+        self._until_s = None
+        self._failures.note_success()
+        self._beats.advance(self._clock.now())
+        return True
+
+
+class LeaseRenewals:
+    """Renews leases in one loop per array, so that a hanging array delays no other.
+
+    One more loop watches the ends of leases. A renewal is also the storage heartbeat of all powered
+    hosts. ``on_full_datastores`` is called at every answer, with the array and its full datastores,
+    ``on_answer`` with the array, and ``on_silence`` whenever one has not answered for an interval.
+    """
+
+    def __init__(
+        self,
+        *,
+        surroundings: Surroundings,
+        arrays: ArrayStubs,
+        host_group: HostGroup,
+        copies: VmCopies,
+        connectivity: Connectivity,
+        disk_loads: DiskLoads,
+        clock: Clock,
+        counters: AgentCounters,
+    ) -> None:
+        self._lease_s = surroundings.lease_s
+        self._renewal_s = surroundings.renewal_s
+        self._arrays = arrays
+        self._host_group = host_group
+        self._copies = copies
+        self._connectivity = connectivity
+        self._disk_loads = disk_loads
+        self._clock = clock
+        self._counters = counters
+        self._last: dict[str, tuple[_Sources, storage_pb2.RenewRequest, Sequence[VmCopy]]] = {}
+        self._uses = dict.fromkeys(surroundings.arrays, 0)
+        self._check_s = math.inf  # the next check of leases
+        self._lease_ends = InstantTimer(
+            clock, next_s=self._next_check_s, fire=self._freeze_expired_now
+        )
+        self.on_full_datastores = Event[[str, Sequence[str]]]()
+        self.on_answer = Event[[str]]()
+        self.on_silence = Event[[str]]()
+        #: Called with each renewal and its array, before it is sent.
+        self.on_request = Event[[storage_pb2.RenewRequest, str]]()
+        #: Called with array, answer and instant of the request, as soon as leases are extended.
+        self.on_applied = Event[[str, storage_pb2.RenewReply, float]]()
+
+    def recheck(self, until_s: float = -math.inf) -> None:
+        """Look for the next end of a lease again, since one has begun that lasts ``until_s``.
+
+        That takes time in proportion to all VMs, and is left out if the next check comes earlier.
+        """
+        if until_s < self._check_s:
+            self._lease_ends.reschedule_soon()
+
+    async def keep_renewing(self, array: str) -> None:
+        """Renew on ``array`` at every interval, and sooner if it does not answer."""
+        times = _RenewalTimes(array, self._renewal_s, self._clock)
+        async with asyncio.TaskGroup() as attempts:
+
+            def attempt() -> None:
+                if times.note_sent():
+                    self.on_silence(array)
+                attempts.create_task(self._renew(array, answered))
+
+            def answered() -> None:
+                if times.note_answer():
+                    timer.reschedule()
+
+            timer = InstantTimer(self._clock, next_s=times.next_s, fire=attempt)
+            attempt()
+            await timer.run()
+
+    async def freeze_without_lease(self) -> None:
+        """Freeze every VM as soon as one of its leases ends."""
+        await self._lease_ends.run()
+
+    def _next_check_s(self) -> float:
+        """Return the end of the first valid lease, or the time of the next check."""
+        ends_s = [
+            one.lease_until_s
+            for one in self._copies.active()
+            if one.causes is NOT_FROZEN or FreezeCause.LEASE not in one.causes
+        ]
+        self._check_s = min([*ends_s, self._clock.now() + self._lease_s])
+        return self._check_s
+
+    def _freeze_expired_now(self) -> None:
+        self.freeze_expired(self._clock.now())
+
+    def freeze_expired(self, now_s: float) -> None:
+        """Freeze the VMs whose leases have ended."""
+
+        def why(copy: VmCopy) -> str:
+            return f"its lease on {' and '.join(copy.ended(now_s))} has ended"
+
+        ended = [one for one in self._copies.active() if one.lease_until_s <= now_s]
+        if ended:
+            self._copies.freeze(ended, FreezeCause.LEASE, why)
+
+    async def _renew(self, array: str, answered: Callable[[], None]) -> None:
+        """Renew once. The time limit is a lease: a later answer would be of no use."""
+        powered, sent_s = self._host_group.powered, self._clock.now()
+        if not powered:
+            answered()
+            return
+        self._connectivity.expect_answers(array, powered, sent_s)
+        request, sent = self._request(array)
+        self._disk_loads.add_to(request, array)
+        self.on_request(request, array)
+        try:
+            reply = await self._arrays[array].Renew(request, timeout=self._lease_s)
+        except grpc.aio.AioRpcError:
+            self._counters.renewals[array, CallOutcome.FAILED] += 1
+            return
+        self._counters.renewals[array, CallOutcome.DONE] += 1
+        if self._clock.now() < sent_s + self._renewal_s:  # otherwise the next renewal is overdue
+            answered()
+        hosts = powered
+        if len(reply.host) != len(powered):
+            hosts = {host: powered[host] for host in reply.host if host in powered}
+        self._connectivity.note_answers(array, hosts, sent_s)
+        until_s = sent_s + reply.lease_s
+        if len(hosts) == len(powered) and not reply.barred:  # true of nearly all renewals
+            extend_leases(sent, array, until_s)
+        else:
+            self._apply_partial_answer(array, request, sent, reply, until_s)
+        self.on_applied(array, reply, sent_s)
+        self._disk_loads.apply(reply, array)
+        self._unfreeze_renewed()
+        self.on_answer(array)
+        self.on_full_datastores(array, reply.full)
+
+    def _request(self, array: str) -> tuple[storage_pb2.RenewRequest, Sequence[VmCopy]]:
+        """Return a renewal and its copies, those of the last one if nothing changed."""
+        powered, isolated = self._host_group.powered, self._connectivity.isolated
+        sources = self._copies.active(), powered, isolated
+        if array in self._last:
+            before, request, sent = self._last[array]
+            if all(map(is_, before, sources)):
+                self._uses[array] += 1
+                if not self._uses[array] % _REUSES:
+                    request = deepcopy(request)
+                    self._last[array] = before, request, sent
+                return request, sent
+        sent = [one for one in sources[0] if array in one.until_s]
+        row_of = {host: row for row, host in enumerate(powered)}
+        request = storage_pb2.RenewRequest(
+            host=powered,
+            incarnation=powered.values(),
+            isolated=[isolated.get(host) == number for host, number in powered.items()],
+            vm_number=[one.vm for one in sent],
+            host_row=[row_of[one.host] for one in sent],
+            epoch=[one.epoch for one in sent],
+        )
+        self._last[array] = sources, request, sent
+        return request, sent
+
+    def _apply_partial_answer(
+        self,
+        array: str,
+        request: storage_pb2.RenewRequest,
+        sent: Sequence[VmCopy],
+        reply: storage_pb2.RenewReply,
+        until_s: float,
+    ) -> None:
+        """Apply an answer that leaves out hosts or voids copies.
+
+        During a hand-over the other host may have the later epoch: the migration decides about that
+        copy.
+        """
+        void = apply_renewal(
+            sent,
+            request.epoch,
+            array,
+            hosts=frozenset(reply.host),
+            barred=frozenset(reply.barred),
+            until_s=until_s,
+        )
+        void = [one for one in void if not one.changes_owner]
+        if void:
+            self._copies.discard(void, f"array {array} has a later epoch of it")
+
+    def _unfreeze_renewed(self) -> None:
+        """Resume copies whose leases are all valid again."""
+        held = self._copies.frozen()
+        if held:
+            now_s = self._clock.now()
+            again = [one for one in held if one.leased(now_s)]
+            self._copies.unfreeze(again, FreezeCause.LEASE, "its lease was renewed")
+            if again:
+                self.recheck()  # their leases on other arrays may be the next to end

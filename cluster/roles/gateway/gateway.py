@@ -1,0 +1,166 @@
+"""Gateway: entry point for clients, and the party that runs those of the datacenter file."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Collection, Sequence
+
+from prometheus_client.registry import Collector
+
+from cluster.roles.gateway.added_clients import AddedClients
+from cluster.roles.gateway.client_groups import ClientGroups
+from cluster.roles.gateway.clients import LedgerClient
+from cluster.roles.gateway.guest_client import GuestClient
+from cluster.roles.gateway.inspection import GatewayInspection
+from cluster.roles.gateway.log import ClientLog
+from cluster.roles.gateway.service import GatewayService
+from cluster.roles.gateway.silence_reports import SilenceReports
+from cluster.roles.gateway.silences import paces
+from cluster.roles.gateway.sites import FollowedSites, NetworkOfSite, SiteClients
+from cluster.rpc.services import add_services
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.role import Endpoint
+from cluster.runtime.stores import Stores
+from cluster.telemetry.metrics.gateway import ClientCounters, GatewayMetrics
+from fusion.spec import ClientSpec
+
+
+class Gateway:
+    """Role of the gateway. ``interval_s`` is the heartbeat interval of hosts.
+
+    Silences of the VMs of services, ``watched``, are reported to the VRM. Clients follow VMs that
+    are taken over by ``second_site``. Where that is paired later, ``find_site`` returns its name
+    from then on.
+
+    Any thread may use the ``collectors``.
+    """
+
+    def __init__(
+        self,
+        *,
+        clients: Sequence[ClientSpec],
+        endpoint: Endpoint,
+        clock: Clock,
+        network: Network,
+        stores: Stores,
+        interval_s: float,
+        watched: Collection[str] = (),
+        second_site: str = "",
+        find_site: Callable[[], str] | None = None,
+    ) -> None:
+        self._clients = tuple(clients)
+        self._paces = paces(clients, watched)
+        self._endpoint = endpoint
+        self._clock = clock
+        self._network = network
+        self._stores = stores
+        self._interval_s = interval_s
+        self._find_site = find_site or ((lambda: second_site) if second_site else None)
+        self._counters = [ClientCounters(client.name, client.vm) for client in clients]
+        #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
+        self.facts: GatewayInspection | None = None
+
+    def collectors(self, datacenter: str) -> list[Collector]:
+        """Return the metrics of the gateway of ``datacenter``."""
+        return [GatewayMetrics(datacenter, self._counters, self._clock.now)]
+
+    async def run(self, serving: Callable[[], None]) -> None:
+        """Serve and run the clients until cancelled; an exception counts as a crash.
+
+        Raises ``FusionError`` if the store cannot be used or the address is in use.
+        """
+        log = ClientLog.open(self._stores, self._clients, self._clock.now())
+        try:
+            await self._serve(log, serving)
+        finally:
+            log.write()
+            log.close()
+
+    async def _serve(self, log: ClientLog, serving: Callable[[], None]) -> None:
+        guests = GuestClient(clock=self._clock, network=self._network, interval_s=self._interval_s)
+        self.facts = GatewayInspection(self._clients, log, guests, self._clock)
+        service = GatewayService(guests, self.facts, self._clock)
+        server = await self._network.serve(
+            self._endpoint.name,
+            lambda server: add_services(server, service),
+            Plane.SERVICE,
+        )
+        try:
+            async with asyncio.TaskGroup() as work:
+                work.create_task(guests.locations.keep_locating())
+                work.create_task(self._keep_written(log))
+                here = ClientGroups(guests, self._clock, work)
+                if self._find_site is not None:
+                    service.sites = self._follow_sites(here, guests, log, work, self._find_site)
+                groups = service.sites or here
+                groups.add(self._clients_of(log, guests))
+                service.added = AddedClients(
+                    groups, self.facts, self._clock, lambda spec: self._added(spec, log, guests)
+                )
+                if self._paces:
+                    reports = SilenceReports(
+                        clock=self._clock,
+                        network=self._network,
+                        interval_s=self._interval_s,
+                        facts=self.facts,
+                        locations=guests.locations,
+                        paces=self._paces,
+                    )
+                    work.create_task(reports.keep_reporting())
+                serving()
+        finally:
+            await server.stop()
+
+    def _follow_sites(
+        self,
+        groups: ClientGroups,
+        guests: GuestClient,
+        log: ClientLog,
+        work: asyncio.TaskGroup,
+        find_site: Callable[[], str],
+    ) -> FollowedSites:
+        """Return the clients of VMs here, and of those that another site has taken over."""
+        network = NetworkOfSite(self._network, find_site)
+        others = GuestClient(
+            clock=self._clock, network=network, interval_s=self._interval_s, elsewhere=True
+        )
+        sites = FollowedSites(
+            SiteClients(self._network, guests, groups),
+            SiteClients(network, others, ClientGroups(others, self._clock, work)),
+            log=log,
+            clock=self._clock,
+            tasks=work,
+        )
+        work.create_task(sites.keep_following(find_site))
+        return sites
+
+    def _clients_of(self, log: ClientLog, guests: GuestClient) -> list[LedgerClient]:
+        acknowledged = log.acknowledged().tolist()
+        return [
+            self._client(spec, row, acknowledged[row], log, guests)
+            for row, spec in enumerate(self._clients)
+        ]
+
+    def _added(self, spec: ClientSpec, log: ClientLog, guests: GuestClient) -> LedgerClient:
+        """Return a client that is not in the datacenter file."""
+        self._counters.append(ClientCounters(spec.name, spec.vm))
+        return self._client(spec, log.add_client(spec.name), 0, log, guests)
+
+    def _client(
+        self, spec: ClientSpec, row: int, acknowledged: int, log: ClientLog, guests: GuestClient
+    ) -> LedgerClient:
+        return LedgerClient(
+            spec=spec,
+            row=row,
+            acknowledged=acknowledged,
+            guests=guests,
+            log=log,
+            clock=self._clock,
+            counters=self._counters[row],
+        )
+
+    async def _keep_written(self, log: ClientLog) -> None:
+        while True:
+            await self._clock.sleep(self._interval_s)
+            log.write()

@@ -1,0 +1,94 @@
+"""Read-only view of the clients' log, for checks in the same thread."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from cluster.roles.gateway.guest_client import GuestClient
+from cluster.roles.gateway.log import ClientLog
+from cluster.runtime.clock import Clock
+from fusion.spec import ClientSpec
+from fusion.vms.guest import client_log
+from fusion.vms.guest.client_log import Attempts, ByClient, Gaps, Outcome
+
+
+class Acknowledged(NamedTuple):
+    """Entry that a client received an acknowledgement for, as on the VM's volume."""
+
+    vm_number: int
+    client: str
+    number: int
+    epoch: int
+    at_s: float
+
+
+class GatewayInspection:
+    """Read-only view of the log of one run of the gateway."""
+
+    def __init__(
+        self, clients: Sequence[ClientSpec], log: ClientLog, guests: GuestClient, clock: Clock
+    ) -> None:
+        self.clients = tuple(clients)
+        #: Rows of clients that were added later, with the instant; infinity if they have ended.
+        self.since_s: dict[int, float] = {}
+        self._log = log
+        self._guests = guests
+        self._clock = clock
+
+    @property
+    def position(self) -> int:
+        """Number of attempts that have ended, in this run of the gateway and earlier ones."""
+        return self._log.count
+
+    @property
+    def now_s(self) -> float:
+        """Time on the gateway's clock."""
+        return self._clock.now()
+
+    @property
+    def outdated_total(self) -> int:
+        """Answers dropped because of an old epoch, since the gateway started."""
+        return self._guests.outdated_total
+
+    def acknowledged_durable(self, since: int = 0) -> Iterator[Acknowledged]:
+        """Yield the durable acknowledgements after the first ``since`` attempts, in order.
+
+        To follow the log, begin at the last ``position``.
+        """
+        yield from self.acknowledged(since, durable=True)
+
+    def acknowledged(self, since: int = 0, *, durable: bool = False) -> Iterator[Acknowledged]:
+        """Do the same for all acknowledgements, or for ``durable`` ones only.
+
+        Those of another site are left out.
+        """
+        for attempt in self._log.rows_since(since):
+            row, vm_number, _, number, _, ended_s, outcome, epoch, lasts = attempt
+            if (lasts or not durable) and outcome == Outcome.ANSWERED and vm_number >= 0:
+                yield Acknowledged(vm_number, self.clients[row].name, number, epoch, ended_s)
+
+    def answered(self, since: int = 0) -> Iterator[tuple[ClientSpec, int, float, bool]]:
+        """Yield the answers of both sites after the first ``since`` attempts: the client, the
+        number of the entry, the instant, and whether that was at the other site.
+        """
+        for row, vm_number, _, number, _, ended_s, outcome, *_ in self._log.rows_since(since):
+            if outcome == Outcome.ANSWERED:
+                yield self.clients[row], number, ended_s, vm_number < 0
+
+    def has_ended(self, row: int) -> bool:
+        """Return whether a client sends nothing any more."""
+        return self.since_s.get(row, 0.0) == math.inf
+
+    def attempts_since(self, position: int) -> Attempts:
+        """Return the attempts ``[N]`` after the first ``position``, in the order of their ends."""
+        return self._log.attempts[position:]
+
+    def attempts(self) -> ByClient:
+        """Return the attempts of each client, for ``fusion.vms.guest.client_log``."""
+        return ByClient(self._log.attempts, len(self.clients))
+
+    def gaps(self, attempts: Attempts, now_s: float) -> Gaps:
+        """Return the times without an answer to the client of ``attempts``, until ``now_s``."""
+        return client_log.gaps(attempts, self._log.session, now_s)

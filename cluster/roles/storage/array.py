@@ -1,0 +1,247 @@
+"""Storage array as a role: it holds volumes, and decides which host may write them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from typing import NamedTuple
+
+import grpc
+import numpy as np
+import structlog
+from prometheus_client.registry import Collector
+
+from cluster.roles.storage.audit_service import AuditService
+from cluster.roles.storage.black_boxes import ArrayBlackBoxes
+from cluster.roles.storage.channels import Channels
+from cluster.roles.storage.content_service import ContentService
+from cluster.roles.storage.controller import Controller
+from cluster.roles.storage.guest_loads import GuestLoads
+from cluster.roles.storage.inspection import ArrayInspection
+from cluster.roles.storage.layout_service import LayoutService
+from cluster.roles.storage.logged_store import NAME, LoggedArrayStore
+from cluster.roles.storage.memory_image_service import MemoryImageService
+from cluster.roles.storage.move_service import MoveService
+from cluster.roles.storage.service import StorageService
+from cluster.roles.storage.shared_service import SharedService
+from cluster.roles.storage.snapshot_service import SnapshotService
+from cluster.roles.storage.store import ArrayStore
+from cluster.roles.storage.swap_service import SwapService
+from cluster.roles.storage.volume_controller import VolumeController
+from cluster.roles.storage.volume_service import VolumeService
+from cluster.roles.storage.vrm_generation import VrmGeneration
+from cluster.rpc.services import add_services
+from cluster.runtime.clock import Clock
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.role import Endpoint
+from cluster.runtime.stores import Stores
+from cluster.telemetry.metrics.shared_volumes import SharedView
+from cluster.telemetry.metrics.storage import ArrayMetrics, ArrayView, OperationCounts
+from fusion.spec import ArraySpec
+from fusion.storage.growth import capacity_at, datastore_of
+from fusion.storage.queue import ServiceQueue
+from fusion.storage.swap_files import SwapFile
+
+log = structlog.get_logger()
+
+
+class Pairing(NamedTuple):
+    """Connection of an array to its standby.
+
+    ``follow`` gets the database as soon as it is open. ``may_begin`` returns when this node is
+    known to be the active one.
+    """
+
+    follow: Callable[[LoggedStore], None]
+    may_begin: Callable[[], Awaitable[None]]
+
+
+class StorageArray:
+    """Role of an array. After a crash it has all data that it had acknowledged.
+
+    ``lease_s`` is the time for which a host may use the volumes of a VM after it opened or renewed
+    them. With a ``standby_vrm``, requests of a VRM that has been replaced are refused. With a
+    ``pairing``, this is the active one of two nodes.
+    """
+
+    def __init__(
+        self,
+        *,
+        spec: ArraySpec,
+        endpoint: Endpoint,
+        lease_s: float,
+        clock: Clock,
+        network: Network,
+        stores: Stores,
+        generator: np.random.Generator,
+        standby_vrm: bool = False,
+        pairing: Pairing | None = None,
+    ) -> None:
+        self._spec = spec
+        self._endpoint = endpoint
+        self._lease_s = lease_s
+        self._clock = clock
+        self._network = network
+        self._stores = stores
+        self._generator = generator
+        self._standby_vrm = standby_vrm
+        self._pairing = pairing
+        self._counts = OperationCounts()
+        self._queue = ServiceQueue(spec.channels, clock.now())
+        self._controller: Controller | None = None
+        self._layouts: LayoutService | None = None
+        self._guest_loads: GuestLoads | None = None
+        #: Content of the array, for checks in the same thread; ``None`` until the array serves.
+        self.facts: ArrayInspection | None = None
+        #: Swap files by VM number, in the same way.
+        self.swap_files: Mapping[int, SwapFile] = {}
+
+    def collectors(self, datacenter: str) -> list[Collector]:
+        """Return the metrics of the array; any thread may use them."""
+        return [ArrayMetrics(datacenter, self._spec.name, self._view)]
+
+    @property
+    def layout(self) -> ArraySpec:
+        """Present devices and datastores; those of the file until the array has read its store."""
+        return self._spec if self._layouts is None else self._layouts.layout
+
+    def __contains__(self, datastore: object) -> bool:
+        return any(each.name == datastore for each in self.layout.datastores)
+
+    def former_share(self, datastore: str, at_s: float) -> float:
+        """Return the share of its capacity that a datastore had at ``at_s``; 1 without it."""
+        if datastore not in self:
+            return 1.0
+        found = datastore_of(self.layout, datastore)
+        return capacity_at(found, at_s) / found.capacity_bytes
+
+    def fill(self, datastore: str, percent: float) -> None:
+        """Fill ``datastore`` with ballast to ``percent`` of its capacity, to test a full datastore.
+
+        0 removes the ballast, and so does a crash. A datastore that was deleted has none.
+        """
+        if self._controller is not None and datastore in self:
+            self._controller.volumes.fill(datastore, percent / 100.0)
+            log.warning("datastore filled", datastore=datastore, percent=percent)
+
+    def note_standby(self, ready: bool) -> None:
+        """Log that another node has become the standby of this array, or that there is none."""
+        if ready:
+            log.info("the array has a standby")
+        else:
+            log.warning("the array has no standby")
+
+    async def run(self, serving: Callable[[], None]) -> None:
+        """Serve until cancelled.
+
+        Raises ``FusionError`` if the store cannot be used or the address is in use, and any later
+        error of the store.
+        """
+        crash: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+
+        def failed(error: BaseException) -> None:
+            if not crash.done():
+                crash.set_exception(error)
+
+        store = self._open_store(failed)
+        try:
+            if self._pairing is not None and isinstance(store, LoggedArrayStore):
+                self._pairing.follow(store)
+                store.begin_run()
+                await self._pairing.may_begin()
+            await self._serve(store, crash, serving)
+        finally:
+            store.close()
+            if crash.done() and not crash.cancelled():
+                crash.exception()  # a write before the array served has raised it itself
+
+    def _open_store(self, failed: Callable[[BaseException], None]) -> ArrayStore:
+        if self._pairing is None:
+            return ArrayStore.open(self._stores, self._spec.name, failed)
+        return LoggedArrayStore.open(self._stores, self._spec.name, failed, NAME)
+
+    def _open_vrm_generation(self, store: ArrayStore) -> VrmGeneration:
+        if isinstance(store, LoggedArrayStore):
+            return VrmGeneration(store.vrm_generation(), store.write_vrm_generation)
+        return VrmGeneration.open(self._stores, self._spec.name)
+
+    async def _serve(
+        self, store: ArrayStore, crash: asyncio.Future[None], serving: Callable[[], None]
+    ) -> None:
+        up_s = self._clock.now()
+        layout = store.layout.present(self._spec)
+        controller = Controller(layout, self._lease_s, up_s, store)
+        controller.load()
+        layouts = self._layouts = LayoutService(layout, controller, store)
+        channels = Channels(
+            queue=self._queue,
+            service_s=self._spec.service_s,
+            clock=self._clock,
+            store=store,
+            generator=self._generator,
+        )
+        guest_loads = GuestLoads(self._spec, self._lease_s, self._queue)
+        controller.epoch_followers.append(guest_loads.load.forget)
+        black_boxes = ArrayBlackBoxes(self._spec.name)
+        service = StorageService(
+            controller=controller,
+            channels=channels,
+            queue=self._queue,
+            guest_loads=guest_loads,
+            black_boxes=black_boxes,
+            counts=self._counts,
+            lease_s=self._lease_s,
+            up_s=up_s,
+            clock=self._clock,
+        )
+        swap = SwapService(controller.volumes, store)
+        self.swap_files = swap.swap_files.files
+        self._controller, self._guest_loads = controller, guest_loads
+        self.facts = ArrayInspection(controller, store, guest_loads.load)
+        images = MemoryImageService(controller.images, channels, self._counts)
+        snapshots = SnapshotService(controller.history, channels, self._counts)
+        contents = ContentService(controller, channels, self._counts)
+        by_identity = VolumeController(controller, store)
+        volumes = VolumeService(by_identity, channels, self._counts, self._clock)
+        shared = SharedService(controller, by_identity, channels, self._counts, self._clock)
+        moves = MoveService(controller, channels, self._counts, self._clock, lease_s=self._lease_s)
+
+        def register(grpc_server: grpc.aio.Server) -> None:
+            add_services(grpc_server, swap, AuditService(controller, swap.swap_files))
+            add_services(grpc_server, moves)
+            add_services(grpc_server, black_boxes)
+            add_services(grpc_server, layouts)
+            add_services(grpc_server, service, images, snapshots, contents, volumes, shared)
+
+        vrm = self._open_vrm_generation(store) if self._standby_vrm else None
+        server = await self._network.serve(
+            self._endpoint.name, vrm.checking(register) if vrm else register, Plane.STORAGE
+        )
+        try:
+            serving()
+            await crash
+        finally:
+            channels.close()
+            await server.stop()
+            if vrm is not None:
+                vrm.close()
+
+    def _view(self) -> ArrayView | None:
+        if self._controller is None or self._guest_loads is None:
+            return None
+        now_s = self._clock.now()
+        shared = self._controller.shared
+        return ArrayView(
+            datastores=self._controller.volumes.use(),
+            operations=dict(self._counts.total),
+            served=self._queue.operations,
+            wait_s=self._queue.wait_s,
+            service_s=self._queue.service_s,
+            refused=self._controller.refused,
+            channels=self._queue.channels,
+            busy=self._queue.busy(now_s),
+            images=self._controller.kept(),
+            shared=SharedView.of(shared.volumes.by_id.values(), shared.conflicts),
+            guests=self._guest_loads.view(self._controller.volumes, now_s),
+        )

@@ -1,0 +1,259 @@
+"""Read-only view of an array, for invariants and tests in the same thread."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from cluster.roles.storage.controller import Controller
+from cluster.roles.storage.store import ArrayStore, Write
+from cluster.roles.storage.write_order import Sender
+from fusion.arrays import Ints
+from fusion.storage.attachments import Attachment
+from fusion.storage.datastores import DatastoreUse
+from fusion.storage.image_use import DatastoreImages
+from fusion.storage.layers import Layer, chain, visible
+from fusion.storage.load_sharing import ArrayLoad, Wanted
+from fusion.storage.memory_images import MemoryImageKey
+from fusion.storage.reservations import ReservationCommand
+from fusion.storage.shared_volumes import SharedVolume
+from fusion.storage.volume_id import VolumeId
+from fusion.units import MAX_SIZE_BYTES
+
+
+class LinkedVolume(NamedTuple):
+    """Volume that reads a snapshot of another VM, which is 0 if that was deleted."""
+
+    volume: int  # its index
+    source: int  # VM with the snapshot
+    snapshot: int
+    own: frozenset[int]  # offsets of the blocks that the VM has written itself
+
+
+class ArrayInspection:
+    """Read-only view of an array."""
+
+    def __init__(self, controller: Controller, store: ArrayStore, load: ArrayLoad) -> None:
+        self._controller = controller
+        self._load = load
+        self._store = store
+
+    def epoch(self, vm_number: int) -> int:
+        """Return the only epoch at which the VM's volumes can be used, 0 if there was none yet."""
+        return self._controller.locks.epoch(vm_number)
+
+    def epochs(self) -> tuple[Ints, Ints]:
+        """Return the numbers of all VMs in this array, and their epochs. Shapes [N]."""
+        return self._controller.locks.epochs()
+
+    def disk_loads(self, now_s: float = -math.inf) -> Wanted:
+        """Return the disk loads of guests as their hosts reported them, unless they have ended."""
+        return self._load.columns(now_s)
+
+    def follow(self, written: Callable[[Sequence[Write]], None]) -> None:
+        """Call ``written`` with all writes as soon as they took effect."""
+        self._controller.followers.append(written)
+
+    def drop_followers(self) -> None:
+        """Report no more writes: another node has taken over, so these will be undone."""
+        self._controller.followers.clear()
+        self._controller.shared.followers.clear()
+
+    def follow_reservations(
+        self, carried_out: Callable[[Sender, ReservationCommand, SharedVolume], None]
+    ) -> None:
+        """Call ``carried_out`` with all reservation commands as soon as they took effect."""
+        self._controller.shared.followers.append(carried_out)
+
+    def reservation_commands(self) -> int:
+        """Return the number of those that took effect since the array started."""
+        return self._controller.shared.commands
+
+    def shared(self) -> Mapping[VolumeId, SharedVolume]:
+        """Return attachments and reservations of the volumes that VMs share, or have shared."""
+        return self._controller.shared.volumes.by_id
+
+    def is_shared(self, vm_number: int, index: int) -> bool:
+        return self._controller.shared.volumes.at(vm_number, index) is not None
+
+    def attachment_at(self, vm_number: int, index: int) -> int | None:
+        """Return the number of the attachment by which a VM has a volume."""
+        shared = self._controller.shared.volumes.at(vm_number, index)
+        if shared is not None:
+            return shared.members[vm_number].number
+        volume = self._controller.volumes.get(vm_number, index)
+        return None if volume is None else volume.attachment
+
+    def has_volume(self, vm_number: int, index: int) -> bool:
+        return self._controller.volumes.get(vm_number, index) is not None
+
+    def entries(self, index: int) -> list[tuple[int, bytes]]:
+        """Return the data of all blocks on the ``index``-th volumes, each after its VM's number.
+
+        Raises if the array is dead.
+        """
+        volumes = self._controller.volumes
+        found = self._store.entries(index)  # each after the VM with which its volume was created
+        others = [*volumes.with_layers(index), *volumes.moved.values()]
+        if others:
+            apart = {volume.vm_number for volume in others if volume.disk.index == index}
+            found = [entry for entry in found if entry[0] not in apart]
+            for volume in dict.fromkeys(others):
+                if volume.owner and volume.index == index:
+                    blocks = self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
+                    found += [(volume.owner, block.data) for block in blocks]
+        return found
+
+    def offsets(self, vm_number: int, index: int) -> Collection[int]:
+        """Return the offsets of the blocks on a volume; none if there is no such volume."""
+        volume = self._controller.volumes.get(vm_number, index)
+        if volume is None:
+            return ()
+        return volume.blocks.keys() if volume.parent is None else visible(volume).keys()
+
+    def has_block(self, vm_number: int, index: int, offset: int) -> bool:
+        return offset in self.offsets(vm_number, index)
+
+    def data(self, vm_number: int, index: int, offset: int) -> bytes | None:
+        """Return the data of a block, or ``None``. Raises if the array is dead."""
+        volume = self._controller.volumes.get(vm_number, index)
+        if volume is None or (volume.parent is None and not volume.place):
+            where = (vm_number, index) if volume is None else volume.id
+            return self._store.data(*where, offset)
+        blocks = self._controller.history.read(volume, offset, 1)
+        return blocks[0].data if blocks and blocks[0].offset == offset else None
+
+    def attachments(self) -> dict[VolumeId, Attachment]:
+        """Return where each volume is attached; to VM 0 if it is free or shared."""
+        return {
+            volume.id: Attachment(volume.id, volume.owner, volume.index, volume.attachment)
+            for volume in self._controller.volumes.all()
+        }
+
+    def volume_at(self, vm_number: int, index: int) -> VolumeId | None:
+        """Return the identity of a volume of a VM."""
+        volume = self._controller.volumes.get(vm_number, index)
+        return None if volume is None else volume.id
+
+    def volume_data(self, volume_id: VolumeId) -> set[bytes] | None:
+        """Return the data of all blocks of a volume, ``None`` if it does not exist."""
+        volume = self._controller.volumes.known(volume_id)
+        if volume is None:
+            return None
+        blocks = self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
+        return {block.data for block in blocks}
+
+    def volume_bytes(self) -> dict[str, int]:
+        """Return the space that volumes take with their snapshots, by datastore."""
+        allocated = self._controller.history.snapshots.allocated_bytes
+        total = dict.fromkeys((each.name for each in self._controller.volumes.datastores), 0)
+        for volume in self._controller.volumes.all():
+            total[volume.disk.datastore] += allocated(volume)
+        return total
+
+    def volume_uses(self) -> dict[VolumeId, int]:
+        """Return the space that each volume takes with its snapshots."""
+        allocated = self._controller.history.snapshots.allocated_bytes
+        return {volume.id: allocated(volume) for volume in self._controller.volumes.all()}
+
+    def snapshot_uses(self, vm_number: int) -> dict[int, int]:
+        """Return the space of each snapshot of a VM, by number."""
+        uses = self._controller.history.of_vm(vm_number)
+        return {use.snapshot: use.stored_bytes for use in uses}
+
+    def volume_snapshot_uses(self) -> dict[int, int]:
+        """Return the space of each snapshot of a single volume, by number."""
+        layers = self._controller.history.snapshots.layers()
+        return {
+            layer.snapshot: layer.blocks.total_bytes
+            for layer in layers
+            if layer.alone and layer.snapshot
+        }
+
+    def snapshots(self, vm_number: int) -> list[int]:
+        """Return the numbers of the snapshots of a VM."""
+        return list(self._controller.history.snapshots.of_vm(vm_number))
+
+    def snapshot_data(self, vm_number: int, snapshot: int, index: int) -> dict[int, bytes]:
+        """Return the data of a volume in a snapshot, by offset. Raises ``NotFound``."""
+        history = self._controller.history
+        layers = history.snapshots.find(vm_number, snapshot)
+        return {
+            block.offset: block.data
+            for layer in layers
+            if history.snapshots.index_of(layer) == index
+            for block in history.read(layer, 0, MAX_SIZE_BYTES)
+        }
+
+    def volume_snapshots(self) -> list[tuple[VolumeId, int]]:
+        """Return the snapshots of single volumes, each number after its volume."""
+        return [
+            (VolumeId(layer.vm_number, layer.disk.index), layer.snapshot)
+            for layer in self._controller.history.snapshots.layers()
+            if layer.alone and layer.snapshot
+        ]
+
+    def volume_in_snapshot(self, volume_id: VolumeId, snapshot: int) -> dict[int, bytes] | None:
+        """Return the data that a volume has in a snapshot, by offset; ``None`` if it is in none."""
+        history = self._controller.history
+        for layer in history.snapshots.of_volume(volume_id):
+            if layer.snapshot == snapshot:
+                blocks = history.read(layer, 0, MAX_SIZE_BYTES)
+                return {block.offset: block.data for block in blocks}
+        return None
+
+    def volume_blocks(self, volume_id: VolumeId) -> dict[int, bytes]:
+        """Return the data of a volume by offset; nothing if it does not exist."""
+        volume = self._controller.volumes.known(volume_id)
+        blocks = [] if volume is None else self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
+        return {block.offset: block.data for block in blocks}
+
+    def linked_volumes(self) -> Iterator[tuple[int, LinkedVolume]]:
+        """Iterate over the volumes of linked clones, each after the number of its VM."""
+        volumes = self._controller.volumes
+        for volume in volumes.all():
+            own: set[int] = set()
+            for node in chain(volume) if volume.parent is not None else ():
+                if isinstance(node, Layer) and (node.vm_number, node.disk.index) != volume.id:
+                    source = volumes.known(VolumeId(node.vm_number, node.disk.index))
+                    number = source.owner if source is not None else 0
+                    linked = LinkedVolume(volume.index, number, node.snapshot, frozenset(own))
+                    yield volume.owner, linked
+                    break
+                own.update(node.blocks.keys())
+
+    def image_use(self) -> tuple[DatastoreImages, ...]:
+        return self._controller.kept()
+
+    def memory_images(self, vm_number: int) -> dict[int, dict[int, bytes] | None]:
+        """Return the memory images of a VM by epoch: the data of their parts, or ``None`` if some
+        are missing.
+        """
+        return self._controller.images.content(vm_number)
+
+    def snapshot_memory(self, vm_number: int, snapshot: int) -> dict[int, bytes] | None:
+        """Return the parts of the memory in a snapshot; ``None`` if some are missing."""
+        images, key = self._controller.images, MemoryImageKey(vm_number, snapshot=snapshot)
+        image = images.memories.of_vm(vm_number).get(key)
+        if image is None or not image.whole:
+            return None
+        return {part: images.read(key, part).data for part in sorted(image.sizes)}
+
+    def valid_images(self) -> dict[int, int]:
+        """Return the VMs that have a complete memory image at their epoch, with that epoch."""
+        images, valid = self._controller.images.memories, {}
+        for vm_number in images.vms():
+            epoch = self.epoch(vm_number)
+            image = images.of_vm(vm_number).get(MemoryImageKey(vm_number, epoch))
+            if image is not None and image.whole:
+                valid[vm_number] = epoch
+        return valid
+
+    def ballast_bytes(self, datastore: str) -> int:
+        """Return the ballast that a fault put on a datastore; 0 if there is no such datastore."""
+        found = self._controller.volumes.datastores
+        return next((each.ballast_bytes for each in found if each.name == datastore), 0)
+
+    def datastores(self) -> tuple[DatastoreUse, ...]:
+        return self._controller.volumes.use()

@@ -1,0 +1,210 @@
+"""Durable layers of volumes with snapshots or clones, in the database of an array."""
+
+from __future__ import annotations
+
+import heapq
+import sqlite3
+from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
+from itertools import groupby, islice
+from operator import itemgetter
+from typing import Any
+
+from cluster.roles.storage.write_batch import WriteBatch
+from fusion.storage.layers import (
+    Changes,
+    Copied,
+    Filled,
+    Freed,
+    Layer,
+    Moved,
+    Node,
+    chain,
+    position,
+)
+from fusion.storage.snapshots import LayerRow
+from fusion.storage.volume_id import VolumeId
+
+LAYER_TABLES = """
+CREATE TABLE layers (
+    number INTEGER PRIMARY KEY, vm INTEGER NOT NULL, volume INTEGER NOT NULL,
+    place INTEGER NOT NULL, snapshot INTEGER, parent INTEGER
+);
+CREATE INDEX layers_of_vm ON layers (vm);
+CREATE TABLE dropped_snapshots (
+    vm INTEGER NOT NULL, snapshot INTEGER NOT NULL, PRIMARY KEY (vm, snapshot)
+) WITHOUT ROWID;
+"""
+
+#: Snapshots of single volumes, and the last number of each volume.
+VOLUME_SNAPSHOT_TABLES = """
+ALTER TABLE layers ADD COLUMN alone INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE volume_snapshots (
+    number INTEGER NOT NULL, position INTEGER NOT NULL, last INTEGER NOT NULL,
+    PRIMARY KEY (number, position)
+) WITHOUT ROWID;
+"""
+
+_DELETE_PLACE = "DELETE FROM blocks WHERE vm = ? AND position = ?"
+
+
+class LayerStore:
+    """Tables of layers. Writes belong into the transaction of the array's store.
+
+    The blocks of all layers are in one table, by VM and position. A change of layers writes a few
+    rows, and moves blocks only when two layers become one.
+    """
+
+    def __init__(self, connection: sqlite3.Connection, batch: WriteBatch) -> None:
+        self._connection = connection
+        self._batch = batch
+        #: Positions of the blocks of volumes by VM and index, where they are not the index.
+        self.positions: dict[int, dict[int, int]] = {}
+
+    def position_of(self, vm_number: int, index: int) -> int:
+        """Return the position of the blocks of a volume."""
+        return self.positions.get(vm_number, {}).get(index, index)
+
+    def apply(self, changes: Changes) -> None:
+        """Write changes of layers."""
+        for change in changes.blocks:
+            if isinstance(change, Moved):
+                self._move(change)
+            elif isinstance(change, Copied):
+                self._copy(change)
+            elif isinstance(change, Filled):
+                self._fill(change)
+            else:
+                self.free([change])
+        removed = [(layer.number,) for layer in changes.removed]
+        self._batch.add("DELETE FROM layers WHERE number = ?", removed)
+        self._batch.add(
+            "INSERT OR REPLACE INTO layers VALUES (?, ?, ?, ?, ?, ?, ?)",
+            [_row(node) for node in changes.written],
+        )
+        for node in changes.written:
+            if not isinstance(node, Layer):
+                self._place(node.vm_number, node.disk.index, node.place)
+
+    def free(self, blocks: Iterable[Freed]) -> None:
+        """Delete blocks that nothing needs."""
+        for vm_number, index, place, offsets in blocks:
+            where = vm_number, position(index, place)
+            if offsets is None:
+                self._batch.add(_DELETE_PLACE, [where])
+            else:
+                rows = [(*where, offset) for offset in offsets]
+                self._batch.add(f"{_DELETE_PLACE} AND place = ?", rows)
+
+    def _move(self, moved: Moved) -> None:
+        vm_number, index, from_place, to_place, replace = moved
+        source, target = position(index, from_place), position(index, to_place)
+        conflict = "REPLACE" if replace else "IGNORE"
+        self._batch.add(
+            f"UPDATE OR {conflict} blocks SET position = ? WHERE vm = ? AND position = ?",
+            [(target, vm_number, source)],
+        )
+        self._batch.add(_DELETE_PLACE, [(vm_number, source)])
+
+    def _copy(self, copied: Copied) -> None:
+        volume, source = copied
+        target = volume.vm_number, position(volume.disk.index, volume.place)
+        self._batch.add(
+            "INSERT OR REPLACE INTO blocks SELECT ?, ?, place, size_bytes, data FROM blocks "
+            "WHERE vm = ? AND position = ?",
+            [(*target, *_where(node)) for node in reversed(list(chain(source)))],
+        )
+
+    def _fill(self, filled: Filled) -> None:
+        volume, layers = filled
+        target = volume.vm_number, position(volume.disk.index, volume.place)
+        self._batch.add(
+            "INSERT OR IGNORE INTO blocks SELECT ?, ?, place, size_bytes, data FROM blocks "
+            "WHERE vm = ? AND position = ?",
+            [(*target, *layer) for layer in layers],
+        )
+
+    def drop(self, vm_number: int, snapshot: int) -> None:
+        """Write that the number of a snapshot was dropped."""
+        row = vm_number, snapshot
+        self._batch.add("INSERT OR REPLACE INTO dropped_snapshots VALUES (?, ?)", [row])
+
+    def forget_dropped(self, vm_numbers: Iterable[int]) -> None:
+        """Delete the dropped numbers of VMs."""
+        rows = [(vm_number,) for vm_number in vm_numbers]
+        self._batch.add("DELETE FROM dropped_snapshots WHERE vm = ?", rows)
+
+    def raise_last(self, volume_id: VolumeId, last: int) -> None:
+        """Write the last number of the snapshots of a single volume."""
+        row = *volume_id, last
+        self._batch.add("INSERT OR REPLACE INTO volume_snapshots VALUES (?, ?, ?)", [row])
+
+    def delete(self, volumes: Sequence[VolumeId]) -> None:
+        """Delete the layers of volumes; their blocks are deleted with them."""
+        self._batch.add("DELETE FROM layers WHERE vm = ? AND volume = ?", volumes)
+        same = "number = ? AND position = ?"
+        self._batch.add(f"DELETE FROM volume_snapshots WHERE {same}", volumes)
+        for number, index in volumes:
+            placed = self.positions.get(number, {})
+            placed.pop(index, None)
+            if not placed:
+                self.positions.pop(number, None)
+
+    def _place(self, vm_number: int, index: int, place: int) -> None:
+        self.positions.setdefault(vm_number, {})[index] = position(index, place)
+
+    # --- reading
+
+    def load(self) -> list[LayerRow]:
+        """Return all layers, and from now on the positions of volumes."""
+        rows = [
+            LayerRow(*row)
+            for row in self._connection.execute("SELECT * FROM layers ORDER BY number")
+        ]
+        for row in rows:
+            if row.snapshot is None:
+                self._place(row.vm_number, row.volume, row.place)
+        return rows
+
+    def dropped(self) -> list[tuple[int, int]]:
+        """Return the dropped snapshots as (VM number, snapshot)."""
+        return self._connection.execute("SELECT * FROM dropped_snapshots").fetchall()
+
+    def last(self) -> list[tuple[VolumeId, int]]:
+        """Return the last number of each volume that had snapshots of its own."""
+        rows = self._connection.execute("SELECT * FROM volume_snapshots")
+        return [(VolumeId(number, place), last) for number, place, last in rows]
+
+    def blocks(
+        self, nodes: Iterable[Node], from_offset: int, at_most: int
+    ) -> list[tuple[int, int, bytes]]:
+        """Return the blocks of layers, as (offset, bytes, data) in order.
+
+        Of several at one offset, the first of ``nodes`` has the one that can be read.
+        """
+        return list(islice(self._visible(nodes, from_offset), at_most))
+
+    def _visible(self, nodes: Iterable[Node], from_offset: int) -> Iterator[tuple[int, int, bytes]]:
+        self._batch.flush()  # so that earlier writes of the transaction are visible
+        own = [
+            self._connection.execute(
+                "SELECT place, size_bytes, data FROM blocks "
+                "WHERE vm = ? AND position = ? AND place >= ? ORDER BY place",
+                (*_where(each), from_offset),
+            )
+            for each in nodes
+        ]
+        # Of equal offsets, the one of the nearest layer comes first.
+        merged = heapq.merge(*own, key=itemgetter(0))
+        return map(partial(next), (same for _, same in groupby(merged, key=itemgetter(0))))
+
+
+def _where(node: Node) -> tuple[int, int]:
+    return node.vm_number, position(node.disk.index, node.place)
+
+
+def _row(node: Node) -> tuple[Any, ...]:
+    snapshot = node.snapshot if isinstance(node, Layer) else None
+    parent = None if node.parent is None else node.parent.number
+    alone = isinstance(node, Layer) and node.alone
+    return node.number, node.vm_number, node.disk.index, node.place, snapshot, parent, alone

@@ -1,0 +1,320 @@
+"""gRPC service of an array for hosts and the VRM."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+import numpy as np
+import structlog
+
+from cluster.roles.storage.black_boxes import ArrayBlackBoxes
+from cluster.roles.storage.channels import Channels
+from cluster.roles.storage.controller import Controller
+from cluster.roles.storage.guest_loads import GuestLoads, nearly_full
+from cluster.roles.storage.store import StoredBlock, Write
+from cluster.rpc.columns import check_lengths
+from cluster.rpc.errors import streaming, unary
+from cluster.rpc.v1 import storage_pb2 as pb
+from cluster.rpc.v1 import storage_pb2_grpc
+from cluster.runtime.clock import Clock
+from cluster.telemetry.metrics.storage import Operation, OperationCounts
+from fusion.arrays import Ints
+from fusion.errors import InvalidInput, Refused
+from fusion.storage.locks import LockClaim
+from fusion.storage.queue import ServiceQueue
+from fusion.storage.volumes import Disk
+from fusion.vms.states import vm_id
+
+log = structlog.get_logger()
+
+#: Blocks in one message of a Read; each message is one operation of the array.
+BLOCKS_PER_READ = 256
+
+_WRITTEN = pb.WriteReply()
+_WRITTEN_TOGETHER = pb.WriteTogetherReply()
+
+#: Number of VMs listed in a line of the log.
+LISTED = 8
+
+
+@dataclass(frozen=True, slots=True)
+class _Renewed:
+    """Renewal without refusals, with its answer."""
+
+    request: pb.RenewRequest
+    claim: LockClaim
+    full: Sequence[str]
+    reply: pb.RenewReply
+
+
+class StorageService(storage_pb2_grpc.StorageArrayServicer):
+    """Service of an array.
+
+    Commands take effect before the handler first waits, as a whole or not at all. Only data
+    operations queue for the channels: a busy array renews leases at once.
+    """
+
+    def __init__(
+        self,
+        *,
+        controller: Controller,
+        channels: Channels,
+        queue: ServiceQueue,
+        guest_loads: GuestLoads,
+        black_boxes: ArrayBlackBoxes,
+        counts: OperationCounts,
+        lease_s: float,
+        up_s: float,
+        clock: Clock,
+    ) -> None:
+        self._controller = controller
+        self._channels = channels
+        self._queue = queue
+        self._guest_loads = guest_loads
+        self._black_boxes = black_boxes
+        self._counts = counts
+        self._lease_s = lease_s
+        self._up_s = up_s
+        self._clock = clock
+        self._renewed: dict[str, _Renewed] = {}  # last renewal, by its first host
+
+    # --- requests of the VRM
+
+    @unary
+    async def CreateVolumes(self, request: pb.CreateVolumesRequest) -> pb.CreateVolumesReply:
+        rows = len(request.vm_number)
+        check_lengths(rows, request.index, request.datastore, request.size_bytes, request.thin)
+        wanted: dict[int, list[Disk]] = {}
+        disks = zip(request.index, request.datastore, request.size_bytes, request.thin, strict=True)
+        for vm_number, disk in zip(request.vm_number, disks, strict=True):
+            wanted.setdefault(vm_number, []).append(Disk(*disk))
+        refusals = self._controller.create(wanted)
+        self._counts.count(Operation.CREATE, rows)
+        return pb.CreateVolumesReply(
+            refusals=[
+                pb.CreateVolumesReply.Refusal(vm_number=vm_number, reason=str(refusal))
+                for vm_number, refusal in refusals.items()
+            ]
+        )
+
+    @unary
+    async def DeleteVolumes(self, request: pb.DeleteVolumesRequest) -> pb.DeleteVolumesReply:
+        self._controller.delete(request.vm_number)
+        self._counts.count(Operation.DELETE)
+        return pb.DeleteVolumesReply()
+
+    @unary
+    async def ListDatastores(self, request: pb.ListDatastoresRequest) -> pb.ListDatastoresReply:
+        load = self._queue.load(self._clock.now())
+        return pb.ListDatastoresReply(
+            datastores=[
+                pb.ListDatastoresReply.Datastore(
+                    name=use.name,
+                    capacity_bytes=use.capacity_bytes,
+                    allocated_bytes=use.allocated_bytes,
+                    provisioned_bytes=use.provisioned_bytes,
+                    volumes=use.volumes,
+                    swap_bytes=use.swap_bytes,
+                )
+                for use in self._controller.volumes.use()
+            ],
+            mean_wait_s=load.mean_wait_s,
+            mean_service_s=load.mean_service_s,
+            utilisation=load.utilisation,
+            reads_total=self._counts.total[Operation.READ],
+            writes_total=self._counts.total[Operation.WRITE],
+            refused_total=self._controller.refused,
+        )
+
+    @unary
+    async def ReadHeartbeats(self, request: pb.ReadHeartbeatsRequest) -> pb.ReadHeartbeatsReply:
+        now_s = self._clock.now()
+        host, incarnation, received_s, isolated = self._controller.heartbeats.columns()
+        return pb.ReadHeartbeatsReply(
+            host=host,
+            incarnation=incarnation,
+            age_s=[now_s - at_s for at_s in received_s],
+            isolated=isolated,
+            up_s=now_s - self._up_s,
+        )
+
+    @unary
+    async def Fence(self, request: pb.FenceRequest) -> pb.FenceReply:
+        vm_number, epoch = _locks_of(request.vm_number, request.epoch)
+        remaining_s = self._controller.fence(vm_number, epoch, self._clock.now())
+        self._counts.count(Operation.FENCE)
+        log.info("fenced", vms=_named(request.vm_number), longest_s=max(remaining_s, default=0.0))
+        return pb.FenceReply(remaining_s=remaining_s)
+
+    @unary
+    async def ReadEpochs(self, request: pb.ReadEpochsRequest) -> pb.ReadEpochsReply:
+        vm_number: Ints = np.array(request.vm_number, dtype=np.int64)
+        self._counts.count(Operation.READ_EPOCHS)
+        return pb.ReadEpochsReply(epoch=self._controller.locks.epochs_of(vm_number).tolist())
+
+    # --- requests of hosts
+
+    @unary
+    async def Open(self, request: pb.OpenRequest) -> pb.OpenReply:
+        return self._open([request.host], request.vm_number, request.epoch)
+
+    @unary
+    async def OpenTogether(self, request: pb.OpenTogetherRequest) -> pb.OpenTogetherReply:
+        for one in request.requests:
+            check_lengths(len(one.vm_number), one.epoch)
+        hosts = [one.host for one in request.requests]
+        vm_number = [number for one in request.requests for number in one.vm_number]
+        epoch = [each for one in request.requests for each in one.epoch]
+        return pb.OpenTogetherReply(reply=self._open(hosts, vm_number, epoch), host=hosts)
+
+    def _open(
+        self, hosts: Sequence[str], vm_numbers: Sequence[int], epochs: Sequence[int]
+    ) -> pb.OpenReply:
+        vm_number, epoch = _locks_of(vm_numbers, epochs)
+        barred = self._controller.claim(vm_number, epoch, self._clock.now()).barred.tolist()
+        self._counts.count(Operation.OPEN, len(hosts))
+        if barred:
+            log.warning("opening barred", hosts=hosts, vms=_named(barred))
+        return pb.OpenReply(lease_s=self._lease_s, barred=barred)
+
+    @unary
+    async def HandOver(self, request: pb.HandOverRequest) -> pb.HandOverReply:
+        vm_number = request.vm_number
+        from_epoch, to_epoch = _epochs([request.from_epoch, request.to_epoch]).tolist()
+        outcome = self._controller.hand_over(vm_number, from_epoch, to_epoch, self._clock.now())
+        self._counts.count(Operation.HAND_OVER)
+        outcome_text = "handed over" if outcome.granted else "hand-over refused"
+        log.info(
+            outcome_text,
+            vm=vm_id(vm_number),
+            host=request.host,
+            from_epoch=from_epoch,
+            to_epoch=to_epoch,
+            epoch=outcome.epoch,
+        )
+        return pb.HandOverReply(granted=outcome.granted, epoch=outcome.epoch, lease_s=self._lease_s)
+
+    @unary
+    async def Renew(self, request: pb.RenewRequest) -> pb.RenewReply:
+        now_s, hosts = self._clock.now(), request.host[:]
+        loads = self._guest_loads.take_from(request)
+        black_box = self._black_boxes.take_from(request)
+        full = [each.name for each in self._controller.volumes.datastores if each.full]
+        reply = self._grant_same(request, hosts, full, now_s)
+        if reply is None:
+            reply = self._grant(request, hosts, full, now_s)
+        reply.disk_level = self._guest_loads.replace(loads, reply.barred, now_s)
+        reply.overloaded = self._guest_loads.overloaded
+        reply.nearly_full[:] = nearly_full(self._controller.volumes)
+        self._black_boxes.keep(black_box, request, reply)
+        heartbeats = self._controller.heartbeats
+        heartbeats.touch_all(hosts, request.incarnation[:], now_s, request.isolated[:])
+        self._counts.count(Operation.RENEW)
+        return reply
+
+    def _grant_same(
+        self, request: pb.RenewRequest, hosts: Sequence[str], full: Sequence[str], now_s: float
+    ) -> pb.RenewReply | None:
+        """Grant a renewal that equals the last one of these hosts: a fast path for nearly all.
+
+        Returns ``None``, without any effect, if the renewal differs or cannot be granted as a
+        whole.
+        """
+        last = self._renewed.get(hosts[0]) if hosts else None
+        if last is None or last.full != full or last.request != request:
+            return None
+        return last.reply if self._controller.locks.renew(last.claim, now_s) else None
+
+    def _grant(
+        self, request: pb.RenewRequest, hosts: Sequence[str], full: Sequence[str], now_s: float
+    ) -> pb.RenewReply:
+        check_lengths(len(hosts), request.incarnation, request.isolated)
+        vm_number, epoch = _locks_of(request.vm_number, request.epoch)
+        taken = self._controller.claim(vm_number, epoch, now_s)
+        barred = taken.barred.tolist()
+        reply = pb.RenewReply(lease_s=self._lease_s, barred=barred, full=full, host=hosts)
+        if barred:
+            log.warning("renewal barred", hosts=hosts, vms=_named(barred))
+        elif hosts:
+            self._renewed[hosts[0]] = _Renewed(request, taken.claim, full, reply)
+        return reply
+
+    @unary
+    async def Write(self, request: pb.WriteRequest) -> pb.WriteReply:
+        vm_number = request.vm_number
+        blocks = [
+            StoredBlock(each.offset, each.size_bytes, each.data) for each in request.blocks[:]
+        ]
+        write = Write(vm_number, request.index, request.epoch, blocks, request.attachment)
+        self._counts.count(Operation.WRITE)
+        try:
+            apply = partial(self._controller.write_in_order, write, request.order)
+            await self._channels.serve((vm_number,), apply)
+        except Refused as refusal:
+            log.warning("write barred", vm=vm_id(vm_number), reason=str(refusal))
+            raise
+        return _WRITTEN
+
+    @unary
+    async def WriteTogether(self, request: pb.WriteTogetherRequest) -> pb.WriteTogetherReply:
+        vm_number, epoch = request.vm_number[:], request.epoch[:]
+        placed = request.offset[:], request.size_bytes[:], request.data[:]
+        check_lengths(len(vm_number), epoch, *placed)
+        blocks: dict[tuple[int, int], list[StoredBlock]] = {}  # by VM and epoch
+        for vm, its_epoch, block in zip(vm_number, epoch, map(StoredBlock, *placed), strict=True):
+            blocks.setdefault((vm, its_epoch), []).append(block)
+        writes = [Write(vm, 0, its_epoch, its) for (vm, its_epoch), its in blocks.items()]
+        self._counts.count(Operation.WRITE, len(writes))
+        refused = await self._channels.serve(
+            [write.vm_number for write in writes], partial(self._controller.write_each, writes)
+        )
+        if refused:
+            log.warning("writes refused", vms=_named(refused))
+        return pb.WriteTogetherReply(refused=refused) if refused else _WRITTEN_TOGETHER
+
+    @streaming
+    async def Read(self, request: pb.ReadRequest, _: Any) -> AsyncIterator[pb.ReadReply]:
+        from_offset = request.from_offset
+
+        def read() -> list[StoredBlock]:
+            return self._controller.read(
+                request.vm_number,
+                request.index,
+                request.epoch,
+                from_offset,
+                BLOCKS_PER_READ,
+                attachment=request.attachment,
+            )
+
+        while True:
+            self._counts.count(Operation.READ)
+            blocks = await self._channels.serve((request.vm_number,), read)
+            if blocks:
+                yield pb.ReadReply(blocks=[pb.Block(**block._asdict()) for block in blocks])
+            if len(blocks) < BLOCKS_PER_READ:
+                return
+            from_offset = blocks[-1].offset + 1
+
+
+def _locks_of(vm_number: Sequence[int], epoch: Sequence[int]) -> tuple[Ints, Ints]:
+    """Return VM numbers and their epochs as columns."""
+    check_lengths(len(vm_number), epoch)
+    return np.fromiter(vm_number, np.int64, len(vm_number)), _epochs(epoch)
+
+
+def _epochs(epoch: Sequence[int]) -> Ints:
+    # np.array reads every entry of a message's column twice, and takes ten times as long.
+    # Numbers that are too high become negative.
+    epochs: Ints = np.fromiter(epoch, np.uint64, len(epoch)).astype(np.int64)
+    if (epochs < 1).any():
+        raise InvalidInput("epoch: give a number from 1 to 2^63 - 1")
+    return epochs
+
+
+def _named(vm_numbers: Sequence[int]) -> list[str]:
+    """Return the identities of the first of some VMs, for the log."""
+    names = [vm_id(number) for number in vm_numbers[:LISTED]]
+    return names if len(vm_numbers) <= LISTED else [*names, f"and {len(vm_numbers) - LISTED} more"]

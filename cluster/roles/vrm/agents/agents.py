@@ -1,0 +1,56 @@
+"""Clients of hosts and storage arrays."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.agents.array_pairs import ArrayPairWatch
+from cluster.roles.vrm.agents.client import AgentClient
+from cluster.roles.vrm.agents.datastore_log import DatastoreLog
+from cluster.roles.vrm.agents.stale_copies import StaleCopies
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host
+from cluster.runtime.network import Network
+from fusion.hosts.chassis import chassis_of
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class Agents:
+    """Clients of hosts and arrays, the copies to discard, and the watch of paired arrays."""
+
+    client: AgentClient
+    arrays: ArrayClient
+    copies: StaleCopies
+    datastores: DatastoreLog
+    array_pairs: ArrayPairWatch | None = None
+
+
+def build(
+    core: Core, datacenter: Datacenter, network: Network, lost: Callable[[Host, str], None]
+) -> Agents:
+    """Connect to the hosts and arrays of ``datacenter``; ``lost`` is called with a host that does
+    not answer, and the reason.
+    """
+    client = AgentClient(
+        core,
+        network=network,
+        seed=datacenter.seed,
+        process_of={
+            host.name: chassis.name
+            for chassis in chassis_of(datacenter)
+            for host in chassis.hosts
+            if len(chassis.hosts) > 1
+        },
+        lost=lost,
+    )
+    arrays = ArrayClient(datacenter.arrays, network, limit_s=datacenter.renewal_s)
+    pairs = (
+        ArrayPairWatch(core, datacenter.arrays, network, datacenter.renewal_s)
+        if datacenter.array_nodes
+        else None
+    )
+    datastores = DatastoreLog(core.store, arrays.catalog)
+    return Agents(client, arrays, StaleCopies(core, agents=client), datastores, pairs)

@@ -1,0 +1,89 @@
+"""Alarms about arrays with a standby: one has none for now, or its standby has taken over."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+import grpc
+
+from cluster.roles.vrm.agents.storage_alarms import ObjectAlarm
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
+from cluster.runtime.network import Network, Stubs
+from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.spec import ArraySpec
+
+
+class ArrayPairWatch:
+    """Asks the nodes of ``arrays`` for their roles every ``interval_s``.
+
+    An array counts as alone from the second such answer on: a planned switchover is no reason to
+    act.
+    """
+
+    def __init__(
+        self, core: Core, arrays: Sequence[ArraySpec], network: Network, interval_s: float
+    ) -> None:
+        self._core = core
+        self._arrays = [array for array in arrays if array.standby]
+        self._stubs = Stubs(network, replicas_pb2_grpc.VrmNodeStub)
+        self._interval_s = interval_s
+        self._alarm = ObjectAlarm(core, "array.alone")
+        self._alone = set(self._alarm.raised)  # by their last answers
+
+    async def run(self) -> None:
+        while True:
+            await self._core.clock.sleep(self._interval_s)
+            before = set(self._alone)
+            await asyncio.gather(*map(self._look_at, self._arrays))
+            self._alarm.update(
+                before & self._alone, "array {} has no standby", "array {} has a standby"
+            )
+
+    async def _look_at(self, array: ArraySpec) -> None:
+        """Follow the active node of ``array``; without one, the last answer stands."""
+        roles = await asyncio.gather(*map(self._role, array.nodes))
+        # A node that was cut off may still believe in an older term.
+        term = max(role.term for role in roles)
+        for role in roles:
+            if role.role in ACTIVE and role.term == term:
+                self._note_switchover(array.name, role.last_switchover)
+                if role.role == PairRole.PAIRED:
+                    self._alone.discard(array.name)
+                else:
+                    self._alone.add(array.name)
+
+    async def _role(self, node: str) -> replicas_pb2.NodeRole:
+        """Return the role of ``node``; an empty one without an answer."""
+        request = replicas_pb2.GetRoleRequest()
+        try:
+            role: replicas_pb2.NodeRole = await self._stubs[node].GetRole(
+                request, timeout=self._core.interval_s
+            )
+        except grpc.aio.AioRpcError:
+            return replicas_pb2.NodeRole()
+        return role
+
+    def _note_switchover(self, array: str, last: replicas_pb2.Switchover) -> None:
+        """Report switchovers once. Their numbers are stored, for the VRM may have been on the
+        machine that was lost.
+        """
+        events = self._core.events
+        with self._core.store.transaction():
+            if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
+                text = f"a node of array {array} fell silent; it continues on {last.target}"
+                events.emit(Severity.WARNING, "array.takeover", text, about=array)
+            if self._has_risen(f"switchovers of {array}", last.total_planned):
+                text = f"array {array} was switched over, and continues on {last.target}"
+                events.emit(Severity.INFO, "array.switchover", text, about=array)
+
+    def _has_risen(self, key: str, count: int) -> bool:
+        """Raise the stored counter ``key`` to ``count``; return whether it was lower."""
+        store = self._core.store
+        [(known,)] = store.read("SELECT ifnull(max(value), 0) FROM meta WHERE key = ?", (key,))
+        if count <= known:
+            return False
+        store.raise_counter(key, count - known)
+        return True

@@ -1,0 +1,105 @@
+"""Periodic scan of the usage of clusters, hosts and VMs against thresholds."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import numpy as np
+
+from cluster.roles.vrm.alarms.alarm_log import AlarmLog, AlarmObject, AlarmRecord
+from cluster.roles.vrm.alarms.threshold_table import ThresholdTable
+from cluster.roles.vrm.alarms.usage_columns import UsageColumn, UsageColumns
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.tasks.events import Severity
+from fusion.availability.alarm_rules.thresholds import NONE, Levels, Threshold, confirmed, levels_of
+from fusion.availability.alarms import ALARMS, Level
+
+#: Time between two scans; alarms begin and end when two in turn agree.
+EVERY_S = 15.0
+
+
+@dataclass(eq=False)
+class ThresholdScan:
+    """Raises and clears measured alarms. Alarms without limits cost nothing."""
+
+    core: Core
+    log: AlarmLog
+    thresholds: ThresholdTable
+
+    def __post_init__(self) -> None:
+        self._usage = UsageColumns(self.core.inventory)
+        self._every_s = max(EVERY_S, self.core.interval_s)
+        self._last: dict[str, Levels] = {}  # findings of the last scan
+
+    async def run(self) -> None:
+        """Scan until cancelled."""
+        while True:
+            await self.core.clock.sleep(self._every_s)
+            self.scan()
+            self.core.hooks.look_at_conditions()
+
+    def scan(self) -> None:
+        for name, threshold in self.thresholds.all().items():
+            if threshold.used or self.log.active(name):
+                self._apply(name, threshold, self._usage.read(name))
+            else:
+                self._last.pop(name, None)
+
+    def _apply(self, name: str, threshold: Threshold, column: UsageColumn) -> None:
+        active = self.log.active(name)
+        before: Levels = np.full(len(column.percent), NONE, dtype=np.int8)
+        if active:
+            rows = {key: row for row, key in enumerate(column.keys) if key in active}
+            before[list(rows.values())] = [active[key].level for key in rows]
+        now = levels_of(threshold, column.percent, before)
+        # The first scan after a restart has no predecessor but the alarms that are active.
+        last = self._last.get(name, before)
+        self._last[name] = now
+        last = np.concatenate([last, before[len(last) :]])  # objects are only ever added
+        levels = confirmed(now, last, before)
+        changed = np.flatnonzero(levels != before)
+        if not len(changed):
+            return
+        with self.core.store.transaction():
+            for row in changed.tolist():
+                self._change(name, threshold, column, row, int(levels[row]))
+
+    def _change(
+        self, name: str, threshold: Threshold, column: UsageColumn, row: int, level: int
+    ) -> None:
+        """Store a new level of the object in ``row``, and an event about it."""
+        key, percent = column.keys[row], float(column.percent[row])
+        about: AlarmObject | AlarmRecord
+        if level == NONE:
+            about = self.log.active(name)[key]
+            severity = Severity.INFO
+            message = (
+                f"{_title(name, about)} uses {percent:.0f} % of its {_resource(name)}, which is "
+                "within the limits"
+            )
+            self.log.clear(name, key)
+        else:
+            about = column.describe(row)
+            severity = Severity.WARNING
+            limit = dict(threshold.limits())[Level(level)]
+            message = (
+                f"{_title(name, about)} uses {percent:.0f} % of its {_resource(name)}; the limit "
+                f"of level {Level(level).name.lower()} is {limit:g} %"
+            )
+            self.log.raise_alarm(ALARMS[name], about, message, level=Level(level))
+        self.core.events.emit(
+            severity, name, message, cluster=about.cluster, host=about.host, vm=about.vm_id
+        )
+
+
+def _resource(name: str) -> str:
+    return "CPU" if "cpu" in name else "memory"
+
+
+def _title(name: str, about: AlarmObject | AlarmRecord) -> str:
+    match name.partition(".")[0]:
+        case "vm":
+            return f"VM {about.vm} ({about.vm_id})"
+        case "host":
+            return f"host {about.host}"
+    return f"cluster {about.cluster}"

@@ -1,0 +1,118 @@
+"""Construction of failure detection, failover and the power of hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from cluster.roles.vrm.agents.agents import Agents
+from cluster.roles.vrm.availability.announcements import RestartAnnouncements
+from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.failure_detection import FailureDetection
+from cluster.roles.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability.host_power import RETURN_INTERVALS, HostPower
+from cluster.roles.vrm.availability.liveness import Liveness
+from cluster.roles.vrm.availability.pending_losses import PendingLosses
+from cluster.roles.vrm.availability.power_losses import LossInstants
+from cluster.roles.vrm.availability.restart_queue import RestartQueue
+from cluster.roles.vrm.availability.restart_room import RestartRoom
+from cluster.roles.vrm.availability.state_resolver import VmStateResolver
+from cluster.roles.vrm.availability.storage_access import StorageAccess
+from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.placement.placer import Placer
+from cluster.runtime.network import Network
+from cluster.runtime.power import Power
+from fusion.policy.availability.detector import Detector
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class AvailabilityParts:
+    """Parts that detect failures and restart VMs."""
+
+    failover: HighAvailability
+    restarts: RestartQueue
+    room: RestartRoom
+    detection: FailureDetection
+    storage: StorageAccess
+    host_power: HostPower
+    resolver: VmStateResolver
+
+
+def build(
+    core: Core,
+    agents: Agents,
+    datacenter: Datacenter,
+    *,
+    placer: Placer,
+    detector: Detector,
+    liveness: Liveness,
+    network: Network,
+    power: Power,
+    resynced: Callable[[], bool],
+    lost_in_migration: Callable[[Vm, Cause, float], None],
+    restarted: Callable[[Host], None],
+) -> AvailabilityParts:
+    """Return the parts for ``datacenter``.
+
+    ``lost_in_migration`` is called with VMs whose source is lost while they migrate, ``restarted``
+    with every host that holds no VMs of its last incarnation. ``resynced`` returns whether all
+    hosts had time to register after a restart of the VRM.
+    """
+    lease_s, renewal_s = datacenter.lease_s, datacenter.renewal_s
+    pending = PendingLosses(core, limit_s=lease_s + 2 * renewal_s)
+    restarts = RestartQueue(
+        core,
+        placer=placer,
+        agents=agents.client,
+        pending=pending,
+        announcements=RestartAnnouncements(core, network=network, gateway=bool(datacenter.clients)),
+        resynced=resynced,
+    )
+    failover = HighAvailability(
+        core,
+        fencing=Fencing(core, arrays=agents.arrays, retry_s=core.interval_s),
+        restarts=restarts,
+        copies=agents.copies,
+        lost_in_migration=lost_in_migration,
+        power_losses=LossInstants(core, power=power, limit_s=core.interval_s),
+    )
+    # A host is found dead by the time that the last of its leases has ended.
+    silence_s = lease_s - renewal_s
+    storage = StorageAccess(
+        core,
+        arrays=tuple(agents.arrays.specs),
+        availability=failover,
+        renewal_s=renewal_s,
+        limit_s=silence_s,
+        returned=restarts.retry_now,
+    )
+    detection = FailureDetection(
+        core,
+        detector=detector,
+        heartbeats=StorageHeartbeats(
+            core, arrays=agents.arrays, limit_s=renewal_s, enough_s=silence_s
+        ),
+        availability=failover,
+        storage=storage,
+        renewal_s=renewal_s,
+        limit_s=silence_s,
+    )
+    host_power = HostPower(
+        core, liveness=liveness, availability=failover, restarted=restarted, power=power
+    )
+    # By then a host that does not return has been found dead, and its VMs were taken away.
+    timeout_s = max(RETURN_INTERVALS * core.interval_s, lease_s + 2 * renewal_s)
+    resolver = VmStateResolver(core, host_power=host_power, timeout_s=timeout_s)
+    room = RestartRoom(core, placer=placer, pending=pending, restarts=restarts)
+    failover.on_start.follow(LostBlackBoxes(core, datacenter, network).note_failover)
+    core.published.gauge(
+        "fusion_vrm_restarts_waiting",
+        "VMs that are fenced and wait for a restart or for capacity",
+        lambda: restarts.waiting,
+    )
+    return AvailabilityParts(failover, restarts, room, detection, storage, host_power, resolver)

@@ -1,0 +1,293 @@
+"""High availability: VMs of lost hosts are fenced and restarted elsewhere, never twice."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.agents.stale_copies import StaleCopies
+from cluster.roles.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability.pending_losses import why_not_restarted
+from cluster.roles.vrm.availability.power_losses import LossInstants
+from cluster.roles.vrm.availability.restart_queue import RestartQueue
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import KIND, Cause, Failover
+from cluster.roles.vrm.inventory.image_orders import image_task
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.runtime.hooks import Event
+from fusion.vms.states import TRANSIENT, VmState
+
+
+@dataclass(eq=False)
+class HighAvailability:
+    """Takes VMs from lost hosts, and restarts those that are to run.
+
+    A VM that migrates may already be on its destination, one that hibernates in its image, and one
+    that is protected on its standby: ``lost_in_migration`` is called with it instead, and has it
+    failed over if its array still has it at the lost host.
+
+    A failover is durable from its first step on, and lasts as long as the outage: if the new host
+    is lost as well, it continues with another. After a restart of the VRM it continues too, and
+    fences the VM again before it starts anything.
+    """
+
+    core: Core
+    _: KW_ONLY
+    fencing: Fencing
+    restarts: RestartQueue
+    copies: StaleCopies
+    lost_in_migration: Callable[[Vm, Cause, float], None]
+    power_losses: LossInstants
+
+    def __post_init__(self) -> None:
+        self.core.kinds.register(KIND, self._resume)
+        #: Called with each new failover, within its transaction.
+        self.on_start = Event[[Failover]]()
+
+    # Start of a failover
+
+    def fail_over(
+        self, host: Host, cause: Cause, last_seen_s: float, vms: Sequence[Vm] | None = None
+    ) -> None:
+        """Take ``vms`` from ``host``, by default all, and restart those that can be fenced."""
+        taken = []
+        with self.core.store.transaction():
+            for vm in self.core.inventory.vms_on(host) if vms is None else vms:
+                if vm.being_fenced:
+                    continue
+                moves = self.core.migrations.active(vm) is not None or image_task(vm) is not None
+                if moves or vm.pair is not None:
+                    self.lost_in_migration(vm, cause, last_seen_s)
+                elif vm.spec.volumes:
+                    taken.append(self._take(vm, host, cause, last_seen_s))
+                elif cause is not Cause.ISOLATED:
+                    self._report_unfenceable(vm, host)
+        for failover in taken:
+            self.core.spawn(self._carry_out(failover, cause))
+
+    def restart_halted(self, host: Host, vm: Vm, last_seen_s: float) -> None:
+        """Restart ``vm`` if it is to run: its copy on ``host`` ended without a request."""
+        handled = vm.failing_over or vm.recovering
+        if vm.spec.volumes and not handled and not why_not_restarted(self.core.inventory, vm):
+            failover = self._take(vm, host, Cause.HALTED, last_seen_s)
+            self.core.spawn(self._carry_out(failover, Cause.HALTED))
+
+    def _resume(self, task: Task) -> None:
+        """Continue the failover of ``task`` after a restart of the VRM."""
+        failover = self.core.failovers.of_task(task)
+        if failover is None:
+            return
+        vm = failover.vm
+        if vm.deleted:
+            self.core.failovers.give_up(failover, "the VM was deleted")
+            return
+        vm.failing_over = True
+        if vm.host is not None and vm.host is failover.to_host:
+            self.core.spawn(self._resume_restart(failover))
+        else:
+            self._void_copies(vm)
+            self.core.spawn(self._carry_out(failover, Cause.DEAD))
+
+    def _take(self, vm: Vm, host: Host, cause: Cause, last_seen_s: float) -> Failover:
+        """Take ``vm`` from ``host``; from here on all of its copies are stale."""
+        failover = self.core.failovers.open_for(vm)
+        if failover is None:
+            incarnation = _lost_incarnation(host, cause)
+            failover = self.core.failovers.start(vm, host, cause, last_seen_s, incarnation)
+            self.on_start(failover)
+        else:
+            self._emit(
+                failover,
+                Severity.WARNING,
+                "vm.failover.waits",
+                f"VM {vm.title} is to be restarted once more: {host.name}, which was to run it, "
+                "was lost as well",
+            )
+        if vm.host is not None:
+            self.core.inventory.set_state(vm, VmState.UNKNOWN)
+        self.core.operations.void(vm)
+        self._void_copies(vm)
+        vm.failing_over = True
+        self.core.hooks.vm_taken(vm)
+        return failover
+
+    def _void_copies(self, vm: Vm) -> None:
+        """Raise the epoch, durably; reports about ``vm`` are ignored until it is fenced."""
+        self.core.inventory.raise_epoch(vm)
+        vm.loss_count += 1
+        vm.lost_s = self.core.clock.now()
+        vm.being_fenced = True
+
+    # The procedure
+
+    async def _carry_out(self, failover: Failover, cause: Cause) -> None:
+        """Fence and restart the VM, again after every attempt that fails, until it runs.
+
+        ``cause`` is that of its last loss.
+        """
+        vm = failover.vm
+        while True:
+            loss_count = vm.loss_count
+            failover = await self._begin_attempt(failover, cause)
+            await self.fencing.fence(vm)
+            await self._correct_last_seen(failover)
+            self._end_fencing(failover)
+            reason = why_not_restarted(self.core.inventory, vm)
+            if reason:
+                self._give_up(failover, reason)
+                return
+            state = await self.restarts.restart(failover)
+            if state in TRANSIENT:  # by a later request, which may fail
+                state = await self.restarts.outcome(vm)
+            if self._is_over(failover, state, loss_count):
+                return
+            self._void_copies(vm)
+            cause = Cause.HALTED
+
+    async def _resume_restart(self, failover: Failover) -> None:
+        """Wait for a VM that had been given to its new host before a restart of the VRM."""
+        vm = failover.vm
+        loss_count = vm.loss_count
+        state = await self.restarts.outcome(vm)
+        if not self._is_over(failover, state, loss_count):
+            self._void_copies(vm)
+            await self._carry_out(failover, Cause.HALTED)
+
+    async def _begin_attempt(self, failover: Failover, cause: Cause) -> Failover:
+        """Continue the failover, unless the VM ran on its new host before that was lost as well.
+
+        Then it ended when the VM ran, and another one is returned: an outage that began when the
+        new host lost its power. No report showed this if the VRM was down, or if the host died
+        within a heartbeat.
+        """
+        vm, host = failover.vm, failover.to_host
+        if host is None:
+            return failover
+        boot_s = vm.spec.boot_s * self.core.inventory.disk_use.of(vm.number).slowness
+        running_s, incarnation = failover.started_s + boot_s, _lost_incarnation(host, cause)
+        lost_s = await self.power_losses.of(host, incarnation) if failover.started_s >= 0 else None
+        with self.core.store.transaction():
+            if lost_s is None or lost_s <= running_s or why_not_restarted(self.core.inventory, vm):
+                self.core.failovers.start_attempt(failover)
+                return failover
+            self._succeed(failover, running_s, "ran")
+            failover = self.core.failovers.start(vm, host, cause, lost_s, incarnation)
+            self.on_start(failover)
+            return failover
+
+    async def _correct_last_seen(self, failover: Failover) -> None:
+        """Have the outage begin at the instant at which the host lost its power, if on record.
+
+        Heartbeats end up to an interval earlier, and a restart of the VRM forgets them.
+        """
+        lost_s = await self.power_losses.of(failover.from_host, failover.incarnation)
+        if lost_s is not None:
+            self.core.failovers.correct_last_seen(failover, lost_s)
+
+    def _end_fencing(self, failover: Failover) -> None:
+        """Count the VM as stopped: no old copy can act, and those that are left are stale."""
+        vm, host = failover.vm, failover.vm.host
+        vm.being_fenced = False
+        with self.core.store.transaction():
+            if host is not None:
+                self.copies.mark(host, vm)
+                self.core.inventory.set_state(vm, VmState.STOPPED)
+            self.core.failovers.mark_fenced(failover)
+            self._emit(
+                failover,
+                Severity.INFO,
+                "vm.failover.fenced",
+                f"VM {vm.title} is fenced: {_arrays(vm)} nothing older than epoch "
+                f"{vm.epoch}, and all leases have ended",
+            )
+        if host is not None:
+            self.copies.discard(host)
+
+    def _is_over(self, failover: Failover, state: VmState, loss_count: int) -> bool:
+        """End the failover unless its VM has to be restarted again; return whether it ended.
+
+        If the new host was lost after ``loss_count``, that loss is handled elsewhere.
+        """
+        vm = failover.vm
+        if failover.ended or vm.loss_count != loss_count:
+            return True
+        match state:
+            case VmState.RUNNING:
+                with self.core.store.transaction():
+                    vm.failing_over = False
+                    self._succeed(failover, self._running_since_s(failover))
+                return True
+            case VmState.STOPPED:
+                reason = why_not_restarted(self.core.inventory, vm)
+                if reason:
+                    self._give_up(failover, reason)
+                return bool(reason)
+            case _:
+                self._give_up(failover, f"it is {state} by a later request")
+                return True
+
+    def _succeed(self, failover: Failover, running_s: float, runs: str = "runs") -> None:
+        self.core.failovers.succeed(failover, running_s)
+        self._emit(failover, Severity.INFO, "vm.failover.running", _summary(failover, runs))
+
+    def _running_since_s(self, failover: Failover) -> float:
+        """Return the instant since which the VM runs.
+
+        It is earlier than now if the new host could not report it, and stated it on registration.
+        """
+        ran_s = failover.vm.ran_s
+        return ran_s if ran_s >= failover.placed_s else self.core.clock.now()
+
+    def _give_up(self, failover: Failover, reason: str) -> None:
+        vm, host = failover.vm, failover.from_host
+        with self.core.store.transaction():
+            vm.failing_over = False
+            self.core.failovers.give_up(failover, reason)
+            message = f"VM {vm.title}, which was on {host.name}, is not restarted: {reason}"
+            self._emit(failover, Severity.WARNING, "vm.failover.gave-up", message)
+
+    # Events
+
+    def _report_unfenceable(self, vm: Vm, host: Host) -> None:
+        self.core.events.emit_about(
+            vm,
+            Severity.WARNING,
+            "vm.failover.gave-up",
+            f"VM {vm.title} is not restarted: it has no volumes, so nothing could keep its copy on "
+            f"{host.name} from running as well",
+            host=host,
+        )
+
+    def _emit(self, failover: Failover, severity: Severity, kind: str, message: str) -> None:
+        host = failover.to_host or failover.from_host
+        self.core.events.emit_about(
+            failover.vm, severity, kind, message, host=host, task=failover.task
+        )
+
+
+def _lost_incarnation(host: Host, cause: Cause) -> int:
+    """Return the incarnation in which ``host`` had a VM that was lost just now."""
+    return host.previous if cause is Cause.HALTED else host.incarnation
+
+
+def _arrays(vm: Vm) -> str:
+    arrays = vm.spec.arrays
+    noun, accept = ("arrays", "accept") if len(arrays) > 1 else ("array", "accepts")
+    return f"{noun} {' and '.join(arrays)} {accept}"
+
+
+def _summary(failover: Failover, runs: str) -> str:
+    """Return the hosts and the duration of each phase of a successful failover."""
+    phases = list(failover.phases())
+    listed = ", ".join(f"{phase} +{duration_s:.1f} s" for phase, duration_s in phases)
+    total_s = sum(duration_s for _, duration_s in phases)
+    host = failover.from_host.name
+    loss = f"the loss of {host} ({failover.cause})"
+    if failover.cause is Cause.GUEST_FAULT:
+        loss = f"a fault of its guest on {host}"
+    return (
+        f"VM {failover.vm.title} {runs} on {name_of(failover.to_host)} after {loss}: {listed}; "
+        f"{total_s:.1f} s in all"
+    )

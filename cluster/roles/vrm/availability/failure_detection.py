@@ -1,0 +1,124 @@
+"""Detection of dead, isolated and storage-less hosts, from reports and storage heartbeats."""
+
+from __future__ import annotations
+
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.liveness import REPORTING, among
+from cluster.roles.vrm.availability.storage_access import StorageAccess
+from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.tasks.events import Severity
+from fusion.arrays import Bools, places
+from fusion.hosts.states import HostEvent, HostState
+from fusion.policy.availability.detector import Detector, HostVerdict, verdicts
+from fusion.policy.availability.storage_heartbeats import HeartbeatReading
+from fusion.spec import IsolationResponse
+
+#: States of hosts whose reports are missing.
+_SILENT = among(HostState.DISCONNECTED, HostState.ISOLATED)
+
+
+@dataclass(eq=False)
+class FailureDetection:
+    """Combines both kinds of heartbeats, once per renewal, and acts on the result.
+
+    A silent host that renews no leases either is dead, and its VMs fail over. One that renews them
+    is isolated: its VMs run on, unless its cluster stops them and it reports that it does. A host
+    that is alive, but does not renew its leases on an array, has lost its storage there.
+    """
+
+    core: Core
+    _: KW_ONLY
+    detector: Detector
+    heartbeats: StorageHeartbeats
+    availability: HighAvailability
+    storage: StorageAccess
+    renewal_s: float
+    limit_s: float
+
+    def __post_init__(self) -> None:
+        self._began_s = self.core.clock.now()
+
+    async def watch(self) -> None:
+        """Read and judge the storage heartbeats at every renewal, until cancelled."""
+        due_s = self.core.clock.now()
+        while True:
+            due_s = max(due_s + self.renewal_s, self.core.clock.now())
+            await self.core.clock.sleep(due_s - self.core.clock.now())
+            self.judge(await self.heartbeats.read())
+
+    def judge(self, reading: HeartbeatReading) -> None:
+        """Act on ``reading``."""
+        state = self.core.inventory.host_figures.state
+        # Sweeps, which leave out suspensions of the VRM itself, have set these states.
+        silent = _SILENT[state] & self.detector.suspicion(self.core.clock.now())
+        codes = verdicts(silent, reading.age_s, reading.reports_isolated, self.limit_s)
+        self.storage.reset_waits(reading)
+        with self.core.store.transaction():
+            for host in self._hosts(silent):
+                self._judge_silent(host, HostVerdict(int(codes[host.row])), reading)
+            lacking = codes == HostVerdict.STORAGE_LESS
+            for host in self.storage.doubtful:
+                lacking[host.row] = True
+            for host in self._hosts(REPORTING[state] & lacking):
+                self.storage.judge(host, reading, reports=True)
+
+    def _hosts(self, rows: Bools) -> list[Host]:
+        return [self.core.inventory.hosts[row] for row in places(rows).tolist()]
+
+    def _judge_silent(self, host: Host, verdict: HostVerdict, reading: HeartbeatReading) -> None:
+        seen_s = self._last_seen_s(host, reading)
+        match verdict:
+            case HostVerdict.DEAD if may_run := self.storage.may_run(host, reading):
+                # Nothing could fence these anyway. The others have no leases left.
+                lost = [
+                    vm
+                    for vm in self.core.inventory.vms_on(host)
+                    if vm.spec.volumes and vm not in may_run
+                ]
+                self.availability.fail_over(host, Cause.DEAD, seen_s, lost)
+            case HostVerdict.DEAD:
+                self.core.inventory.move_host(host, HostEvent.FAILED)
+                self._report(host, "dead", reading)
+                self.core.hooks.host_dead(host)
+                self.availability.fail_over(host, Cause.DEAD, seen_s)
+            case HostVerdict.CUT_OFF if not self._renewed_after_reports(host, reading):
+                pass  # it may have died right after its last renewal
+            case HostVerdict.ISOLATED | HostVerdict.CUT_OFF:
+                if host.state is not HostState.ISOLATED:
+                    self.core.inventory.move_host(host, HostEvent.ISOLATED)
+                    self._report(host, "isolated", reading)
+                if verdict is HostVerdict.ISOLATED and self._stops(host):
+                    self.availability.fail_over(host, Cause.ISOLATED, seen_s)
+                else:
+                    self.storage.judge(host, reading, reports=False)
+            case _:  # no array answers, so nothing can be fenced either
+                pass
+
+    def _renewed_after_reports(self, host: Host, reading: HeartbeatReading) -> bool:
+        """Return whether ``host`` renewed leases after its next report had been due."""
+        reported_s = max(self.core.inventory.last_report_s(host), self._began_s)
+        renewed_s = self.core.clock.now() - reading.youngest_s(host.row)
+        return renewed_s > reported_s + self.core.interval_s
+
+    def _last_seen_s(self, host: Host, reading: HeartbeatReading) -> float:
+        """Return the instant of the last report or renewal, by the VRM's clock."""
+        renewed_s = self.core.clock.now() - reading.youngest_s(host.row)
+        return max(self.core.inventory.last_report_s(host), renewed_s)
+
+    def _stops(self, host: Host) -> bool:
+        cluster = self.core.inventory.cluster(host.spec.cluster)
+        return cluster.isolation_response is IsolationResponse.STOP
+
+    # Events
+
+    def _report(self, host: Host, condition: str, reading: HeartbeatReading) -> None:
+        """Emit the ``condition`` of a host, with the evidence for it."""
+        silence = self.detector.why(host.row, self.core.clock.now())
+        evidence = "; ".join([silence, *reading.evidence(host.row, self.limit_s)])
+        message = f"host {host.name} is {condition}: {evidence}"
+        self.core.events.emit_about(host, Severity.ERROR, f"host.{condition}", message)

@@ -1,0 +1,147 @@
+"""Power of hosts: switched on until the agent has registered, switched off for good."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import KW_ONLY, dataclass
+
+import grpc
+
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.liveness import Liveness
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.records import Desired, Host
+from cluster.roles.vrm.tasks.broadcast import Broadcast
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.runtime.power import Power
+from fusion.errors import FusionError
+from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
+
+#: Heartbeat intervals that a host may take from its power to its first registration, in addition to
+#: its boot time, and one that was on before a restart of the VRM to register again.
+BOOT_INTERVALS = 60
+RETURN_INTERVALS = 10
+
+
+@dataclass(eq=False)
+class HostPower:
+    """Switches hosts on and off.
+
+    ``restarted`` is called with every host that holds no VMs of its last incarnation.
+    """
+
+    core: Core
+    _: KW_ONLY
+    liveness: Liveness
+    availability: HighAvailability
+    restarted: Callable[[Host], None]
+    power: Power
+
+    def __post_init__(self) -> None:
+        self._ready = {host.name: Broadcast() for host in self.core.inventory.hosts}
+
+    def notify_ready(self, host: Host) -> None:
+        """Wake all that wait for ``host``, which accepts requests now."""
+        self._ready[host.name].notify()
+
+    async def wait_until_ready(self, host: Host) -> bool:
+        """Wait until ``host`` accepts requests; return False if it does not in time."""
+        return await self._ready_within(host, RETURN_INTERVALS * self.core.interval_s)
+
+    async def _ready_within(self, host: Host, limit_s: float, incarnation: int = 0) -> bool:
+        """Wait like ``wait_until_ready``, at most until ``incarnation`` is switched off, if any."""
+        try:
+            async with self.core.clock.timeout(limit_s):
+                while not (host.reachable or 0 < incarnation <= host.ended):
+                    await self._ready[host.name].wait()
+        except TimeoutError:
+            return False
+        return host.reachable
+
+    async def notice_loss(self, host: Host) -> None:
+        """Disconnect ``host`` if power control has a loss of its power on record.
+
+        Otherwise the VRM finds it silent some heartbeats later.
+        """
+        session, losses = host.session, self.availability.power_losses
+        lost = host.reachable and await losses.of(host, host.incarnation) is not None
+        if lost and host.reachable and host.session == session:
+            self.liveness.disconnect(host, f"host {host.name} has lost its power")
+
+    async def power_on(self, host: Host) -> str:
+        """Switch ``host`` on and wait until it is ready; return the reason of a failure."""
+        if HostEvent.POWERED_ON in TRANSITIONS[host.state]:
+            self.core.inventory.move_host(host, HostEvent.POWERED_ON)
+        try:
+            incarnation = await self.power.on(host.name)
+        except (FusionError, grpc.aio.AioRpcError) as error:
+            return self._handle_refusal(host, error)
+        with self.core.store.transaction():
+            if incarnation > host.incarnation:
+                self.core.inventory.set_incarnation(host, incarnation)
+                self.restarted(host)
+            elif host.state is HostState.BOOTING and host.address:
+                # It had power all along; decisions about its VMs must not wait for it.
+                self.core.inventory.move_host(host, HostEvent.FELL_SILENT)
+        return await self._boot(host, incarnation)
+
+    async def _boot(self, host: Host, incarnation: int) -> str:
+        """Wait until ``host`` has booted; return the reason if it does not."""
+        allowed_s = host.spec.booting_s(incarnation) + BOOT_INTERVALS * self.core.interval_s
+        until_s = self.core.clock.now() + allowed_s
+        while (left_s := until_s - self.core.clock.now()) > 0:
+            limit_s = min(left_s, RETURN_INTERVALS * self.core.interval_s)
+            if await self._ready_within(host, limit_s, incarnation):
+                return ""
+            if incarnation <= host.ended:
+                return f"host {host.name} was switched off while it booted"
+            if await self.availability.power_losses.of(host, incarnation) is not None:
+                reason = f"host {host.name} lost its power while it booted"
+                if host.state is HostState.BOOTING:
+                    self._mark_faulty(host, reason)
+                return reason
+        reason = f"host {host.name} has power, but its agent never registered"
+        if host.state is HostState.BOOTING:
+            self.liveness.disconnect(host, reason)
+        return f"{reason}; cut its power, or reboot it"
+
+    async def power_off(self, host: Host) -> str:
+        """Cut the power of ``host`` at once; return the number of its VMs, by their outcome.
+
+        From then on all messages of this incarnation are ignored. VMs that are to run are restarted
+        elsewhere once they are fenced. Raises ``FusionError`` if the host still has power.
+        """
+        ended = await self.power.off(host.name)
+        with self.core.store.transaction():
+            self.core.inventory.end_incarnation(host, max(ended, host.incarnation))
+            if host.state is not HostState.POWERED_OFF:
+                self.core.inventory.move_host(host, HostEvent.POWERED_OFF)
+            self.core.inventory.usage.forget_host(host.row)
+            vms = [vm for vm in self.core.inventory.vms_on(host) if not vm.being_fenced]
+            wanted = [vm for vm in vms if vm.desired is Desired.RUNNING and vm.spec.volumes]
+            last_seen_s = self.core.inventory.last_report_s(host)
+            self.availability.fail_over(host, Cause.POWERED_OFF, last_seen_s, wanted)
+            self.restarted(host)
+        self._ready[host.name].notify()  # it may have been booting
+        outcomes = []
+        if wanted:
+            outcomes.append(f"{len(wanted)} of its VMs are taken to other hosts")
+        if len(vms) > len(wanted):
+            outcomes.append(f"{len(vms) - len(wanted)} are stopped")
+        return ", ".join(outcomes)
+
+    def _handle_refusal(self, host: Host, error: FusionError | grpc.aio.AioRpcError) -> str:
+        """Return why ``host`` was not switched on, after recording the state that it is in."""
+        cause = error.details() if isinstance(error, grpc.aio.AioRpcError) else str(error)
+        reason = f"host {host.name} cannot be switched on: {cause}"
+        if host.state is HostState.BOOTING:  # else its agent registered all the same, or it is off
+            if host.incarnation > host.ended:
+                self.liveness.disconnect(host, reason)  # its VMs may still run
+            else:
+                self._mark_faulty(host, reason)
+        return reason
+
+    def _mark_faulty(self, host: Host, reason: str) -> None:
+        self.core.inventory.move_host(host, HostEvent.FAILED)
+        self.core.events.emit_about(host, Severity.ERROR, "host.faulty", reason)

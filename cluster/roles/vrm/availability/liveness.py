@@ -1,0 +1,86 @@
+"""Detection of silent hosts, once per heartbeat interval."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import KW_ONLY, dataclass
+
+import numpy as np
+import structlog
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.rpc.enumerations import HOST_STATES
+from fusion.arrays import Bools, places, some
+from fusion.hosts.states import HostEvent, HostState
+from fusion.policy.availability.detector import Detector
+from fusion.units import format_count
+from fusion.vms.states import VmState
+
+log = structlog.get_logger()
+
+
+def among(*states: HostState) -> Bools:
+    """Return a mask of ``states``, indexed by their numbers in the protocol."""
+    mask = np.zeros(max(HOST_STATES.values()) + 1, dtype=np.bool_)
+    mask[[HOST_STATES[state] for state in states]] = True
+    return mask
+
+
+#: States of hosts that report.
+REPORTING = among(HostState.INITIALISING, HostState.NORMAL, HostState.MAINTENANCE)
+
+
+@dataclass(eq=False)
+class Liveness:
+    """Disconnects hosts that the detector suspects after too long a silence."""
+
+    core: Core
+    _: KW_ONLY
+    detector: Detector
+
+    def __post_init__(self) -> None:
+        # The silence of hosts that were on before this start of the VRM counts from now on.
+        for host in self.core.inventory.hosts:
+            if host.incarnation:
+                self.detector.watch(host.row, self.core.clock.now())
+
+    async def watch(self, swept: Callable[[], None]) -> None:
+        """Sweep at every interval until cancelled; ``swept`` is called after each."""
+        due_s = self.core.clock.now()
+        while True:
+            due_s += self.core.interval_s
+            await self.core.clock.sleep(due_s - self.core.clock.now())
+            late_s = self.core.clock.now() - due_s
+            if late_s > self.core.interval_s:
+                # The VRM itself was suspended; the heartbeats are still waiting to be read.
+                log.warning("the VRM was suspended; this sweep for silent hosts is left out")
+                due_s = self.core.clock.now()
+            else:
+                self.sweep()
+            swept()
+
+    def sweep(self) -> None:
+        """Disconnect every host that has been silent for too long."""
+        figures, now_s = self.core.inventory.host_figures, self.core.clock.now()
+        silent = REPORTING[figures.state] & self.detector.suspicion(now_s)
+        if not some(silent):
+            return
+        with self.core.store.transaction():
+            for row in places(silent).tolist():
+                host = self.core.inventory.hosts[row]
+                self.disconnect(host, f"host {host.name} is {self.detector.why(row, now_s)}")
+
+    def disconnect(self, host: Host, reason: str) -> None:
+        """Disconnect ``host``; its VMs are unknown until it reports again."""
+        with self.core.store.transaction():
+            self.core.inventory.move_host(host, HostEvent.FELL_SILENT)
+            host.session = 0  # voids all requests that were sent in it
+            self.core.inventory.usage.forget_host(host.row)
+            vms = self.core.inventory.vms_on(host)
+            for vm in vms:
+                self.core.inventory.set_state(vm, VmState.UNKNOWN)
+            verb = "is" if len(vms) == 1 else "are"
+            of_vms = f"; its {format_count(len(vms), 'VM')} {verb} unknown" if vms else ""
+            self.core.events.emit_about(host, Severity.ERROR, "host.disconnected", reason + of_vms)

@@ -1,0 +1,96 @@
+"""VMs that may have to be restarted soon, and hosts that may be back soon.
+
+Decisions on restarts take them into account. Otherwise the order in which hosts are found dead
+would overrule priorities, and the first host to report after an outage of the VRM would get all
+VMs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import KW_ONLY, dataclass
+
+import numpy as np
+from numpy.typing import NDArray
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.records import Desired, Vm
+from fusion.hosts.states import HostState
+
+#: Heartbeat intervals without a report after which a host is in doubt.
+LATE = 1.5
+
+#: States of hosts that may have died without being detected yet.
+_IN_DOUBT = (
+    HostState.INITIALISING,
+    HostState.NORMAL,
+    HostState.MAINTENANCE,
+    HostState.DISCONNECTED,
+)
+
+#: States of hosts that are on, and may take VMs soon.
+_RETURNING = (HostState.INITIALISING, HostState.DISCONNECTED, HostState.ISOLATED)
+
+
+@dataclass(eq=False)
+class PendingLosses:
+    """Hosts whose heartbeats are late, and their VMs.
+
+    A host is in doubt for at most ``limit_s`` of silence. After that it was found dead, or else it
+    is alive and cut off.
+    """
+
+    core: Core
+    _: KW_ONLY
+    limit_s: float
+
+    def __post_init__(self) -> None:
+        self._began_s = self.core.clock.now()
+
+    def late(self) -> NDArray[np.bool_]:
+        """Return the hosts ``[H]`` that are in doubt."""
+        reported_s = np.maximum(self.core.inventory.host_figures.last_report_s, self._began_s)
+        silent_s = self.core.clock.now() - reported_s
+        late: NDArray[np.bool_] = silent_s > LATE * self.core.interval_s
+        late &= silent_s <= self.limit_s
+        return late
+
+    def vms(self, cluster: str, late: NDArray[np.bool_]) -> Iterator[Vm]:
+        """Yield the VMs of ``cluster`` that would be restarted if every ``late`` host were dead,
+        and those that have just been lost and are being fenced.
+        """
+        now_s = self.core.clock.now()
+        for failover in self.core.failovers.under_way():
+            vm, recent = failover.vm, now_s - failover.vm.lost_s <= self.limit_s
+            if vm.being_fenced and recent and self._restarted(vm, cluster):
+                yield vm
+        for row in np.flatnonzero(late).tolist():
+            host = self.core.inventory.hosts[row]
+            if host.spec.cluster == cluster and host.state in _IN_DOUBT:
+                for vm in self.core.inventory.vms_on(host):
+                    if not vm.being_fenced and self._restarted(vm, cluster):
+                        yield vm
+
+    def _restarted(self, vm: Vm, cluster: str) -> bool:
+        """Return whether ``vm`` is of ``cluster`` and restarted if its host is lost."""
+        fenceable = vm.spec.cluster == cluster and bool(vm.spec.volumes)
+        return fenceable and not why_not_restarted(self.core.inventory, vm)
+
+    def hosts_return(self, cluster: str) -> bool:
+        """Return whether any host of ``cluster`` is on and cannot take VMs yet."""
+        return any(
+            host.spec.cluster == cluster and host.state in _RETURNING and not host.withdrawn
+            for host in self.core.inventory.hosts
+        )
+
+
+def why_not_restarted(inventory: Inventory, vm: Vm) -> str:
+    """Return the reason not to restart ``vm`` after the loss of its host, or nothing."""
+    if vm.desired is not Desired.RUNNING:
+        return "it is to be stopped"
+    if not inventory.cluster(vm.spec.cluster).ha:
+        return f"HA is off for cluster {vm.spec.cluster}"
+    if not vm.spec.ha:
+        return "HA is off for this VM"
+    return ""

@@ -1,0 +1,379 @@
+"""Queue of VMs that are to be restarted, by priority, on hosts with room for them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+
+import numpy as np
+
+from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable, Refusal
+from cluster.roles.vrm.availability.announcements import RestartAnnouncements
+from cluster.roles.vrm.availability.pending_losses import PendingLosses
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause, Failover
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
+from cluster.roles.vrm.placement.placer import Placer
+from cluster.roles.vrm.tasks.broadcast import Broadcast
+from cluster.roles.vrm.tasks.events import Severity
+from fusion.arrays import Bools
+from fusion.errors import FusionError
+from fusion.policy.availability.restarts import Turn, Waiting, back_off_s, next_turns, rank
+from fusion.policy.availability.return_waits import ReturnWaits
+from fusion.policy.availability.silent_arrays import SilentArrays
+from fusion.spec import ClusterSpec
+from fusion.vms.states import TRANSIENT, VmAction, VmState
+
+
+@dataclass(slots=True, eq=False)
+class _Entry:
+    """A VM that waits or starts. ``avoided`` are the names of hosts that have just refused it."""
+
+    failover: Failover
+    outcome: asyncio.Future[VmState]
+    not_before_s: float = 0.0
+    attempts_without_host: int = 0  # in a row
+    avoided: dict[str, None] = field(default_factory=dict)
+    reported: str = ""  # the last reason to wait that was emitted
+    #: Its last request for a place, after all that it was made from.
+    request: tuple[tuple[object, ...], Waiting] | None = None
+
+    @property
+    def vm(self) -> Vm:
+        return self.failover.vm
+
+
+#: Entries that have a host, with the operations on their VMs.
+_Starts = dict[_Entry, VmOperation]
+
+
+def _rank(entry: _Entry) -> int:
+    return rank(entry.vm.spec.restart_priority)
+
+
+@dataclass(eq=False)
+class RestartQueue:
+    """Restarts VMs by priority, on any host with room for them, including spare ones.
+
+    Each host starts a limited number at a time. A VM without a host is tried again after growing
+    pauses, until its restart is cancelled. So is a host that an array did not answer, for VMs of
+    that array.
+
+    If several hosts are lost or return at about the same time, the decision waits until all of them
+    have been detected: room is kept for VMs of hosts that may be dead, and the first host to return
+    gets no VMs until the others had time to return.
+    """
+
+    core: Core
+    _: KW_ONLY
+    placer: Placer
+    agents: AgentClient
+    pending: PendingLosses
+    announcements: RestartAnnouncements
+    resynced: Callable[[], bool]
+
+    def __post_init__(self) -> None:
+        self._waiting: dict[int, _Entry] = {}  # by the number of the VM
+        self._booting = np.zeros(len(self.core.inventory.hosts), dtype=np.int64)
+        self._silent = SilentArrays()
+        self._returns = ReturnWaits(
+            interval_s=self.core.interval_s, hosts_return=self.pending.hosts_return
+        )
+        self._kept_places = False  # in the last round, or hosts were late
+        self._changed = Broadcast()
+
+    @property
+    def waiting(self) -> int:
+        """Number of VMs in the queue."""
+        return len(self._waiting)
+
+    def waiting_in(self, cluster: str) -> list[Vm]:
+        """Return the VMs of ``cluster`` in the queue."""
+        return [entry.vm for entry in self._entries(cluster)]
+
+    def without_host(self, cluster: str) -> list[Vm]:
+        """Return the VMs of ``cluster`` that no host could take at the last attempt."""
+        return [entry.vm for entry in self._entries(cluster) if entry.attempts_without_host]
+
+    def untried(self, cluster: str) -> list[Vm]:
+        """Return the other VMs of ``cluster`` in the queue, by priority."""
+        entries = sorted(self._entries(cluster), key=_rank)
+        return [entry.vm for entry in entries if not entry.attempts_without_host]
+
+    def _entries(self, cluster: str) -> list[_Entry]:
+        return [entry for entry in self._waiting.values() if entry.vm.spec.cluster == cluster]
+
+    async def restart(self, failover: Failover) -> VmState:
+        """Start the VM, which is fenced, at its turn; return the state in which it settles.
+
+        STOPPED means that it did not start, or did not reach RUNNING.
+        """
+        entry = _Entry(failover, asyncio.get_running_loop().create_future())
+        if failover.cause is Cause.GUEST_FAULT:
+            entry.avoided[failover.from_host.name] = None
+        self._waiting[failover.vm.number] = entry
+        self.wake()
+        return await entry.outcome
+
+    async def outcome(self, vm: Vm) -> VmState:
+        """Return the next state of ``vm`` that lasts."""
+        while vm.state in TRANSIENT or (vm.state is VmState.UNKNOWN and not vm.being_fenced):
+            await vm.next_settled()
+        return vm.state
+
+    def host_returned(self, host: Host) -> None:
+        """Retry all VMs on ``host`` as well, once other hosts had time to return."""
+        self._returns.begin(host.spec.cluster, self.core.clock.now())
+        self.retry_now()
+
+    def retry_now(self) -> None:
+        """Retry all waiting VMs without a pause, because there may be room now."""
+        for entry in self._waiting.values():
+            entry.not_before_s, entry.attempts_without_host = 0.0, 0
+        self._silent.clear()
+        self.wake()
+
+    def wake(self) -> None:
+        """Check the queue again: it may be the turn of a VM, or one is no longer to run."""
+        if self._waiting:
+            self._changed.notify()
+
+    async def run(self) -> None:
+        """Restart VMs until cancelled."""
+        while True:
+            self._give_turns()
+            try:
+                async with self.core.clock.timeout(self._pause_s()):
+                    await self._changed.wait()
+            except TimeoutError:
+                pass  # the pause of a VM has ended
+
+    def _pause_s(self) -> float | None:
+        """Return the time until the next turn that no notification announces."""
+        now_s = self.core.clock.now()
+        ends_s = [each.not_before_s for each in self._waiting.values() if each.not_before_s > now_s]
+        if self._waiting:
+            ends_s += self._returns.ends_s()
+            if self._kept_places:
+                ends_s.append(now_s + self.core.interval_s)
+        return max(min(ends_s) - now_s, 0.0) if ends_s else None
+
+    # Turns
+
+    def _give_turns(self) -> None:
+        """Place and start all VMs that can start now."""
+        starts: dict[Host, _Starts] = {}
+        without_host: list[Vm] = []
+        with self.core.store.transaction():
+            self._drop_unwanted()
+            self._kept_places = False
+            for (cluster, avoided), entries in self._due():
+                for turn in self._next_turns(cluster, avoided, entries):
+                    entry = self._waiting[turn.waiting.vm_number]
+                    if turn.host is None:
+                        # Not at once, as a host that just returns may have room, and not if an
+                        # array does not answer.
+                        if entry.attempts_without_host and len(avoided) == len(entry.avoided):
+                            without_host.append(entry.vm)
+                        self._put_off(entry, turn.why)
+                    else:
+                        host = self.core.inventory.host(turn.host)
+                        starts.setdefault(host, {})[entry] = self._place(entry, host)
+            self.placer.rules.report_yielding(
+                (entry.vm, host) for host, group in starts.items() for entry in group
+            )
+        for host, group in starts.items():
+            self.core.spawn(self._start_on(host, group))
+        if without_host:
+            self.core.hooks.request_hosts(without_host)
+
+    def _drop_unwanted(self) -> None:
+        for entry in list(self._waiting.values()):
+            if entry.vm.desired is not Desired.RUNNING:
+                del self._waiting[entry.vm.number]
+                entry.outcome.set_result(VmState.STOPPED)
+
+    def _due(self) -> list[tuple[tuple[str, tuple[str, ...]], list[_Entry]]]:
+        """Return the VMs that may be tried now, grouped by cluster and avoided hosts.
+
+        The group with the highest priority comes first.
+        """
+        now_s = self.core.clock.now()
+        held = self._returns.clusters(now_s)
+        without = self._silent.avoided(now_s)
+        due: dict[tuple[str, tuple[str, ...]], list[_Entry]] = {}
+        for entry in self._waiting.values():
+            if entry.vm.holds.barred:
+                continue  # another datacenter may run it
+            if entry.not_before_s <= now_s and entry.vm.spec.cluster not in held:
+                spec, avoided = entry.vm.spec, [*entry.avoided]
+                for volume in spec.volumes if without else ():
+                    avoided += without.get(volume.array, ())
+                due.setdefault((spec.cluster, tuple(avoided)), []).append(entry)
+        return sorted(due.items(), key=lambda group: min(map(_rank, group[1])))
+
+    def _next_turns(
+        self, name: str, avoided: tuple[str, ...], entries: Sequence[_Entry]
+    ) -> list[Turn]:
+        cluster = self.core.inventory.cluster(name)
+        kept_back = self.placer.kept_back(but_spares=True, avoided=avoided)
+        late = self.pending.late()
+        pending = self._kept_before(cluster, entries, late)
+        self._kept_places = self._kept_places or bool(pending) or bool(late.any())
+        return next_turns(
+            [self._request_of(entry, cluster) for entry in entries],
+            self.placer.snapshot(kept_back),
+            self._booting,
+            policy=self.placer.policy_of(cluster),
+            restarts_per_host=cluster.restarts_per_host,
+            now_s=self.core.clock.now(),
+            pending=pending,
+            late=late,
+        )
+
+    def _kept_before(
+        self, cluster: ClusterSpec, entries: Sequence[_Entry], late: Bools
+    ) -> list[Waiting]:
+        """Return the VMs that may have to be restarted soon, and before any of ``entries``."""
+        lowest = max(map(_rank, entries))
+        if lowest == 0:
+            return []
+        ours = {entry.vm.number for entry in entries}
+        others = [
+            self._request_of(entry, cluster)
+            for entry in self._entries(cluster.name)
+            if _rank(entry) < lowest
+            and entry.vm.number not in ours
+            and entry.not_before_s <= self.core.clock.now()
+        ]
+        lost = [
+            Waiting(vm.number, vm.spec.restart_priority, self.placer.request_of(vm.spec))
+            for vm in self.pending.vms(cluster.name, late)
+            if rank(vm.spec.restart_priority) < lowest
+        ]
+        return others + lost
+
+    def _request_of(self, entry: _Entry, cluster: ClusterSpec) -> Waiting:
+        """Return the request of ``entry`` for a place, kept until anything in it changes."""
+        spec, not_before_s = entry.vm.spec, entry.not_before_s
+        made_from = spec, cluster, self.placer.revision, not_before_s
+        if entry.request is None or entry.request[0] != made_from:
+            request = self.placer.request_of(spec)
+            waiting = Waiting(entry.vm.number, spec.restart_priority, request, not_before_s)
+            entry.request = made_from, waiting
+        return entry.request[1]
+
+    def _place(self, entry: _Entry, host: Host) -> VmOperation:
+        """Assign the VM to ``host``, at a new epoch."""
+        vm, failover = entry.vm, entry.failover
+        del self._waiting[vm.number]
+        self._booting[host.row] += 1
+        operation = self.core.operations.begin(vm, VmAction.START, failover.task)
+        self.core.inventory.assign(vm, host)
+        operation.epoch = vm.epoch
+        self.core.failovers.mark_placed(failover, host)
+        text = f"VM {vm.title} is given to {host.name} (attempt {failover.attempts})"
+        self.core.events.emit_about(
+            vm, Severity.INFO, "vm.failover.placed", text, task=failover.task
+        )
+        return operation
+
+    def _put_off(self, entry: _Entry, reason: str) -> None:
+        """Retry a VM that no host takes after a pause, on all hosts."""
+        entry.attempts_without_host += 1
+        entry.avoided.clear()
+        entry.not_before_s = self.core.clock.now() + back_off_s(entry.attempts_without_host)
+        self.core.failovers.mark_without_host(entry.failover, reason)
+        self._report_waiting(entry, reason)
+
+    # Starts
+
+    async def _start_on(self, host: Host, group: _Starts) -> None:
+        """Request ``host`` to start the VMs of ``group``, and follow each until it settles."""
+        for operation in group.values():
+            self.announcements.announce(host, operation)
+        refusals: dict[int, Refusal] = {}
+        lost = False
+        try:
+            refusals = await self.agents.start(host, [*group.values()])
+        except AgentUnavailable:
+            lost = True
+        except FusionError as error:
+            refusals = {entry.vm.number: Refusal(str(error)) for entry in group}
+        if not lost:
+            self._note_silent_arrays(host, group, refusals)
+        with self.core.store.transaction():
+            for entry, operation in group.items():
+                refusal = refusals.get(entry.vm.number)
+                if operation.void:
+                    self.core.operations.end(operation)  # a later request may wait for its answer
+                    self._free_place(host)
+                    entry.outcome.set_result(VmState.UNKNOWN)
+                elif refusal is not None:
+                    self.core.operations.undo(operation)
+                    self._requeue(entry, host, refusal)
+                elif lost:
+                    self.core.operations.abandon(operation)
+                    self.core.spawn(self._settle(entry, host, VmState.UNKNOWN))
+                else:
+                    self.core.operations.confirm(operation, VmState.STARTING)
+                    self.core.failovers.mark_started(entry.failover)
+                    self.core.spawn(self._follow(entry, host, operation))
+        self.wake()
+
+    def _note_silent_arrays(
+        self, host: Host, group: Iterable[_Entry], refusals: Mapping[int, Refusal]
+    ) -> None:
+        """Record the arrays that do not answer ``host``.
+
+        If one answers it again, all waiting VMs are retried at once.
+        """
+        for entry in group:
+            refusal = refusals.get(entry.vm.number)
+            if refusal is None:
+                if self._silent.has_any(host.name, entry.vm.spec.arrays):
+                    self.retry_now()
+            elif refusal.silent_array:
+                self._silent.note(host.name, refusal.silent_array, self.core.clock.now())
+
+    def _requeue(self, entry: _Entry, host: Host, refusal: Refusal) -> None:
+        """Queue a VM that ``host`` refused, for another host."""
+        self._booting[host.row] -= 1
+        if entry.vm.state is VmState.UNKNOWN:  # its host fell silent after the refusal
+            self.core.inventory.set_state(entry.vm, VmState.STOPPED)
+        if not refusal.silent_array:
+            entry.avoided[host.name] = None
+        entry.not_before_s = 0.0
+        self._waiting[entry.vm.number] = entry
+        self._report_waiting(entry, f"{host.name} refused it: {refusal.reason}")
+
+    async def _follow(self, entry: _Entry, host: Host, operation: VmOperation) -> None:
+        """Wait until the VM has settled; then its place among those that boot is free."""
+        state = await operation.arrival
+        self.core.operations.end(operation)
+        await self._settle(entry, host, state)
+
+    async def _settle(self, entry: _Entry, host: Host, state: VmState) -> None:
+        """Report the ``state`` of a VM, which is unknown at first if ``host`` fell silent."""
+        self._free_place(host)
+        if state is VmState.UNKNOWN:
+            state = await self.outcome(entry.vm)
+        entry.outcome.set_result(state)
+
+    def _free_place(self, host: Host) -> None:
+        """Count one booting VM less on ``host``."""
+        self._booting[host.row] -= 1
+        self.wake()
+
+    def _report_waiting(self, entry: _Entry, reason: str) -> None:
+        """Emit the reason why a VM waits, unless it is the same as before.
+
+        After a restart of the VRM, hosts that have not registered yet are no reason.
+        """
+        if reason == entry.reported or not self.resynced():
+            return
+        entry.reported = reason
+        vm, task = entry.vm, entry.failover.task
+        text = f"VM {vm.title} waits for a host: {reason}"
+        self.core.events.emit_about(vm, Severity.WARNING, "vm.failover.waits", text, task=task)

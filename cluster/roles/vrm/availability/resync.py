@@ -1,0 +1,42 @@
+"""Resync after a restart of the VRM: hosts register before anything is placed."""
+
+from __future__ import annotations
+
+import asyncio
+
+from cluster.roles.vrm.availability.host_power import HostPower
+from cluster.roles.vrm.inventory.inventory import Inventory
+
+
+class HostResync:
+    """Ends once every host that was on has registered again, or had enough time to.
+
+    Until then nothing can be placed, because free resources are not known. A host that boots holds
+    no VMs yet, and is not waited for.
+    """
+
+    def __init__(self, inventory: Inventory) -> None:
+        self._missing = [
+            host
+            for host in inventory.hosts
+            if host.incarnation > host.ended
+            and (host.address or not host.spec.booting_s(host.incarnation))
+        ]
+        self._over = asyncio.Event()
+        if not self._missing:
+            self._over.set()
+
+    @property
+    def over(self) -> bool:
+        return self._over.is_set()
+
+    async def wait(self) -> bool:
+        """Return when it has ended: whether it had not yet when this was called."""
+        waits = not self.over
+        await self._over.wait()
+        return waits
+
+    async def run(self, host_power: HostPower) -> None:
+        """Wait for all hosts, and end."""
+        await asyncio.gather(*(host_power.wait_until_ready(host) for host in self._missing))
+        self._over.set()

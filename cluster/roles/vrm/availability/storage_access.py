@@ -1,0 +1,185 @@
+"""Hosts that do not reach an array, and the VMs that cannot run there for that reason."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.tasks.events import Severity
+from fusion.hosts.states import HostState
+from fusion.policy.availability.storage_heartbeats import HeartbeatReading
+from fusion.spec import StorageFault
+
+
+@dataclass(eq=False)
+class StorageAccess:
+    """Finds out which arrays each host misses, from its own reports and from its renewals.
+
+    VMs are concerned only where an array has their volumes. ``returned`` is called whenever a host
+    reaches an array again.
+    """
+
+    core: Core
+    _: KW_ONLY
+    arrays: Sequence[str]
+    availability: HighAvailability
+    renewal_s: float
+    limit_s: float
+    returned: Callable[[], None]
+
+    def __post_init__(self) -> None:
+        #: Arrays that do not answer a host by its own report, with the instant since which they
+        #: have answered the VRM meanwhile.
+        self._reported: dict[Host, dict[str, float]] = {}
+        #: Arrays without recent renewals of a host.
+        self._not_renewed: dict[Host, tuple[str, ...]] = {}
+        for host in _storage_less(self.core) if self.core.generation > 1 else ():
+            self._not_renewed[host] = tuple(self.arrays)  # the first reading decides
+            self.core.reach.set_missed(host, self.arrays)
+
+    @property
+    def doubtful(self) -> list[Host]:
+        """Hosts that missed an array by the last report or reading."""
+        return [*dict.fromkeys([*self._not_renewed, *self._reported])]
+
+    def apply_report(self, host: Host, missed: Sequence[str]) -> None:
+        """Apply a report of ``host``, which does not reach the ``missed`` arrays."""
+        before = self._reported.pop(host, {})
+        if missed:
+            now_s = self.core.clock.now()
+            self._reported[host] = {array: before.get(array, now_s) for array in missed}
+        self._mark(host)
+
+    def forget(self, host: Host) -> None:
+        """Forget missing storage of the last incarnation of ``host``."""
+        self._reported.pop(host, None)
+        self._not_renewed.pop(host, None)
+        self.core.reach.set_missed(host, ())
+
+    def reset_waits(self, reading: HeartbeatReading) -> None:
+        """Start the waits for arrays that answer no host again, since another host would not do
+        better.
+        """
+        silent = reading.silent
+        for missed in self._reported.values() if silent else ():
+            missed.update((array, self.core.clock.now()) for array in silent if array in missed)
+
+    def may_run(self, host: Host, reading: HeartbeatReading) -> list[Vm]:
+        """Return the VMs of ``host``, which is silent, that may still have their leases.
+
+        The VRM gets no answer from an array of theirs, which other hosts reach.
+        """
+        others = [
+            each
+            for each in self.core.inventory.hosts
+            if each is not host and each.state is HostState.NORMAL
+        ]
+        hidden = [
+            array for array in reading.silent if any(not each.misses([array]) for each in others)
+        ]
+        return [
+            vm
+            for vm in (self.core.inventory.vms_on(host) if hidden else ())
+            if not vm.being_fenced and any(array in hidden for array in vm.spec.arrays)
+        ]
+
+    def judge(self, host: Host, reading: HeartbeatReading, *, reports: bool) -> None:
+        """Apply ``reading`` to ``host``, which is alive; ``reports`` is False if it is cut off."""
+        late = reading.late(host.row, self.limit_s)
+        if late:
+            self._not_renewed[host] = late
+        else:
+            self._not_renewed.pop(host, None)
+        self._mark(host)
+        if host.missed:
+            self._restart_elsewhere(host, reading, reports=reports)
+
+    def _mark(self, host: Host) -> None:
+        """Record the arrays that ``host`` misses, and report changes."""
+        before, late = host.missed, self._not_renewed.get(host, ())
+        self.core.reach.set_missed(host, [*late, *self._reported.get(host, ())])
+        if any(array not in before for array in host.missed):
+            plural = len(host.missed) > 1
+            fault = "do not answer it" if plural else "does not answer it"
+            if set(host.missed) <= set(late):
+                fault = "get no renewals from it" if plural else "gets no renewals from it"
+            arrays = " and ".join(host.missed)
+            message = f"host {host.name} is storage-less: {arrays} {fault}; {self._strategy(host)}"
+            self.core.events.emit_about(host, Severity.ERROR, "host.storage-less", message)
+        elif before and not host.missed:
+            message = f"host {host.name} reaches its storage again"
+            self.core.events.emit_about(host, Severity.INFO, "host.storage-back", message)
+        if any(array not in host.missed for array in before):
+            self.returned()
+
+    def _strategy(self, host: Host) -> str:
+        match self.core.inventory.cluster(host.spec.cluster).storage_fault:
+            case StorageFault.WAIT:
+                return "VMs whose lease ends there wait, paused, until it is back"
+            case StorageFault.RESTART:
+                return "VMs whose lease ends there are restarted elsewhere"
+
+    def _restart_elsewhere(self, host: Host, reading: HeartbeatReading, *, reports: bool) -> None:
+        """Fail over the VMs that ``host`` cannot run, if its cluster is configured to."""
+        cluster = self.core.inventory.cluster(host.spec.cluster)
+        if cluster.storage_fault is not StorageFault.RESTART or not cluster.ha:
+            return
+        lost = [
+            vm
+            for vm in self.core.inventory.vms_on(host)
+            if vm.spec.ha
+            and self._cannot_run(vm, host, reports=reports)
+            and self._runs_elsewhere(vm, host, reading)
+        ]
+        by_instant: dict[float, list[Vm]] = {}
+        for vm in lost:
+            # It ran until its lease ended.
+            renewed_ago_s = reading.oldest_s(host.row, vm.spec.arrays)
+            ended_ago_s = renewed_ago_s - self.limit_s - self.renewal_s
+            by_instant.setdefault(self.core.clock.now() - max(ended_ago_s, 0.0), []).append(vm)
+        for lost_s, vms in by_instant.items():
+            self.availability.fail_over(host, Cause.STORAGE_LESS, lost_s, vms)
+
+    def _runs_elsewhere(self, vm: Vm, host: Host, reading: HeartbeatReading) -> bool:
+        """Return whether another host reaches the arrays of ``vm``, or one on standby may.
+
+        If the network of an array fails, all hosts renew their leases for the last time within one
+        interval, and it would be of no use to restart the VM.
+        """
+        others = [
+            each for each in self.core.inventory.hosts_of(vm.spec.cluster) if each is not host
+        ]
+        in_use = [each for each in others if each.state is HostState.NORMAL]
+        if not in_use:
+            return any(each.standby or each.state is HostState.BOOTING for each in others)
+        return any(
+            not each.misses(vm.spec.arrays)
+            and reading.renews_longer(
+                each.row, host.row, vm.spec.arrays, limit_s=self.limit_s, by_s=self.renewal_s
+            )
+            for each in in_use
+        )
+
+    def _cannot_run(self, vm: Vm, host: Host, *, reports: bool) -> bool:
+        """Return whether ``host`` has lost an array of ``vm`` for long enough."""
+        if any(array in self._not_renewed.get(host, ()) for array in vm.spec.arrays):
+            return True
+        if not (reports and vm.frozen):
+            return False
+        reported, now_s = self._reported.get(host, {}), self.core.clock.now()
+        return any(now_s - reported.get(each, math.inf) > self.limit_s for each in vm.spec.arrays)
+
+
+def _storage_less(core: Core) -> list[Host]:
+    """Return the hosts for which an earlier VRM reported missing storage, and no end of it."""
+    rows = core.store.read(
+        "SELECT host, kind, max(number) FROM events "
+        "WHERE kind IN ('host.storage-less', 'host.storage-back', 'host.registered') GROUP BY host"
+    )
+    latest = {host: kind for host, kind, _ in rows}
+    return [each for each in core.inventory.hosts if latest.get(each.name) == "host.storage-less"]

@@ -1,0 +1,90 @@
+"""Storage heartbeats: the last lease renewals of all hosts, read from every array."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import KW_ONLY, dataclass
+
+import numpy as np
+
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.core import Core
+from cluster.rpc.enumerations import HOST_STATES
+from cluster.rpc.v1 import storage_pb2
+from fusion.errors import FusionError
+from fusion.hosts.states import HostState
+from fusion.policy.availability.storage_heartbeats import LONG_AGO_S, HeartbeatReading
+
+
+@dataclass(eq=False)
+class StorageHeartbeats:
+    """Reads storage heartbeats of all arrays.
+
+    An answer that took longer than ``limit_s`` is ignored, because the VRM itself was suspended. An
+    array forgets heartbeats when it restarts, so only hosts that had ``enough_s`` to renew since
+    then count as silent.
+    """
+
+    core: Core
+    _: KW_ONLY
+    arrays: ArrayClient
+    limit_s: float
+    enough_s: float
+
+    def __post_init__(self) -> None:
+        # The instant at which the VRM first saw the present incarnation of each host, or last saw
+        # it boot: until then it cannot renew anything.
+        self._incarnation = np.full(len(self.core.inventory.hosts), -1, dtype=np.int64)
+        self._since_s = np.zeros(len(self.core.inventory.hosts))
+
+    async def read(self) -> HeartbeatReading:
+        """Read the heartbeats of all arrays, at the same time."""
+        names = tuple(self.arrays.specs)
+        self._note_incarnations()
+        answers = await asyncio.gather(*(self._read(name) for name in names))
+        count = len(self.core.inventory.hosts)
+        reading = HeartbeatReading(
+            names,
+            age_s=np.full((len(names), count), np.inf),
+            renewed=np.zeros((len(names), count), dtype=np.bool_),
+            reports_isolated=np.zeros(count, dtype=np.bool_),
+        )
+        for place, answer in enumerate(answers):
+            if answer is not None:
+                self._enter(answer, reading, place)
+        return reading
+
+    def _note_incarnations(self) -> None:
+        incarnation = np.array(
+            [host.incarnation for host in self.core.inventory.hosts], dtype=np.int64
+        )
+        booting = self.core.inventory.host_figures.state == HOST_STATES[HostState.BOOTING]
+        self._since_s[booting | (incarnation != self._incarnation)] = self.core.clock.now()
+        self._incarnation = incarnation
+
+    async def _read(self, array: str) -> storage_pb2.ReadHeartbeatsReply | None:
+        sent_s = self.core.clock.now()
+        try:
+            answer = await self.arrays.heartbeats(array)
+        except FusionError:
+            return None
+        return answer if self.core.clock.now() - sent_s <= self.limit_s else None
+
+    def _enter(
+        self, answer: storage_pb2.ReadHeartbeatsReply, reading: HeartbeatReading, place: int
+    ) -> None:
+        """Enter the answer of the array at ``place`` into ``reading``."""
+        age_s, renewed = reading.age_s[place], reading.renewed[place]
+        np.minimum(answer.up_s, self.core.clock.now() - self._since_s, out=age_s)
+        age_s[age_s <= self.enough_s] = np.inf
+        for name, incarnation, since_s, isolated in zip(
+            answer.host, answer.incarnation, answer.age_s, answer.isolated, strict=True
+        ):
+            host = self.core.inventory.known_host(name)
+            if host is None or incarnation < host.incarnation:
+                continue
+            if incarnation > host.incarnation:
+                age_s[host.row] = LONG_AGO_S  # the incarnation that the VRM has on record is over
+                continue
+            age_s[host.row], renewed[host.row] = since_s, True
+            reading.reports_isolated[host.row] |= isolated

@@ -1,0 +1,201 @@
+"""Requests to clone VMs, checked before anything begins."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from google.protobuf.field_mask_pb2 import FieldMask
+
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.clones.orders import CloneOrder
+from cluster.roles.vrm.clones.procedure import CLONE, DEPLOY, CloneProcedure
+from cluster.roles.vrm.clones.template_log import Template, TemplateLog
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.holds import Hold
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.networks.build import CheckCards
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.configuration import KEPT_HERE
+from cluster.roles.vrm.vms.merged_spec import merged_spec
+from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
+from cluster.rpc.field_mask import top_fields
+from cluster.rpc.v1 import common_pb2
+from fusion.errors import InvalidInput, Refused
+from fusion.spec import VmSpec
+from fusion.storage.attached_volumes import PRESENT
+from fusion.vms.clones import CloneSettings, clone_names, some_of, spec_to_clone, specs_of_clones
+from fusion.vms.rules import check_changeable
+from fusion.vms.states import VmState
+from fusion.vms.validation import complete_spec
+
+
+@dataclass(frozen=True, slots=True)
+class Changes:
+    """Differences of clones from their source: the fields of ``values`` that ``mask`` names."""
+
+    values: common_pb2.VmSpec
+    mask: FieldMask
+
+    def check(self, *, count: int, memory: bool) -> None:
+        """Raise ``InvalidInput`` where clones cannot differ.
+
+        Those that go on from a stored ``memory`` keep the size and the devices that it knows.
+        """
+        fields = top_fields(self.mask)
+        check_changeable("clone", sorted(fields), VmState.STOPPED)
+        if memory and not fields <= KEPT_HERE:
+            raise InvalidInput(
+                "changes: clones with memory go on as their source was; clone a snapshot without "
+                "memory, or change the clones once they are stopped"
+            )
+        if count > 1 and any(card.address for card in self.values.vnics):
+            raise InvalidInput("changes: several clones cannot have the same address; give none")
+
+    def apply(self, spec: VmSpec) -> VmSpec:
+        return merged_spec(spec, self.values, self.mask) if self.mask.paths else spec
+
+
+@dataclass(eq=False)
+class Clones:
+    """Clones VMs. Raises ``FusionError``, with nothing changed, where that is not possible."""
+
+    core: Core
+    _: KW_ONLY
+    log: SnapshotLog
+    arrays: ArrayClient
+    procedure: CloneProcedure
+    templates: TemplateLog
+    check_cards: CheckCards
+
+    def __post_init__(self) -> None:
+        for kind in (CLONE, DEPLOY):
+            self.core.kinds.register(kind, self.procedure.resume, self.procedure.cancel)
+
+    def clone(
+        self, vm: Vm, snapshot: str, wanted: CloneSettings, request_id: str, changes: Changes
+    ) -> Task:
+        """Clone a VM as it is now, or as it was in a snapshot."""
+        return self.clone_image(vm, self.image_of(vm, snapshot), wanted, request_id, changes)
+
+    def clone_image(
+        self,
+        vm: Vm,
+        image: VmSnapshot | None,
+        wanted: CloneSettings,
+        request_id: str,
+        changes: Changes,
+    ) -> Task:
+        """Clone a VM as it was in ``image``, or as it is now without one."""
+        spec = spec_in(image) if image else spec_to_clone(vm.spec, vm.spec, PRESENT)
+        specs = self._checked_specs(spec, wanted, changes, memory=_has_memory(image))
+        with self.core.store.transaction():
+            order = self._order(vm, image, specs, wanted)
+            task = self.core.tasks.open(CLONE, vm.id, vm.name, request_id, mode=order.packed())
+            self.procedure.begin(task, image)
+        return task
+
+    def deploy(
+        self, template: Template, wanted: CloneSettings, request_id: str, changes: Changes
+    ) -> Task:
+        """Make VMs from a template."""
+        name, image = template.name, template.image
+        spec = spec_to_clone(template.spec, image.vm.spec, image.number)  # they may have grown
+        specs = self._checked_specs(spec, wanted, changes, memory=image.memory)
+        with self.core.store.transaction():
+            order = self._order(image.vm, image, specs, wanted)
+            task = self.core.tasks.open(DEPLOY, name, name, request_id, mode=order.packed())
+            if order.linked:
+                clones = order.clones(self.core.inventory)
+                self.templates.add_clones(name, clones, follow=order.links_one)
+            self.procedure.begin(task, image)
+        return task
+
+    def image_of(self, vm: Vm, snapshot: str) -> VmSnapshot | None:
+        """Return the named snapshot of ``vm``; ``None`` for the VM as it is now.
+
+        Raises ``NotFound``, and ``Refused`` if the VM cannot be cloned, or not now.
+        """
+        if vm.spec.passthrough_gpu:
+            raise Refused(
+                f"VM {vm.title} uses the GPU {vm.spec.gpu} of its host, which no other VM can have"
+            )
+        if not vm.spec.volumes:
+            raise Refused(f"VM {vm.title} has no volume, so there is nothing to clone")
+        check_no_member(vm, NotForMembers.CLONE)
+        vm.holds.check(vm.title, Hold.CHANGE)
+        if snapshot:
+            return self.log.ready(vm, snapshot)
+        check_not_migrating(vm, self.core.migrations)
+        check_unprotected(vm)
+        if vm.state not in (VmState.RUNNING, VmState.STOPPED):
+            raise Refused(
+                f"VM {vm.title} is {vm.state}; clone it while it is running or stopped, or clone "
+                "one of its snapshots"
+            )
+        return None
+
+    def _order(
+        self, source: Vm, image: VmSnapshot | None, specs: Sequence[VmSpec], wanted: CloneSettings
+    ) -> CloneOrder:
+        """Create the VMs of an order, and return it."""
+        clones = self.core.inventory.create([(spec, "") for spec in specs])
+        for vm in clones:
+            self.core.inventory.raise_epoch(vm)
+        return CloneOrder(
+            source=source.number,
+            first=clones[0].number,
+            count=len(clones),
+            linked=wanted.linked,
+            start=wanted.start,
+            memory=_has_memory(image),
+            datastore=wanted.datastore,
+        )
+
+    def _checked_specs(
+        self, spec: VmSpec, wanted: CloneSettings, changes: Changes, *, memory: bool
+    ) -> list[VmSpec]:
+        """Return the specifications of the clones. Raises ``InvalidInput`` and ``NotFound``."""
+        names = clone_names(wanted.name, wanted.count)
+        taken = [name for name in names if self.core.inventory.vm_named(name) is not None]
+        if taken:
+            verb = "is a VM" if len(taken) == 1 else "are VMs"
+            raise InvalidInput(f"name: there {verb} {some_of(taken)} already; choose another name")
+        array = self._array_of(spec, wanted.datastore)
+        changes.check(count=wanted.count, memory=memory)
+        specs = [*map(changes.apply, specs_of_clones(spec, wanted, array, memory=memory))]
+        for volume in specs[0].volumes:
+            self.arrays.catalog.check_admits(volume.datastore)
+        cluster = self.core.inventory.cluster(specs[0].cluster)
+        hosts = [host.spec for host in self.core.inventory.hosts_of(cluster.name)]
+        complete_spec(specs[0], hosts)
+        self.check_cards(specs[0], None)
+        return specs
+
+    def _array_of(self, spec: VmSpec, datastore: str) -> str:
+        """Return the array of ``datastore``, which has to be that of the image."""
+        if not datastore:
+            return ""
+        array = self.arrays.array_of.get(datastore)
+        if array is None:
+            known = ", ".join(self.arrays.array_of)
+            raise InvalidInput(
+                f"datastore: there is no datastore {datastore!r}; there are: {known}"
+            )
+        if spec.arrays != (array,):
+            raise InvalidInput(
+                f"datastore: {datastore} is on array {array}, and the image on "
+                f"{' and '.join(spec.arrays)}; arrays clone only to their own datastores"
+            )
+        return array
+
+
+def spec_in(image: VmSnapshot) -> VmSpec:
+    """Return the specification of VMs that are made from ``image``, and fit its memory."""
+    return spec_to_clone(image.spec or image.vm.spec, image.vm.spec, image.number)
+
+
+def _has_memory(image: VmSnapshot | None) -> bool:
+    return image is not None and image.memory

@@ -1,0 +1,193 @@
+"""Orders to make clones, from the image to the start of the last VM.
+
+Until all volumes exist, the clones are in state *creating*. If anything fails before that, all of
+them disappear again. A restart of the VRM continues an order whose image is complete.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass, replace
+from typing import Any
+
+from cluster.roles.vrm.clones.copying import CloneVolumes
+from cluster.roles.vrm.clones.images import Images
+from cluster.roles.vrm.clones.orders import SEALED, CloneOrder
+from cluster.roles.vrm.clones.starting import CloneStart
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.references import ImageUser
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
+from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.kinds import RESTARTED
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.group_start import summary
+from cluster.runtime.interruption import Interruption
+from fusion.errors import FusionError, Refused
+from fusion.storage.attached_volumes import can_be_copied
+from fusion.vms.clones import some_of
+
+#: Kinds of the tasks: clones of a VM, and of a template.
+CLONE, DEPLOY = "vm.clone", "template.deploy"
+
+
+@dataclass(eq=False)
+class CloneProcedure:
+    """Carries out orders, each for one task."""
+
+    core: Core
+    _: KW_ONLY
+    log: SnapshotLog
+    snapshots: VmSnapshots
+    images: Images
+    volumes: CloneVolumes
+    start: CloneStart
+
+    def __post_init__(self) -> None:
+        self._interruptions: dict[Task, Interruption] = {}
+
+    def begin(self, task: Task, image: VmSnapshot | None) -> None:
+        """Begin an order within the transaction that stores it.
+
+        Without an ``image``, the source is one as it is now.
+        """
+        if image is not None:
+            self.log.references.add(image.number, ImageUser.of_task(task))
+            self._set_image(task, image)
+        self._begin(task)
+
+    def resume(self, task: Task) -> None:
+        """Continue an order that a restart of the VRM interrupted."""
+        order = CloneOrder.of(task)
+        clones = order.clones(self.core.inventory)
+        if order.complete:
+            self.start.keep(task, clones, memory=order.memory)
+            self.core.spawn(self._start(task, clones))
+        elif order.cancelled or not order.snapshot:
+            why = "it was cancelled" if order.cancelled else f"{RESTARTED} before the image existed"
+            self.core.spawn(self._undo(task, clones, why))
+        else:
+            self._begin(task)
+
+    def _begin(self, task: Task) -> None:
+        self.core.tasks.unlock(task)
+        self._interruptions[task] = Interruption()
+        self.core.spawn(self._make(task))
+
+    async def cancel(self, task: Task) -> None:
+        """Undo an order; its task ends when nothing is left.
+
+        Raises ``Refused`` if it is too late.
+        """
+        self.core.tasks.check_cancellable(task)
+        self._change(task, cancelled=True)
+        self.core.tasks.lock(task)
+        self._interruptions[task].interrupt(Refused("it was cancelled"))
+
+    # The procedure
+
+    async def _make(self, task: Task) -> None:
+        order = CloneOrder.of(task)
+        clones = order.clones(self.core.inventory)
+
+        def progress(share: float) -> None:
+            self.core.tasks.progress(task, share / 2 if order.start else share)
+
+        try:
+            image = await self._image(task, order)
+            with self._interruptions[task]:
+                await self.volumes.make(image, order, clones, progress)
+            self.core.tasks.lock(task)
+            with self.core.store.transaction():
+                for vm in clones:
+                    if vm.epoch < SEALED:
+                        self.core.inventory.raise_epoch(vm)
+            await self.volumes.seal(clones)
+        except FusionError as failure:
+            await self._undo(task, clones, str(failure))
+            return
+        finally:
+            del self._interruptions[task]
+        self._complete(task, order, clones, image)
+        if order.start:
+            await self._start(task, clones)
+
+    async def _image(self, task: Task, order: CloneOrder) -> VmSnapshot:
+        """Return the image of an order, a new hidden snapshot unless it has one."""
+        image = self.log.get(order.snapshot)
+        if image is None:
+            source = self.core.inventory.vms.get(order.source)
+            if source is None:
+                raise Refused("the source was deleted")
+            image = await self.images.take(source, task)
+            clone, *_ = order.clones(self.core.inventory)
+            if not can_be_copied(clone.spec, image.vm.spec, image.number):
+                raise Refused(f"the disks of VM {source.title} have changed meanwhile")
+            with self.core.store.transaction():
+                self._set_image(task, image)
+        return image
+
+    def _set_image(self, task: Task, image: VmSnapshot) -> None:
+        """Store the image, with the references of linked clones to it."""
+        order = self._change(task, snapshot=image.number)
+        if order.linked:
+            for vm in order.clones(self.core.inventory):
+                self.images.add(image, vm)
+
+    def _complete(
+        self, task: Task, order: CloneOrder, clones: Sequence[Vm], image: VmSnapshot
+    ) -> None:
+        """Record that all clones exist."""
+        kind = "linked clone" if order.linked else "clone"
+        made = some_of([vm.name for vm in clones])
+        text = (
+            f"{len(clones)} {kind}{'s' if len(clones) > 1 else ''} of VM {image.vm.title}: {made}"
+        )
+        with self.core.store.transaction():
+            self.core.inventory.created(clones)
+            if order.memory:
+                for vm in clones:
+                    self.core.inventory.hibernate(vm, SEALED, image.cpu_generation)
+            self._change(task, complete=True)
+            self.snapshots.release(image, ImageUser.of_task(task))
+            self._emit(task, Severity.INFO, text)
+            if not order.start:
+                self.core.tasks.succeed(task)
+
+    async def _start(self, task: Task, clones: Sequence[Vm]) -> None:
+        """Start the clones, which exist from now on whatever happens."""
+        failures = await self.start.start(task, clones, memory=CloneOrder.of(task).memory)
+        if not failures:
+            self.core.tasks.succeed(task)
+            return
+        reason = f"all clones exist, but {summary(failures, len(clones))}"
+        self.core.tasks.fail(task, reason)
+        self._emit(task, Severity.INFO, reason)
+
+    async def _undo(self, task: Task, clones: Sequence[Vm], reason: str) -> None:
+        """Remove all clones of an order, and then end its task."""
+        self.core.tasks.lock(task)
+        if clones:
+            await self.volumes.delete(clones, task)
+        with self.core.store.transaction():
+            for vm in clones:
+                self.images.release_all(vm)
+                self.core.inventory.delete(vm)
+            self.snapshots.release_all(ImageUser.of_task(task))
+            if CloneOrder.of(task).cancelled:
+                self.core.tasks.end_cancelled(task)
+                return
+            reason = f"there is no new VM: {reason}"
+            self.core.tasks.fail(task, reason)
+            self._emit(task, Severity.ERROR, reason)
+
+    def _emit(self, task: Task, severity: Severity, text: str) -> None:
+        vm = task.entity if task.kind == CLONE else ""
+        self.core.events.emit(severity, task.kind, text, vm=vm, task=task.id)
+
+    def _change(self, task: Task, **changes: Any) -> CloneOrder:
+        """Store a changed order, and return it."""
+        order = replace(CloneOrder.of(task), **changes)
+        self.core.tasks.set_mode(task, order.packed())
+        return order

@@ -1,0 +1,151 @@
+"""Orders about templates: frozen images from which VMs are made."""
+
+from __future__ import annotations
+
+from dataclasses import KW_ONLY, dataclass, replace
+from typing import TypeAlias
+
+from cluster.roles.vrm.clones.clones import Clones, spec_in
+from cluster.roles.vrm.clones.images import Images
+from cluster.roles.vrm.clones.template_log import Template, TemplateLog
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.references import ImageUser
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
+from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
+from cluster.roles.vrm.tasks.kinds import RESTARTED
+from cluster.roles.vrm.tasks.tasks import Task
+from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.vms.clones import some_of
+from fusion.vms.rules import label_violations, name_violations
+
+Labels: TypeAlias = tuple[tuple[str, str], ...]
+
+#: Kinds of tasks; ``mode`` is the source of the image.
+CREATE, UPDATE, DELETE = "template.create", "template.update", "template.delete"
+
+
+@dataclass(eq=False)
+class Templates:
+    """Creates, updates and deletes templates.
+
+    Raises ``FusionError``, with nothing changed, where that is not possible.
+    """
+
+    core: Core
+    _: KW_ONLY
+    log: TemplateLog
+    snapshot_log: SnapshotLog
+    snapshots: VmSnapshots
+    images: Images
+    clones: Clones
+
+    def __post_init__(self) -> None:
+        self._under_way: dict[str, Task] = {}  # by name of the template
+        for kind in (CREATE, UPDATE, DELETE):
+            self.core.kinds.register(kind, self._resume)
+
+    # Requests
+
+    def create(
+        self, name: str, vm: Vm, snapshot: str, request_id: str, labels: Labels = ()
+    ) -> Task:
+        """Make a template of a VM as it is now, or as it was in a snapshot."""
+        for violation in label_violations(labels):
+            raise InvalidInput(str(violation))
+        for violation in name_violations(name):
+            raise InvalidInput(f"template: {violation.sentence}")
+        self._check_single(name)
+        if self.log.get(name) is not None:
+            raise InvalidInput(f"template: there is a template {name} already; choose another name")
+        return self._freeze(CREATE, name, vm, snapshot, request_id, labels=labels)
+
+    def update(self, name: str, vm: Vm, snapshot: str, request_id: str) -> Task:
+        """Replace the image of a template. Linked clones follow when an operator starts them."""
+        template = self.log.find(name)
+        self._check_single(name)
+        for clone in self.log.clones(template) if vm.spec.volumes else ():
+            before, after = clone.spec.volumes[0], vm.spec.volumes[0]
+            if before.array != after.array:
+                raise Refused(
+                    f"VM {clone.title} is a linked clone of template {name} on array "
+                    f"{before.array}, and the first disk of VM {vm.title} is on {after.array}"
+                )
+            if before.size_bytes < after.size_bytes:
+                raise Refused(
+                    f"VM {clone.title} is a linked clone of template {name}, and its first disk is "
+                    f"smaller than that of VM {vm.title}; enlarge it first"
+                )
+        return self._freeze(UPDATE, name, vm, snapshot, request_id, labels=template.spec.labels)
+
+    def delete(self, name: str, request_id: str) -> Task:
+        """Delete a template without linked clones; the returned task has ended."""
+        template = self.log.find(name)
+        self._check_single(name)
+        clones = self.log.clones(template)
+        if clones:
+            names = some_of([vm.title for vm in clones])
+            raise Refused(f"template {name} is the image of {names}; delete those first")
+        with self.core.store.transaction():
+            task = self.core.tasks.open(DELETE, name, name, request_id)
+            self.log.remove(template)
+            self.snapshots.release(template.image, template.user)
+            self.core.outcomes.succeed(task, f"template {name} was deleted")
+        return task
+
+    def _check_single(self, name: str) -> None:
+        task = self._under_way.get(name)
+        if task is not None:
+            raise Refused(f"template {name} is busy with task {task.id} ({task.kind}); wait")
+
+    # Images
+
+    def _freeze(
+        self, kind: str, name: str, vm: Vm, snapshot: str, request_id: str, *, labels: Labels
+    ) -> Task:
+        if self.images.of(vm):
+            raise Refused(
+                f"VM {vm.title} is a linked clone, which cannot be a template; make a full clone "
+                "of it first"
+            )
+        image = self.clones.image_of(vm, snapshot)
+        with self.core.store.transaction():
+            task = self.core.tasks.open(kind, name, name, request_id)
+            if image is not None:
+                self._finish(task, image, labels)
+                return task
+        self._under_way[name] = task
+        self.core.spawn(self._take(task, vm, labels))
+        return task
+
+    async def _take(self, task: Task, vm: Vm, labels: Labels) -> None:
+        try:
+            image = await self.images.take(vm, task)
+        except FusionError as failure:
+            self._fail(task, str(failure))
+        else:
+            with self.core.store.transaction():
+                self._finish(task, image, labels)
+                self.snapshots.release(image, ImageUser.of_task(task))
+        finally:
+            del self._under_way[task.entity]
+
+    def _finish(self, task: Task, image: VmSnapshot, labels: Labels) -> None:
+        """Give a template its image, within a transaction."""
+        name = task.entity
+        before = self.log.get(name)
+        template = Template(name, image, replace(spec_in(image), labels=labels))
+        if before is None or before.image is not image:
+            self.snapshot_log.references.add(image.number, template.user)
+            self.log.put(template)
+            if before is not None:
+                self.snapshots.release(before.image, template.user)
+        self.core.outcomes.succeed(task, f"template {name} has the disks of VM {image.vm.title}")
+
+    def _fail(self, task: Task, reason: str) -> None:
+        self.core.outcomes.fail(task, f"template {task.entity} stays as it is: {reason}")
+
+    def _resume(self, task: Task) -> None:
+        """End an order that a restart of the VRM interrupted before there was an image."""
+        self.snapshots.release_all(ImageUser.of_task(task))
+        self._fail(task, f"{RESTARTED} before the image existed; repeat the request")

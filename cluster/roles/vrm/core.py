@@ -1,0 +1,77 @@
+"""State and services that every capability of the VRM uses."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.roles.vrm.inventory.evacuated import Evacuated
+from cluster.roles.vrm.inventory.failover_log import FailoverLog
+from cluster.roles.vrm.inventory.hooks import Hooks
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.migration_log import MigrationLog
+from cluster.roles.vrm.inventory.operations import VmOperations
+from cluster.roles.vrm.inventory.pair_log import PairLog
+from cluster.roles.vrm.inventory.storage_reach import StorageReach
+from cluster.roles.vrm.published import Published
+from cluster.roles.vrm.tasks.events import Events
+from cluster.roles.vrm.tasks.kinds import TaskKinds
+from cluster.roles.vrm.tasks.outcomes import Outcomes
+from cluster.roles.vrm.tasks.spawn import Spawn
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.tasks.tasks import Tasks
+from cluster.runtime.clock import Clock
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class Core:
+    """State and services of one run of the VRM, with a ``generation`` above all earlier ones.
+
+    ``interval_s`` is the time between two heartbeats of a host.
+    """
+
+    store: VrmStore
+    clock: Clock
+    spawn: Spawn
+    interval_s: float
+    generation: int
+    tasks: Tasks
+    kinds: TaskKinds
+    events: Events
+    inventory: Inventory
+    operations: VmOperations
+    failovers: FailoverLog
+    migrations: MigrationLog
+    evacuated: Evacuated
+    pairs: PairLog
+    reach: StorageReach
+    hooks: Hooks
+    outcomes: Outcomes
+    published: Published
+
+    @staticmethod
+    def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:
+        """Raise and store the generation, then read all state from ``store``."""
+        generation = store.raise_counter("generation")
+        tasks, inventory = Tasks(store, clock), Inventory.open(store, datacenter, clock.now)
+        events = Events(store, clock)
+        return Core(
+            store=store,
+            clock=clock,
+            spawn=spawn,
+            interval_s=datacenter.heartbeat_interval_s,
+            generation=generation,
+            tasks=tasks,
+            kinds=TaskKinds(),
+            events=events,
+            inventory=inventory,
+            operations=VmOperations(inventory),
+            failovers=FailoverLog(store, inventory, tasks),
+            migrations=MigrationLog(store, inventory, tasks),
+            evacuated=Evacuated(store),
+            pairs=PairLog(store, inventory),
+            reach=StorageReach(inventory.hosts, [array.name for array in datacenter.arrays]),
+            hooks=inventory.hooks,
+            outcomes=Outcomes(tasks, events),
+            published=Published(),
+        )

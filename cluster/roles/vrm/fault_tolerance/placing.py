@@ -1,0 +1,157 @@
+"""Choice of the host of a standby."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.migration.planner import MigrationPlanner
+from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
+from cluster.roles.vrm.tasks.tasks import Task
+from fusion.arrays import places
+from fusion.availability.fault_tolerance.best_hosts import avoided_hosts
+from fusion.availability.fault_tolerance.host_limits import ProtectedVms
+from fusion.errors import Refused
+
+
+@dataclass(eq=False)
+class StandbyPlacing:
+    """Finds hosts to which a VM could migrate, below the limits, and in another rack if any."""
+
+    core: Core
+    planner: MigrationPlanner
+    destinations: StandbyDestinations
+
+    def __post_init__(self) -> None:
+        #: Hosts that are switched on for standbys, by VM, with the tasks that bring them.
+        self._coming: dict[Vm, tuple[Host, Task]] = {}
+
+    def choose(self, vm: Vm, named: Host | None = None, avoided: Collection[Host] = ()) -> Host:
+        """Return the host for the standby of ``vm``, one of ``avoided`` only if there is no other.
+
+        Raises ``Refused`` without a suitable one.
+        """
+        assert vm.host is not None
+        cluster = self.core.inventory.cluster(vm.spec.cluster)
+        if vm.spec.vcpus > cluster.protected_vcpus_per_host:
+            raise Refused(
+                f"VM {vm.title} has {vm.spec.vcpus} vCPUs, and protected VMs may have "
+                f"{cluster.protected_vcpus_per_host} on a host of cluster {cluster.name}"
+            )
+        full = self._full(vm)
+        if vm.host.name in full:
+            raise Refused(f"{full[vm.host.name]}; protect fewer VMs there")
+        if named is not None:
+            if named.name in full:
+                raise Refused(f"{full[named.name]}; choose another host")
+            self.planner.check(vm, named)
+            return named
+        for left_out in (*self._left_out(vm, avoided, may_crowd=True), ()):
+            chosen = self.planner.best(vm, {*full, *left_out})
+            if chosen is not None:
+                return chosen
+        raise Refused(self.planner.why_nowhere(vm) if not full else _NO_ROOM)
+
+    def crowds_out(self, vm: Vm, standby: Host) -> bool:
+        """Return whether the standby of ``vm`` would keep a protected VM there from getting one."""
+        return standby.name in self._crowded(vm)
+
+    def choose_off(
+        self, vm: Vm, named: Host | None = None, avoided: Collection[Host] = ()
+    ) -> Host | None:
+        """Return a host on standby that would do but for that, and is none of ``avoided``."""
+        self._coming = {each: one for each, one in self._coming.items() if not one[1].ended}
+        full = self._full(vm, [(each, host) for each, (host, _) in self._coming.items()])
+        if vm.host is None or vm.host.name in full:
+            return None
+        for left_out in self._left_out(vm, avoided, may_crowd=False):
+            host = self.destinations.choose(vm, named, full.keys() | left_out)
+            if host is not None:
+                return host
+        return None
+
+    def request_host(
+        self, vm: Vm, named: Host | None = None, avoided: Collection[Host] = ()
+    ) -> Task | None:
+        """Request the host that ``choose_off`` returns; return the task that brings it."""
+        host = self.choose_off(vm, named, avoided)
+        task = None if host is None else self.destinations.request(vm, host)
+        if host is not None and task is not None:
+            self._coming[vm] = host, task
+        return task
+
+    def _left_out(
+        self, vm: Vm, avoided: Collection[Host], *, may_crowd: bool
+    ) -> Iterable[frozenset[str]]:
+        """Return the hosts that are to have no standby of ``vm`` if others can, fewer and fewer,
+        but always those to be ``avoided``.
+
+        Unless it ``may_crowd`` out the standbys of VMs there, crowded hosts are always among them.
+        """
+        assert vm.host is not None
+        rack, names = vm.host.spec.rack, frozenset(host.name for host in avoided)
+        hosts, crowded = self.core.inventory.hosts_of(vm.spec.cluster), self._crowded(vm)
+        found = avoided_hosts(
+            near=frozenset(host.name for host in hosts if host.spec.rack == rack),
+            apart=self._standbys_apart(vm),
+            crowded=crowded,
+            least=frozenset() if may_crowd else crowded,
+        )
+        return dict.fromkeys(names | left_out for left_out in found)
+
+    def _standbys_apart(self, vm: Vm) -> frozenset[str]:
+        """Return the hosts with standbys of VMs that a rule keeps apart from ``vm``."""
+        return frozenset(
+            pair.standby.name
+            for pair in self.core.pairs.all()
+            if pair.standby is not None
+            and pair.vm is not vm
+            and self.planner.rules.keep_apart(vm, pair.vm)
+        )
+
+    def unfit(self, vm: Vm, standby: Host) -> str:
+        """Return why ``vm`` may no longer have its standby there, as a clause; empty if it may.
+
+        Rules change, and other VMs move.
+        """
+        rule = self.planner.broken_by(vm, standby)
+        return f"on {standby.name} it would break {rule}" if rule else ""
+
+    def _crowded(self, vm: Vm) -> frozenset[str]:
+        """Return the hosts without room for the standby of ``vm`` once all VMs there have one."""
+        most_vcpus = self.core.inventory.cluster(vm.spec.cluster).protected_vcpus_per_host
+        waiting = [
+            (pair.vm, pair.vm.host)
+            for pair in self.core.pairs.all()
+            if not pair.under_way and pair.vm.host is not None and pair.vm.spec.vcpus <= most_vcpus
+        ]
+        return frozenset(self._full(vm, waiting)) if waiting else frozenset()
+
+    def _full(self, vm: Vm, coming: Iterable[tuple[Vm, Host]] = ()) -> dict[str, str]:
+        """Return the hosts that may not have another protected VM like ``vm``, with the reasons.
+
+        Standbys that are ``coming`` to hosts count there.
+        """
+        there = [
+            (pair.vm, host)
+            for pair in self.core.pairs.all()
+            for host in (pair.primary, pair.standby)
+            if pair.under_way and host is not None
+        ]
+        hosts, cluster = self.core.inventory.hosts, self.core.inventory.cluster(vm.spec.cluster)
+        protected = ProtectedVms.on(len(hosts))
+        for other, host in (*there, *coming):
+            if other is not vm:
+                protected.add(host.row, other.spec.vcpus)
+        most_vms, most_vcpus = cluster.protected_vms_per_host, cluster.protected_vcpus_per_host
+        return {
+            hosts[row].name: f"{hosts[row].name} would have {protected.vms[row] + 1} protected VMs "
+            f"with {protected.vcpus[row] + vm.spec.vcpus} vCPUs, and may have {most_vms} with "
+            f"{most_vcpus}"
+            for row in places(protected.full(cluster, vm.spec.vcpus)).tolist()
+        }
+
+
+_NO_ROOM = "no other host has room for its standby below the limits of protected VMs"

@@ -1,0 +1,96 @@
+"""Alarms about guest clusters without an active member, or without a standby."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
+from cluster.roles.vrm.tasks.events import Severity, active_objects
+from fusion.availability.guest_clusters.condition import State
+
+#: Kinds of events, each with an alarm of its name.
+KINDS = {State.NO_ACTIVE: "guest-cluster.no-active", State.NO_STANDBY: "guest-cluster.no-standby"}
+
+_ENDS = {
+    (State.NO_ACTIVE, State.REDUNDANT): "has an active member again",
+    (State.NO_ACTIVE, State.NO_STANDBY): "has an active member again",
+    (State.NO_STANDBY, State.REDUNDANT): "has a standby again",
+    (State.NO_STANDBY, State.NO_ACTIVE): "lacks more than a standby",
+}
+
+#: Heartbeat intervals between two looks at the members.
+EVERY = 2.0
+#: Time that members have after their boot to form a guest cluster for the first time.
+FORMING_S = 30.0
+
+
+class ClusterAlarms:
+    """Reports states that outlast a takeover or a switch, and their ends."""
+
+    def __init__(self, core: Core, watch: ClusterWatch) -> None:
+        self._core = core
+        self._watch = watch
+        self._every_s = EVERY * core.interval_s
+        self._raised = {
+            name: state
+            for state, kind in KINDS.items()
+            for name in active_objects(core.store, kind)
+        }
+        self._since: dict[str, tuple[State, float, float]] = {}  # its beginning, end of redundancy
+        self._forming_until_s: dict[str, float] = {}
+
+    async def keep_watch(self) -> None:
+        """Look at all guest clusters until cancelled."""
+        while True:
+            await self._core.clock.sleep(self._every_s)
+            for condition in await self._watch.read(list(self._watch.clusters.values())):
+                self._check(condition)
+
+    def _check(self, condition: Condition) -> None:
+        name, state = condition.cluster.name, condition.state
+        # One whose members are all deleted, or not created yet, lacks nothing.
+        state = state if condition.hosts else State.REDUNDANT
+        before = self._raised.get(name, State.REDUNDANT)
+        lasted_s, forms = self._lasted_s(name, state), self._forms(condition)
+        if state in (before, State.UNKNOWN):
+            return
+        if state is State.NO_ACTIVE:
+            patience_s = condition.cluster.silence_s + self._every_s
+        else:
+            patience_s = self._every_s if state is State.NO_STANDBY else 0.0
+        if before is not State.NO_ACTIVE and (lasted_s < patience_s or (forms and patience_s)):
+            return
+        roles = ", ".join(f"{vm} is {role}" for vm, role in condition.roles.items())
+        with self._core.store.transaction():
+            if before in KINDS:
+                del self._raised[name]
+                self._emit(Severity.INFO, before, name, f"{_ENDS[before, state]}: {roles}")
+            if state is State.NO_ACTIVE:
+                self._emit(Severity.ERROR, state, name, f"has no active member: {roles}")
+            elif state is State.NO_STANDBY:
+                self._emit(Severity.WARNING, state, name, f"has no standby: {roles}")
+        if state in KINDS:
+            self._raised[name] = state
+
+    def _lasted_s(self, name: str, state: State) -> float:
+        """Return the age of ``state``. A takeover does not interrupt the lack of a standby."""
+        now_s = self._core.clock.now()
+        before, since_s, redundant_s = self._since.get(name, (state, now_s, now_s))
+        since_s = since_s if before is state else now_s
+        redundant_s = now_s if State.REDUNDANT in (before, state) else redundant_s
+        self._since[name] = state, since_s, redundant_s
+        return now_s - (redundant_s if state is State.NO_STANDBY else since_s)
+
+    def _forms(self, condition: Condition) -> bool:
+        """Return whether the members may still be booting for the first time."""
+        name, now_s = condition.cluster.name, self._core.clock.now()
+        if condition.state is State.REDUNDANT or condition.takeovers:
+            self._forming_until_s[name] = now_s
+        elif condition.hosts and name not in self._forming_until_s:
+            vms = map(self._core.inventory.vm_named, condition.hosts)
+            boot_s = max((vm.spec.boot_s for vm in vms if vm is not None), default=0.0)
+            self._forming_until_s[name] = now_s + boot_s + FORMING_S
+        return now_s < self._forming_until_s.get(name, now_s)
+
+    def _emit(self, severity: Severity, state: State, name: str, predicate: str) -> None:
+        text = f"guest cluster {name} {predicate}"
+        self._core.events.emit(severity, KINDS[state], text, about=name)

@@ -1,0 +1,33 @@
+"""Construction of the parts for guest clusters."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.guest_clusters.alarms import ClusterAlarms
+from cluster.roles.vrm.guest_clusters.service import GuestClustersService
+from cluster.roles.vrm.guest_clusters.volumes import ClusterVolumes
+from cluster.roles.vrm.guest_clusters.watch import ClusterWatch
+from cluster.roles.vrm.volumes.sharing import SharedVolumes
+from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub
+from cluster.runtime.network import Network, Stubs
+from fusion.spec import Datacenter
+
+
+def build(core: Core, datacenter: Datacenter, network: Network) -> None:
+    """Give members their volume before their first start, and watch their roles."""
+    clusters, published = datacenter.guest_clusters, core.published
+    hosts = Stubs(network, ClusterMembersStub)
+    watch = ClusterWatch(core, clusters, hosts)
+    published.serve(GuestClustersService(core, watch, hosts))
+    if not clusters:
+        return
+    volumes = ClusterVolumes(core, clusters, published.part(SharedVolumes))
+    core.hooks.equip.answer_with(volumes.equip)
+    core.hooks.check_startable.follow(volumes.check_startable)
+    alarms = ClusterAlarms(core, watch)
+    core.hooks.serving.follow(lambda: core.spawn(alarms.keep_watch()))
+    # Prometheus gives the label "role" to each process.
+    text = "Members of a guest cluster by role"
+    published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")
+    text = "Takeovers, also planned ones; in mode together, evictions"
+    published.counter("fusion_guest_cluster_takeovers", text, watch.takeovers, "guest_cluster")

@@ -1,0 +1,79 @@
+"""Construction of the operations on hosts."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.build import AvailabilityParts
+from cluster.roles.vrm.availability.resync import HostResync
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.fault_tolerance.clearing import HostClearing
+from cluster.roles.vrm.hosts.awaited import AwaitedHosts
+from cluster.roles.vrm.hosts.cancellation import GroupCancellation
+from cluster.roles.vrm.hosts.checks import HostChecks
+from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.hosts.operations import HostOperations
+from cluster.roles.vrm.hosts.shutdown import VmShutdown
+from cluster.roles.vrm.hosts.standby_hosts import StandbyHosts
+from cluster.roles.vrm.migration.build import MigrationParts
+from cluster.roles.vrm.placement.placer import Placer
+from cluster.roles.vrm.vms.build import VmParts
+
+
+def build(
+    core: Core,
+    *,
+    availability: AvailabilityParts,
+    migration: MigrationParts,
+    pairs: HostClearing,
+    vms: VmParts,
+    resync: HostResync,
+    placer: Placer,
+) -> HostOperations:
+    """Return the operations; ``migration`` moves VMs away from hosts and back.
+
+    Restarts, starts and migrations of VMs request hosts on standby from now on.
+    """
+    cancellation = GroupCancellation(core, migration=migration.service)
+    evacuation = Evacuation(
+        core,
+        migration=migration.service,
+        planner=migration.planner,
+        standby=migration.standby,
+        pairs=pairs,
+        resync=resync,
+        host_power=availability.host_power,
+        cancellation=cancellation,
+    )
+    awaited = AwaitedHosts(core)
+    checks = HostChecks(
+        core,
+        evacuation=evacuation,
+        admission=AdmissionControl(core.inventory, resync),
+        restarts=availability.restarts,
+        awaited=awaited,
+    )
+    shutdown = VmShutdown(
+        core,
+        lifecycle=vms.lifecycle,
+        evacuation=evacuation,
+        host_power=availability.host_power,
+        cancellation=cancellation,
+    )
+    operations = HostOperations(
+        core,
+        checks=checks,
+        shutdown=shutdown,
+        restarts=availability.restarts,
+        evacuation=evacuation,
+        pairs=pairs,
+        cancellation=cancellation,
+        host_power=availability.host_power,
+        reunion=migration.reunion,
+    )
+    standby = StandbyHosts(
+        core, placer=placer, operations=operations, resync=resync, awaited=awaited
+    )
+    core.hooks.request_hosts.answer_with(migration.reunion.also_making_room(standby.request))
+    core.hooks.reserve_needed.follow(standby.bring_reserve)
+    core.hooks.standby_hosts.answer_with(lambda: standby)
+    return operations

@@ -1,0 +1,140 @@
+"""Conditions for actions on hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.restart_queue import RestartQueue
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
+from cluster.roles.vrm.hosts.awaited import AwaitedHosts
+from cluster.roles.vrm.hosts.cancellation import GroupCancelled
+from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.inventory.records import Host, Vm
+from fusion.base.names import format_names
+from fusion.errors import InvalidInput, Refused
+from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
+from fusion.spec import ClusterSpec
+
+#: VMs that a refusal names at most.
+VMS_NAMED = 3
+
+#: Lasting states in which a host executes no requests.
+_AWAY = (
+    HostState.POWERED_OFF,
+    HostState.DISCONNECTED,
+    HostState.ISOLATED,
+    HostState.FAULTY,
+)
+
+
+_STEP = {
+    HostAction.POWER_ON: HostEvent.POWERED_ON,
+    HostAction.POWER_OFF: HostEvent.POWERED_OFF,
+    HostAction.REBOOT: HostEvent.POWERED_OFF,
+    HostAction.ENTER_MAINTENANCE: HostEvent.ENTERED_MAINTENANCE,
+    HostAction.EXIT_MAINTENANCE: HostEvent.LEFT_MAINTENANCE,
+}
+
+_WAY_OUT = {
+    HostAction.POWER_ON: "it has power; reboot it to restart it",
+    HostAction.POWER_OFF: "it is off already",
+    HostAction.REBOOT: "power it on",
+    HostAction.ENTER_MAINTENANCE: "only a normal host can be taken out of use",
+    HostAction.EXIT_MAINTENANCE: "only a host that is in maintenance can leave it",
+}
+
+
+@dataclass(eq=False)
+class HostChecks:
+    """Refuses actions that the state of a host, its VMs or its cluster do not allow."""
+
+    core: Core
+    _: KW_ONLY
+    evacuation: Evacuation
+    admission: AdmissionControl
+    restarts: RestartQueue
+    awaited: AwaitedHosts
+
+    def check(
+        self, host: Host, action: HostAction, vms: VmsOfHost, *, standby: bool = False
+    ) -> None:
+        """Raise ``Refused`` or ``InvalidInput`` if ``action`` is not possible now.
+
+        No host is switched on so that ``host`` can go on ``standby``.
+        """
+        if _STEP[action] not in TRANSITIONS[host.state] and not (
+            action is HostAction.POWER_OFF and host.standby  # it is to stay off
+        ):
+            among = "in " if host.state is HostState.MAINTENANCE else ""
+            state = "on standby" if host.standby else f"{among}{host.state}"
+            raise Refused(f"host {host.name} is {state}: {_WAY_OUT[action]}")
+        if action in (HostAction.POWER_ON, HostAction.EXIT_MAINTENANCE):
+            return
+        if action is HostAction.ENTER_MAINTENANCE and vms is VmsOfHost.ABANDON:
+            raise InvalidInput(
+                "vms: VMs are not abandoned for maintenance; have them shut down, or power the "
+                "host off"
+            )
+        self.check_vms(host, vms)
+        if vms is VmsOfHost.MIGRATE:
+            self.evacuation.check(host, wakes=not standby)
+
+    def check_vms(self, host: Host, vms: VmsOfHost) -> None:
+        """Raise ``Refused`` if VMs of ``host`` prevent the operation, given their treatment."""
+        held, coming = self.core.inventory.vms_on(host), self.evacuation.incoming(host)
+        if vms is VmsOfHost.ABANDON or not (held or coming):
+            return
+        if vms is VmsOfHost.REFUSE:
+            if held:
+                raise Refused(
+                    f"host {host.name} holds VMs ({_named(held)}); stop them first, or have them "
+                    "shut down with --shut-down, or moved with --migrate"
+                )
+            raise Refused(
+                f"VMs are on their way to host {host.name} ({_named(coming)}); wait for them, or "
+                "cancel their migrations"
+            )
+        if host.state in _AWAY and held:
+            done = "migrated" if vms is VmsOfHost.MIGRATE else "shut down"
+            raise Refused(
+                f"host {host.name} is {host.state}, so its VMs ({_named(held)}) cannot be {done}; "
+                "cut its power with --force, or wait until it reports"
+            )
+
+    def spares(self, cluster: ClusterSpec) -> int:
+        """Return the number of hosts of ``cluster`` in use that neither admission control needs nor
+        VMs that wait for a host, or will if a host that is silent turns out to be dead.
+        """
+        silent = (HostState.DISCONNECTED, HostState.ISOLATED)
+        hosts, awaited = self.core.inventory.hosts_of(cluster.name), self.awaited.hosts()
+        if self.restarts.waiting_in(cluster.name) or any(
+            host.state in silent or host in awaited for host in hosts
+        ):
+            return 0
+        return self.admission.spares(cluster)
+
+    def check_spare(self, host: Host) -> None:
+        """Raise ``Refused`` if admission control needs ``host``, or a VM is about to get it."""
+        if host in self.awaited.hosts():
+            raise Refused(f"host {host.name} is about to get VMs that no other host could take")
+        self.admission.check_without(host)
+
+    def check_unneeded(self, host: Host) -> None:
+        """Raise ``GroupCancelled`` if the cluster needs ``host``, which is about to go off."""
+        try:
+            if not host.reachable:
+                raise Refused(f"it is {host.state}")
+            if self.restarts.waiting_in(host.spec.cluster):
+                raise Refused("VMs wait for a host after a failure")
+            self.check_spare(host)
+            self.check_vms(host, VmsOfHost.REFUSE)
+        except Refused as reason:
+            raise GroupCancelled(f"it is needed: {reason}") from None
+
+
+def _named(vms: Sequence[Vm]) -> str:
+    """Return the names of ``vms``; of many, the first ones and their number."""
+    return format_names([vm.name for vm in vms], VMS_NAMED)

@@ -1,0 +1,233 @@
+"""Evacuation of hosts by live migration, and the return of their VMs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.host_power import HostPower
+from cluster.roles.vrm.availability.resync import HostResync
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.fault_tolerance.clearing import HostClearing
+from cluster.roles.vrm.hosts.cancellation import GroupCancellation, GroupCancelled
+from cluster.roles.vrm.inventory.migration_log import CANCELLED, MOVED, STAYED, Migration
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.migration.planner import MigrationPlanner
+from cluster.roles.vrm.migration.service import MigrationService
+from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
+from cluster.roles.vrm.tasks.tasks import Task
+from fusion.errors import FusionError, Refused
+from fusion.hosts.states import HostState
+from fusion.vms.states import TRANSIENT
+
+#: Attempts to move the VMs of a host; each uses the present state of the other hosts.
+ATTEMPTS = 3
+
+#: VMs that a message names at most, each with the reason for which it stays.
+NAMED = 5
+
+#: Reason for which a VM stays after its migration was cancelled.
+KEPT = "an operator cancelled its migration"
+
+
+@dataclass(eq=False)
+class Evacuation:
+    """Moves all VMs of a host to others, and back.
+
+    All migrations are requested at once, in the planned sequence; the migration queue limits their
+    number at a time. Obstacles that are known in advance are reported before any VM moves. VMs
+    without room on the hosts in use wait for hosts on standby.
+    """
+
+    core: Core
+    _: KW_ONLY
+    migration: MigrationService
+    planner: MigrationPlanner
+    standby: StandbyDestinations
+    pairs: HostClearing
+    resync: HostResync
+    host_power: HostPower
+    cancellation: GroupCancellation
+
+    def check(self, host: Host, *, wakes: bool) -> None:
+        """Raise ``Refused`` with names and reasons if VMs of ``host`` cannot be moved, not even to
+        hosts on standby if it ``wakes`` these.
+        """
+        vms = [vm for vm in self._vms_to_move(host) if not self.pairs.can_switch(vm)]
+        _, stay = self._plan(host, vms) if wakes else self.planner.evacuation(host, vms)
+        if stay:
+            raise Refused(f"host {host.name} cannot be emptied: {_with_reasons(stay)}")
+
+    def _plan(
+        self, host: Host, vms: Sequence[Vm], failed: Collection[str] = ()
+    ) -> tuple[list[tuple[Vm, Host]], dict[str, str]]:
+        """Return a destination for each of ``vms``, and the reasons of those without one, by name.
+
+        Those without room on hosts in use get hosts on standby, for which their migrations wait.
+        """
+        moves, stay = self.planner.evacuation(host, vms, failed)
+        wanted: list[Host] = []
+        while stay:
+            stuck = [vm for vm in vms if vm.name in stay]
+            found = self.standby.choose_all(stuck, [*failed, *(each.name for each in wanted)])
+            if not found:
+                break
+            wanted += found
+            more, left = self.planner.evacuation_once_on(host, stuck, found)
+            moves += more
+            stay = {name: reason for name, reason in stay.items() if name in left}
+        return moves, stay
+
+    def incoming(self, host: Host) -> list[Vm]:
+        """Return the VMs that migrate to ``host``."""
+        return [each.vm for each in self._migrations_to(host)]
+
+    async def evacuate(self, host: Host, task: Task) -> None:
+        """Move all VMs away from ``host`` for ``task``, including those that migrate to it.
+
+        Raises ``FusionError`` if some stay, and ``GroupCancelled`` after a cancellation.
+        VMs that have moved by then stay at their destinations.
+        """
+        try:
+            with self.cancellation.cancellable(task):
+                await self._move_all(host, task)
+        except GroupCancelled:
+            requested = self._requested(host, task)
+            await self.cancellation.end_migrations([each for each in requested if not each.ended])
+            raise GroupCancelled(self._progress(host, task)) from None
+
+    async def bring_back(self, host: Host, task: Task) -> str:
+        """Move the VMs that had to leave ``host`` back, as far as possible; return a summary.
+
+        Raises ``GroupCancelled`` if the operator cancels the task: the other VMs stay elsewhere.
+        """
+        had_left = self.core.evacuated.of(host)
+        try:
+            with self.cancellation.cancellable(task):
+                summary = await self._return_vms(host, task, had_left)
+        except GroupCancelled:
+            incoming = [each for each in self.core.migrations.open() if each.destination is host]
+            await self.cancellation.end_migrations(
+                [each for each in incoming if each.vm.number in had_left]
+            )
+            back = sum(vm.number in had_left for vm in self.core.inventory.vms_on(host))
+            self.core.evacuated.forget(host)
+            raise GroupCancelled(
+                f"{back} of the {len(had_left)} VMs that had left are back"
+            ) from None
+        self.core.evacuated.forget(host)
+        return summary
+
+    async def _return_vms(self, host: Host, task: Task, had_left: Sequence[int]) -> str:
+        await self.resync.wait()
+        known = [self.core.inventory.vms.get(number) for number in had_left]
+        away = [vm for vm in known if vm is not None and vm.host not in (None, host)]
+        stay = await self._move([(vm, host) for vm in away], task, evacuates=False)
+        back = len(away) - len(stay)
+        summary = (
+            f"{back} of the {len(away)} VMs that had left are back" if away else "none had left"
+        )
+        return f"{summary}; elsewhere stay {_with_reasons(stay)}" if stay else summary
+
+    async def _move_all(self, host: Host, task: Task) -> None:
+        await self.resync.wait()  # after a restart of the VRM
+        await self.host_power.wait_until_ready(host)
+        attempts = 0
+        while True:
+            stay, missing = await self._attempt(host, task)
+            if not (self.core.inventory.vms_on(host) or self._migrations_to(host)):
+                return
+            if not missing:  # else the next host on standby has its turn
+                attempts += 1
+            if attempts == ATTEMPTS:
+                raise FusionError(f"host {host.name} still holds VMs: {_with_reasons(stay)}")
+            await self._settle(host)
+
+    async def _attempt(self, host: Host, task: Task) -> tuple[dict[str, str], bool]:
+        """Move the VMs that can move now; return the others with reasons, by name.
+
+        The second value is whether a host on standby did not come on for them.
+
+        Destinations of failed migrations come last: they may be dead, though undetected yet.
+        """
+        requested = self._requested(host, task)
+        kept = {each.vm for each in requested if each.state == CANCELLED}
+        failed = {name_of(each.destination) for each in requested if each.state == STAYED}
+        await self.pairs.switch_over(vm for vm in self._vms_to_move(host) if vm not in kept)
+        to_move = self._vms_to_move(host)
+        destinations, stay = self._plan(host, [vm for vm in to_move if vm not in kept], failed)
+        stay |= {vm.name: KEPT for vm in to_move if vm in kept}
+        off = {each for _, each in destinations if each.state is not HostState.NORMAL}
+        stay |= await self._move(destinations, task, evacuates=True)
+        for migration in self.core.migrations.under_way():  # earlier ones, from and to the host
+            if host in (migration.source, migration.destination):
+                await self.core.tasks.wait_until_ended(migration.task)
+        return stay, any(not each.reachable for each in off)
+
+    def _requested(self, host: Host, task: Task) -> list[Migration]:
+        """Return the migrations from ``host`` for ``task``, also those from before a restart."""
+        return [
+            each
+            for each in self.core.migrations.all()
+            if each.evacuates and each.source is host and each.queued_s >= task.started_s
+        ]
+
+    def _progress(self, host: Host, task: Task) -> str:
+        moved = [each for each in self._requested(host, task) if each.state == MOVED]
+        stay = len(self.core.inventory.vms_on(host))
+        if not moved:
+            return f"none of its VMs had left, {stay} are on it"
+        left = _with_reasons({each.vm.name: f"to {each.target.name}" for each in moved})
+        return f"{len(moved)} of its VMs had left by then, {stay} are on it; gone: {left}"
+
+    async def _settle(self, host: Host) -> None:
+        """Wait until temporary obstacles to migrations are over."""
+        await self.core.clock.sleep(self.core.interval_s)
+        for vm in self._vms_to_move(host):
+            while vm.host is host and vm.state in TRANSIENT:
+                await asyncio.shield(vm.next_settled())
+
+    def _vms_to_move(self, host: Host) -> list[Vm]:
+        return [
+            vm for vm in self.core.inventory.vms_on(host) if self.core.migrations.active(vm) is None
+        ]
+
+    def _migrations_to(self, host: Host) -> list[Migration]:
+        return [each for each in self.core.migrations.under_way() if each.destination is host]
+
+    async def _move(
+        self, destinations: Sequence[tuple[Vm, Host]], task: Task, *, evacuates: bool
+    ) -> dict[str, str]:
+        """Migrate VMs to their ``destinations``; return those that stayed with reasons, by name."""
+        stay: dict[str, str] = {}
+        migrations, moving = [], dict(destinations)
+        for vm, destination in destinations:
+            if self.core.migrations.open_for(vm) is None:
+                try:
+                    self.migration.migrate(vm, destination, evacuates=evacuates, moving=moving)
+                except FusionError as error:
+                    stay[vm.name] = str(error)
+                    continue
+            migration = self.core.migrations.open_for(vm)
+            assert migration is not None
+            migrations.append(migration)
+        ended = 0
+
+        async def follow(migration: Migration) -> None:
+            nonlocal ended
+            await self.core.tasks.wait_until_ended(migration.task)
+            ended += 1
+            self.core.tasks.progress(task, ended / len(destinations))
+            if migration.task.reason:
+                stay[migration.vm.name] = migration.task.reason
+
+        await asyncio.gather(*map(follow, migrations))
+        return stay
+
+
+def _with_reasons(why: Mapping[str, str]) -> str:
+    """Return names of VMs with reasons; of many, the first ones and their number."""
+    named = [f"{name} ({reason})" for name, reason in list(why.items())[:NAMED]]
+    more = [f"{len(why) - NAMED} more"] if len(why) > NAMED else []
+    return ", ".join(named + more)

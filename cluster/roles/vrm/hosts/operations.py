@@ -1,0 +1,266 @@
+"""Power and maintenance operations on hosts, each carried out as a task."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.host_power import HostPower
+from cluster.roles.vrm.availability.restart_queue import RestartQueue
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.fault_tolerance.clearing import HostClearing
+from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
+from cluster.roles.vrm.hosts.cancellation import GroupCancellation, GroupCancelled
+from cluster.roles.vrm.hosts.checks import HostChecks
+from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.hosts.shutdown import VmShutdown
+from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.migration.reunion import Reunion
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
+from fusion.errors import FusionError, Refused
+from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
+
+#: Mode of a reboot after the host's power was cut.
+ON_AGAIN = "on-again"
+
+#: Mode of an exit from maintenance after which the host's VMs return.
+BRING_BACK = "bring-back"
+
+#: Mode of a task that puts a host on standby.
+STANDBY = "standby"
+
+
+@dataclass(eq=False)
+class HostOperations:
+    """Power and maintenance of hosts, one operation at a time for each; only a boot can be
+    interrupted, by switching the host off.
+
+    The wanted state of a host is stored with the task, and holds until the opposite operation: a
+    host that was powered off stays off after a restart of the VRM.
+    """
+
+    core: Core
+    _: KW_ONLY
+    checks: HostChecks
+    shutdown: VmShutdown
+    restarts: RestartQueue
+    evacuation: Evacuation
+    pairs: HostClearing
+    cancellation: GroupCancellation
+    host_power: HostPower
+    reunion: Reunion
+
+    def __post_init__(self) -> None:
+        self._under_way: dict[Host, Task] = {}
+        self._needed: set[Task] = set()  # their hosts were to go on standby, and are needed
+        #: Number of hosts that were switched on for VMs without room, by cluster.
+        self.woken: Counter[str] = Counter()
+        for action in HostAction:
+            self.core.kinds.register(action, self._resume)
+
+    def start(
+        self,
+        host: Host,
+        action: HostAction,
+        vms: VmsOfHost,
+        request_id: str,
+        *,
+        bring_back: bool = False,
+        standby: bool = False,
+    ) -> Task:
+        """Begin ``action``. After maintenance, ``bring_back`` returns the VMs that had to leave.
+
+        ``standby`` is for power management: the host is switched off once its VMs have migrated,
+        unless it is needed by then, and on again when VMs need it.
+
+        Raises ``Refused`` if the host's state does not allow it, a VM cannot be moved, the host has
+        VMs and ``vms`` is ``REFUSE``, or admission control needs a host that goes on standby.
+        Raises ``InvalidInput`` if ``vms`` does not suit it.
+        """
+        busy = self._under_way.get(host)
+        interrupts = action is HostAction.POWER_OFF and host.state is HostState.BOOTING
+        if busy is not None and not interrupts:
+            raise Refused(
+                f"host {host.name} is busy with task {busy.id} ({busy.kind}); wait for its end"
+            )
+        self.checks.check(host, action, vms, standby=standby)
+        if standby:
+            self.checks.check_spare(host)
+        with self.core.store.transaction():
+            mode = STANDBY if standby else BRING_BACK if bring_back else vms
+            task = self.core.tasks.open(action, host.name, host.name, request_id, mode=mode)
+            if action in (HostAction.POWER_OFF, HostAction.REBOOT):
+                self.core.inventory.set_switched_off(host, off=True)
+            elif action is HostAction.ENTER_MAINTENANCE:
+                self.core.inventory.set_maintenance(host, maintenance=True)
+            elif action is HostAction.POWER_ON:
+                self.core.inventory.set_switched_off(host, off=False)
+                self.core.inventory.move_host(host, HostEvent.POWERED_ON)
+        self._begin(host, action, task)
+        return task
+
+    async def notice_loss(self, host: Host) -> None:
+        """Ask power control about ``host`` if it counts as on, before it is switched on."""
+        if HostEvent.POWERED_ON not in TRANSITIONS[host.state]:
+            await self.host_power.notice_loss(host)
+
+    def _resume(self, task: Task) -> None:
+        """Continue a task that a restart of the VRM interrupted."""
+        self._begin(self.core.inventory.host(task.entity), HostAction(task.kind), task)
+
+    def cancel(self, task: Task) -> None:
+        """Cancel ``task`` while it moves VMs or shuts them down; its host stays in use.
+
+        VMs that have moved stay at their destinations, and those shut down stay off. Raises
+        ``Refused`` at any other time.
+        """
+        self.cancellation.cancel(task)
+
+    def task_of(self, host: Host) -> Task | None:
+        """Return the task that is under way on ``host``, if there is one."""
+        return self._under_way.get(host)
+
+    def keep_on(self, task: Task) -> None:
+        """Cancel ``task``, which puts a host on standby; it is too late once the VMs have left."""
+        with suppress(Refused):
+            self.cancellation.cancel(task)
+            self._needed.add(task)
+
+    # Procedures
+
+    def _begin(self, host: Host, action: HostAction, task: Task) -> None:
+        if action is HostAction.EXIT_MAINTENANCE:
+            self._exit_maintenance(host)
+            if task.mode not in (BRING_BACK, CANCELLING):
+                self.core.evacuated.forget(host)
+                self._end(host, task, TaskStatus.SUCCEEDED, f"host {host.name} is in use again")
+                return
+        self._under_way[host] = task
+        self.core.spawn(self._execute(host, action, task))
+
+    async def _execute(self, host: Host, action: HostAction, task: Task) -> None:
+        vms = _vms_of(task)
+        try:
+            match action:
+                case HostAction.EXIT_MAINTENANCE:
+                    back = await self.evacuation.bring_back(host, task)
+                    result = f"is in use again; {back}"
+                case HostAction.POWER_ON:
+                    await self._power_on(host)
+                    result = f"is {host.state}"
+                case HostAction.POWER_OFF:
+                    result = "is off" + await self._power_off(host, vms, task)
+                    if task.mode == STANDBY:
+                        self.core.inventory.set_standby(host, standby=True)
+                        result = "is on standby"
+                        self.restarts.retry_now()  # a VM may have begun to wait meanwhile
+                case HostAction.REBOOT:
+                    result = "was rebooted" + await self._reboot(host, vms, task)
+                case HostAction.ENTER_MAINTENANCE:
+                    await self._enter_maintenance(host, vms, task)
+                    result = "is in maintenance"
+        except GroupCancelled as how_far:
+            self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in use; {how_far}")
+        except FusionError as error:
+            interrupted = self._under_way.get(host) is not task
+            status = TaskStatus.CANCELLED if interrupted else TaskStatus.FAILED
+            self._end(host, task, status, str(error))
+        else:
+            self._end(host, task, TaskStatus.SUCCEEDED, f"host {host.name} {result}")
+
+    async def _power_on(self, host: Host) -> None:
+        if host.switched_off:  # by a later request, and the VRM has restarted since
+            raise FusionError(f"host {host.name} was switched off")
+        why_not = await self.host_power.power_on(host)
+        if why_not:
+            self.restarts.retry_now()  # VMs that waited for it may get another host
+            raise FusionError(why_not)
+
+    async def _power_off(self, host: Host, vms: VmsOfHost, task: Task) -> str:
+        """Return a clause about its VMs, empty if there were none."""
+        if _is_off(host):
+            return ""
+        try:
+            await self._vacate(host, vms, task)
+            if task.mode == STANDBY:
+                self.checks.check_unneeded(host)
+            left = await self.host_power.power_off(host)
+        except FusionError:
+            self.core.inventory.set_switched_off(host, off=False)
+            self.restarts.retry_now()  # VMs that were lost meanwhile may start there
+            raise
+        return f"; {left}" if left else ""
+
+    async def _reboot(self, host: Host, vms: VmsOfHost, task: Task) -> str:
+        left = ""
+        if task.mode != ON_AGAIN:
+            left = await self._power_off(host, vms, task)
+            self.core.tasks.set_mode(task, ON_AGAIN)
+            self.core.inventory.set_switched_off(host, off=False)
+        await self._power_on(host)
+        return left
+
+    async def _enter_maintenance(self, host: Host, vms: VmsOfHost, task: Task) -> None:
+        try:
+            await self._vacate(host, vms, task)
+            if not await self.host_power.wait_until_ready(host):
+                raise FusionError(f"host {host.name} fell silent; power it on, and try again")
+        except FusionError:
+            self._exit_maintenance(host)
+            raise
+        if host.state is not HostState.MAINTENANCE:
+            self.core.inventory.move_host(host, HostEvent.ENTERED_MAINTENANCE)
+
+    def _exit_maintenance(self, host: Host) -> None:
+        self.core.inventory.set_maintenance(host, maintenance=False)
+        if host.state is HostState.MAINTENANCE:
+            self.core.inventory.move_host(host, HostEvent.LEFT_MAINTENANCE)
+        self.restarts.retry_now()  # VMs that were lost meanwhile may start there
+
+    def _end(self, host: Host, task: Task, status: TaskStatus, message: str) -> None:
+        if self._under_way.get(host) is task:
+            del self._under_way[host]
+        with self.core.store.transaction():
+            match status:
+                case TaskStatus.FAILED:
+                    self.core.outcomes.fail(task, message, host)
+                case TaskStatus.CANCELLED:
+                    needed = task.mode == STANDBY or task in self._needed
+                    by = "high availability" if needed else "the operator"
+                    self.core.tasks.end_cancelled(task, message, by=by)
+                    self._needed.discard(task)
+                    self.core.events.emit_about(host, Severity.INFO, task.kind, message, task=task)
+                case _:
+                    self.core.outcomes.succeed(task, message, host)
+            self.reunion.check_host(host, task.started_s)
+
+    # The VMs of a host
+
+    async def _vacate(self, host: Host, vms: VmsOfHost, task: Task) -> None:
+        """Move or shut down all VMs of ``host``, unless they are abandoned, and release standbys.
+
+        Guests have ``SHUT_DOWN_S`` to shut down. Raises ``FusionError`` if some VMs remain.
+        """
+        if vms is VmsOfHost.MIGRATE:
+            await self.evacuation.evacuate(host, task)
+        if vms is VmsOfHost.SHUT_DOWN:
+            await self.shutdown.stop_all(
+                host, task, lambda: self.checks.check_vms(host, VmsOfHost.SHUT_DOWN)
+            )
+        if vms is not VmsOfHost.ABANDON:
+            await self.pairs.release_standbys(host)
+        self.checks.check_vms(host, vms)
+
+
+def _vms_of(task: Task) -> VmsOfHost:
+    """Return the treatment of the VMs in ``task``."""
+    if task.mode in (STANDBY, CANCELLING):  # of a cancelled one only the migrations have to end
+        return VmsOfHost.MIGRATE
+    return VmsOfHost.ABANDON if task.mode in (ON_AGAIN, BRING_BACK) else VmsOfHost(task.mode)
+
+
+def _is_off(host: Host) -> bool:
+    """Return whether the power of ``host`` was cut before a restart of the VRM."""
+    return host.state is HostState.POWERED_OFF and 0 < host.incarnation <= host.ended

@@ -1,0 +1,156 @@
+"""Additions of the VRM's capabilities to the procedures of others, declared in one place.
+
+A procedure calls an event or asks a question without knowing who follows or answers. Capabilities
+register while the VRM is put together, in their ``build.py`` or constructor.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.rpc.v1 import network_pb2
+from cluster.runtime.hooks import Event, Question
+from fusion.arrays import Bools
+from fusion.errors import FusionError
+from fusion.networks.switching.ports import Port
+
+
+class StandbyHosts(Protocol):
+    """Hosts that power management has switched off; see
+    ``cluster.roles.vrm.hosts.standby_hosts``.
+    """
+
+    def available(self) -> Bools: ...
+
+    def choose(self, vms: Sequence[Vm], among: Mapping[int, Bools]) -> dict[int, Host]: ...
+
+    def request(self, vms: Sequence[Vm], among: Mapping[int, Bools]) -> dict[int, Task]: ...
+
+
+def _same(port: Port) -> Port:
+    return port
+
+
+def _no(*_: object) -> bool:
+    return False
+
+
+async def _refuse_none(_: Sequence[object]) -> dict[int, str]:
+    return {}
+
+
+async def _lack_none(vms: Sequence[Vm]) -> Mapping[int, FusionError]:
+    return {}
+
+
+async def _settled(vm: Vm) -> None:
+    pass
+
+
+@dataclass(frozen=True, slots=True)
+class Hooks:
+    """All events and questions of one run of the VRM."""
+
+    # Events
+
+    #: The VRM serves: what no task continues after a restart goes on.
+    serving: Event[[]] = field(default_factory=Event)
+    #: A host is ready for VMs, and to be sent what it has missed.
+    host_ready: Event[[Host]] = field(default_factory=Event)
+    #: A host was found dead; within the transaction, before its VMs are taken.
+    host_dead: Event[[Host]] = field(default_factory=Event)
+    #: VMs were added, or their specifications changed.
+    vms_specified: Event[[Sequence[Vm]]] = field(default_factory=Event)
+    #: Conditions that no event ends are to be looked at, for alarms.
+    look_at_conditions: Event[[]] = field(default_factory=Event)
+    #: A VM was deleted; within the transaction.
+    vm_deleted: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if others need the volumes of a VM that is to be deleted.
+    check_deletable: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if an operator must not start a VM yet.
+    check_startable: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if a VM must not have a standby on another host.
+    check_standby: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if a VM must not get a shared volume.
+    check_member: Event[[Vm]] = field(default_factory=Event)
+    #: Raises ``Refused`` if a copy of a group, sent at a number of its site, is not to be received.
+    check_copy: Event[[str, int]] = field(default_factory=Event)
+    #: A copy of a group has become complete here; within the transaction.
+    copy_arrived: Event[[str]] = field(default_factory=Event)
+    #: An array has no volumes of deleted VMs any more; within a transaction.
+    volumes_gone: Event[[Sequence[int]]] = field(default_factory=Event)
+    #: A VM was given to a host, or is on none now.
+    vm_placed: Event[[Vm]] = field(default_factory=Event)
+    #: A host has reported the digest of the volumes of its VMs.
+    volumes_reported: Event[[Host, int]] = field(default_factory=Event)
+    #: A VM was taken from a lost host; within the transaction.
+    vm_taken: Event[[Vm]] = field(default_factory=Event)
+    #: A host turns out to have a hibernated VM.
+    found_awake: Event[[Vm]] = field(default_factory=Event)
+    #: A VM with settings that wait for a restart has stopped, or its guest boots.
+    settings_due: Event[[Vm]] = field(default_factory=Event)
+    #: The migration of a VM has ended; in the same transaction.
+    migration_ended: Event[[Vm]] = field(default_factory=Event)
+    #: A VM has no standby any longer.
+    pair_ended: Event[[Vm]] = field(default_factory=Event)
+    #: A protected VM is to migrate, which it does alone.
+    standby_in_the_way: Event[[Vm]] = field(default_factory=Event)
+    #: VMs have moved, so that there may be room for those that wait for a host.
+    room_made: Event[[]] = field(default_factory=Event)
+    #: A host of a cluster was to be switched on, and that has ended.
+    switched_on: Event[[str]] = field(default_factory=Event)
+    #: A VM grows, and hosts on standby have to keep room for failures.
+    reserve_needed: Event[[Vm, Sequence[Host]]] = field(default_factory=Event)
+
+    # Questions
+
+    #: Requests further hosts for VMs that none in use can take; returns the tasks that bring them,
+    #: by number of the VM.
+    request_hosts: Question[[Sequence[Vm]], Mapping[int, Task]] = field(
+        default_factory=lambda: Question(lambda vms: {})
+    )
+    #: Moves that balancing carries out, with those that have yet to be requested.
+    planned_moves: Question[[], Mapping[Vm, Host]] = field(default_factory=lambda: Question(dict))
+    #: Whether a VM has to be prepared, at the epoch of its start and before its host gets it.
+    needs_preparation: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Prepares VMs; returns by number the reasons for which some cannot start.
+    prepare: Question[[Sequence[VmOperation]], Awaitable[dict[int, str]]] = field(
+        default_factory=lambda: Question(_refuse_none)
+    )
+    #: Gives the new VMs of a group their shared volumes, before they start; returns by number the
+    #: reasons for which some cannot start. It is asked again after a restart of the VRM.
+    equip: Question[[Sequence[Vm]], Awaitable[dict[int, str]]] = field(
+        default_factory=lambda: Question(_refuse_none)
+    )
+    #: Takes room for the swap files of VMs that are on a host, or about to be; returns by number
+    #: the errors of those that have none of their size.
+    take_swap_files: Question[[Sequence[Vm]], Awaitable[Mapping[int, FusionError]]] = field(
+        default_factory=lambda: Question(_lack_none)
+    )
+    #: Returns once no volume of a VM that is to be fenced can change its array any more.
+    settle_volumes: Question[[Vm], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
+    )
+    #: Whether a VM is a linked clone.
+    is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Whether a volume of a VM has snapshots of its own.
+    has_volume_snapshots: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Whether an array may still have a volume, by number of its VM, that is to be detached: the
+    #: others there are deleted after that.
+    is_detaching: Question[[str, int], bool] = field(default_factory=lambda: Question(_no))
+    #: Whether an order about a snapshot of a VM is under way, by the number of the VM.
+    snapshot_in_order: Question[[int], bool] = field(default_factory=lambda: Question(_no))
+    #: Hosts that power management has switched off, once there are operations on hosts.
+    standby_hosts: Question[[], StandbyHosts | None] = field(
+        default_factory=lambda: Question(lambda: None)
+    )
+    #: A port as it is in effect: a mistake may alter it.
+    port_in_effect: Question[[Port], Port] = field(default_factory=lambda: Question(_same))
+    #: Ports of a VM for its host, if there is a distributed switch.
+    ports_of: Question[[Vm], network_pb2.VmPorts | None] = field(
+        default_factory=lambda: Question(lambda vm: None)
+    )

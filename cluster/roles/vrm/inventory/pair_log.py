@@ -1,0 +1,192 @@
+"""Records of fault-tolerant pairs: both hosts of protected VMs, and epochs reserved for them."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from cluster.roles.vrm.inventory.history import host_form
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.tasks.broadcast import Broadcast
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.rpc.v1 import agent_pb2
+from fusion.availability.fault_tolerance.primary import Epochs
+from fusion.spec import VmSpec
+from fusion.vms.states import ON_HOST, VmState
+
+#: Changes that are kept of each VM.
+MOST_CHANGES = 100
+
+#: Fields that are stored; the others are of one run of the VRM.
+_STORED = (
+    *("vm", "number", "primary", "primary_incarnation", "standby", "standby_incarnation"),
+    *("epochs", "epoch_lost", "takeovers", "under_way"),
+)
+
+
+class Change(NamedTuple):
+    """Change of the protection of a VM: protected, changing (a standby takes over), or neither."""
+
+    phase: agent_pb2.PairPhase.ValueType
+    at_s: float
+
+
+@dataclass(slots=True, eq=False)
+class Pair:
+    """Protection of a VM, which lasts through several pairs.
+
+    While a pair is ``under_way``, its hosts and the VM's home array decide on the owner, and
+    ``vm.pair`` refers to it. Its standby has the resources of ``reserved``.
+    """
+
+    vm: Vm
+    since_s: float = 0.0  # instant of the last change of ``phase``
+    number: int = 0
+    primary: Host | None = None
+    primary_incarnation: int = 0
+    standby: Host | None = None
+    standby_incarnation: int = 0
+    epochs: Epochs = Epochs(0, 0, 0, 0)  # noqa: RUF009 (a frozen fact)
+    epoch_lost: int = 0  # of the VM if neither host has it any longer
+    takeovers: int = 0
+    under_way: bool = False
+    named: Host | None = None  # standby that the operator wants
+    left: Host | None = None  # from which a standby has taken the VM last, and when
+    left_s: float = -math.inf
+    suspect: Host | None = None  # the same, while it may be dead
+    planned: bool = False  # the VRM has requested the standby to take over
+    doubted: bool = False  # a report hinted at another owner
+    failed: dict[Host, None] = field(default_factory=dict)  # standbys since the last success
+    phase: agent_pb2.PairPhase.ValueType = agent_pb2.PAIR_PHASE_UNSPECIFIED
+    reason: str = ""  # why the VM is not protected
+    figures: agent_pb2.PairFigures = field(default_factory=agent_pb2.PairFigures)
+    reserved: VmSpec | None = None
+    takeover: agent_pb2.PairTakeover | None = None  # that ended the last pair
+    changes: deque[Change] = field(default_factory=lambda: deque(maxlen=MOST_CHANGES))
+    changed: Broadcast = field(default_factory=Broadcast)
+
+    @property
+    def id(self) -> str:
+        """Its name in requests to agents."""
+        return f"p-{self.number}"
+
+    @property
+    def undecided(self) -> bool:
+        """Return whether the primary is lost, and its standby may continue the VM."""
+        primary = self.primary
+        return primary is not None and primary.has_lost(self.primary_incarnation)
+
+    def decides(self, host: Host, state: VmState) -> bool:
+        """Return whether a report of the VM on ``host`` hints at another owner.
+
+        Then the report is ignored, and the home array is asked.
+        """
+        arrived = host is self.standby and state in ON_HOST
+        gone = host is self.primary and state is VmState.STOPPED and self.vm.operation is None
+        if arrived or gone:
+            self.doubted = True
+            self.changed.notify()
+        return arrived or gone
+
+
+class PairLog:
+    """All protected VMs, by number."""
+
+    def __init__(self, store: VrmStore, inventory: Inventory) -> None:
+        self._store = store
+        self._inventory = inventory
+        self._pairs: dict[int, Pair] = {}
+        forms = {
+            "vm": Form(["vm_number"], lambda vm: (vm.number,), inventory.vms.__getitem__),
+            "primary": host_form(inventory, "primary_host"),
+            "standby": host_form(inventory, "standby"),
+            "epochs": Form([f"epoch_{each}" for each in Epochs._fields], tuple, Epochs),
+        }
+        self._table = Table(store, "pairs", Pair, _STORED, forms)
+        of_present_vms = "WHERE vm_number IN (SELECT number FROM vms) ORDER BY vm_number"
+        for pair in self._table.read(of_present_vms):
+            self._pairs[pair.vm.number] = pair
+            if pair.under_way and pair.standby is not None:
+                self._activate(pair, pair.standby)
+
+    def all(self) -> list[Pair]:
+        return list(self._pairs.values())
+
+    def of(self, vm: Vm) -> Pair | None:
+        """Return the record of ``vm``, if it is protected."""
+        return self._pairs.get(vm.number)
+
+    def add(self, vm: Vm, now_s: float) -> Pair:
+        """Return the record of a VM that is to be protected, a new one if there is none."""
+        pair = self._pairs.get(vm.number)
+        if pair is None:
+            pair = self._pairs[vm.number] = Pair(vm, now_s)
+            self._table.put(pair)
+        return pair
+
+    def begin(self, pair: Pair, standby: Host) -> None:
+        """Reserve the epochs of a new pair and the resources of its ``standby``, durably."""
+        vm, host = pair.vm, pair.vm.host
+        assert host is not None, "only VMs on hosts can be protected"
+        with self._store.transaction():
+            first = self._inventory.reserve(vm, 4)
+            pair.number = self._store.raise_counter("pair")
+            pair.primary, pair.primary_incarnation = host, host.incarnation
+            pair.standby, pair.standby_incarnation = standby, standby.incarnation
+            pair.epochs = Epochs(vm.epoch, first, first + 1, first + 2)
+            pair.epoch_lost = first + 3
+            pair.under_way, pair.planned = True, False
+            self._table.put(pair)
+        self._activate(pair, standby)
+
+    def end(self, pair: Pair, *, taken_over: bool = False) -> None:
+        """Record that the hosts of ``pair`` no longer decide on the owner of its VM."""
+        standby, pair.vm.pair = pair.standby, None
+        assert standby is not None and pair.reserved is not None
+        self._inventory.drop_expected(pair.vm, standby, pair.reserved)
+        pair.under_way, pair.reserved, pair.standby = False, None, None
+        pair.takeovers += taken_over
+        pair.figures = agent_pb2.PairFigures()
+        self._table.put(pair)
+        pair.changed.notify()
+
+    def remove(self, pair: Pair) -> None:
+        """Delete the record of a VM that is protected no longer."""
+        self._pairs.pop(pair.vm.number, None)
+        self._store.write("DELETE FROM pairs WHERE vm_number = ?", (pair.vm.number,))
+
+    def set_phase(
+        self, pair: Pair, phase: agent_pb2.PairPhase.ValueType, now_s: float, reason: str = ""
+    ) -> None:
+        if (phase, reason) != (pair.phase, pair.reason):
+            _note_change(pair, phase, now_s)
+            pair.phase, pair.reason, pair.since_s = phase, reason, now_s
+            pair.changed.notify()
+
+    def on(self, host: Host) -> list[Pair]:
+        """Return the pairs under way of which ``host`` is a part."""
+        return [each for each in self._pairs.values() if host in (each.primary, each.standby)]
+
+    def _activate(self, pair: Pair, standby: Host) -> None:
+        pair.vm.pair, pair.reserved = pair, pair.vm.spec
+        self._inventory.expect(pair.vm, standby)
+
+
+def _note_change(pair: Pair, phase: agent_pb2.PairPhase.ValueType, now_s: float) -> None:
+    """Note whether a VM is protected. While it is not decided which host has it, it is."""
+    before = pair.changes[-1].phase if pair.changes else None
+    takeover, pair.takeover = pair.takeover, None
+    if phase == agent_pb2.PAIR_PHASE_CHANGING:
+        return
+    if takeover is not None:
+        until_s = now_s - takeover.ago_s
+        pair.changes.append(Change(agent_pb2.PAIR_PHASE_CHANGING, until_s - takeover.lasted_s))
+        pair.changes.append(Change(agent_pb2.PAIR_PHASE_UNSPECIFIED, until_s))
+    elif phase == agent_pb2.PAIR_PHASE_PROTECTED != before:
+        pair.changes.append(Change(phase, now_s))
+    elif phase != agent_pb2.PAIR_PHASE_PROTECTED and before != agent_pb2.PAIR_PHASE_UNSPECIFIED:
+        pair.changes.append(Change(agent_pb2.PAIR_PHASE_UNSPECIFIED, now_s))

@@ -1,0 +1,293 @@
+"""The inventory, tasks and events as messages to operators."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from operator import attrgetter
+from typing import Any, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from cluster.roles.vrm.inventory.disk_use import NO_DISK_USE
+from cluster.roles.vrm.inventory.failover_log import Failover
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.migration_log import Migration
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.tasks.events import Event, Severity
+from cluster.roles.vrm.tasks.tasks import Task, Tasks, TaskStatus
+from cluster.rpc.clusters import cluster_to_message
+from cluster.rpc.enumerations import HOST_STATES, VM_STATES
+from cluster.rpc.v1 import common_pb2, registry_pb2, storage_pb2, vrm_pb2
+from fusion.errors import InvalidInput
+from fusion.hosts.states import HostState
+from fusion.spec import ArraySpec, ClusterSpec
+from fusion.storage.conditions import NEARLY_FULL
+from fusion.vms.states import ON_HOST, VmState
+
+_STATUS = {status: vrm_pb2.TaskStatus.Value(f"TASK_STATUS_{status.name}") for status in TaskStatus}
+_SEVERITY = {severity: vrm_pb2.Severity.Value(f"SEVERITY_{severity.name}") for severity in Severity}
+
+
+def states_answer(
+    inventory: Inventory, now_s: float, generation: int, known_names: int
+) -> vrm_pb2.States:
+    """Return the states of all hosts and VMs; names are left out if the client knows them."""
+    hosts, vms, records = inventory.host_figures, inventory.vm_figures, [*inventory.vms.values()]
+    numbers = np.fromiter(inventory.vms, np.int64, len(records))
+    states = vms.state[numbers]
+    usage, used_mhz = inventory.usage.hosts, inventory.usage.vms.cpu_used_mhz
+    names = (generation << 32) + inventory.named  # a later VRM counts anew
+    answer = vrm_pb2.States(
+        now_s=now_s,
+        host_state=[HOST_STATES[host.state] for host in inventory.hosts],
+        cpu_capacity_mhz=hosts.cpu_mhz.tolist(),
+        cpu_used_mhz=usage.cpu_used_mhz.tolist(),
+        cpu_demand_mhz=usage.cpu_demand_mhz.tolist(),
+        vms=hosts.vms.tolist(),
+        vm_state=states.tolist(),
+        host_row=vms.host_row[numbers].tolist(),
+        names=names,
+        generation=generation,
+        vm_cpu_used_mhz=used_mhz[numbers].tolist(),
+        last_report_s=hosts.last_report_s.tolist(),
+        standby_host=[host.row for host in inventory.hosts if host.standby],
+        storage_less_host=[host.row for host in inventory.hosts if host.missed],
+        # Few VMs have a pair or are stopped; a property of each takes longer than all the rest.
+        protected_vm=[
+            row for row, vm in enumerate(records) if vm.pair is not None and vm.protected
+        ],
+        abandoned_vm=[row for row in _rows(states, VmState.STOPPED) if records[row].abandoned],
+    )
+    if known_names != names:
+        answer.host.extend(host.name for host in inventory.hosts)
+        answer.vm.extend(vm.name for vm in records)
+        answer.vm_number.extend(inventory.vms)
+        answer.vm_cpu_mhz.extend(vm.spec.cpu_mhz for vm in records)
+    return answer
+
+
+def _rows(states: NDArray[Any], state: VmState) -> list[int]:
+    found: list[int] = np.flatnonzero(states == VM_STATES[state]).tolist()
+    return found
+
+
+def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
+    figures, usage, row = inventory.host_figures, inventory.usage.hosts, host.row
+    return vrm_pb2.Host(
+        spec=host.message,
+        state=HOST_STATES[host.state],
+        incarnation=host.incarnation,
+        address=host.address,
+        metrics_url=host.metrics_url,
+        pid=host.pid,
+        cpu_capacity_mhz=figures.cpu_mhz[row],
+        cpu_demand_mhz=usage.cpu_demand_mhz[row],
+        cpu_used_mhz=usage.cpu_used_mhz[row],
+        memory_bytes=int(figures.memory_bytes[row]),
+        memory_used_bytes=int(usage.memory_used_bytes[row]),
+        vms=int(figures.vms[row]),
+        last_report_s=figures.last_report_s[row],
+        storage_less=bool(host.missed),
+        standby=host.standby,
+    )
+
+
+class ShownVm(NamedTuple):
+    """All that the message of a VM is made of, except for its use of processors and disks.
+
+    So VMs with equal ones have equal messages, see ``VmLists``.
+    """
+
+    number: int
+    configured: vrm_pb2.Vm
+    state: VmState
+    host: Host | None
+    epoch: int
+    failing_over: bool
+    at_restart: vrm_pb2.ReconfigureVmOrder | None
+    held: registry_pb2.HoldCause.ValueType
+    guest_fault: common_pb2.GuestFault.ValueType
+    last_host: str
+
+
+#: Returns the fields of ``ShownVm``, as a plain tuple because lists are compared often.
+shown_vm: Callable[[Vm], tuple[Any, ...]] = attrgetter(*ShownVm._fields)
+
+
+def add_vms(answer: vrm_pb2.Status | vrm_pb2.ListVmsAnswer, vms: Iterable[tuple[Any, ...]]) -> None:
+    """Add ``vms``, as ``shown_vm`` returns them, in place: status requests are frequent."""
+    for vm in map(ShownVm._make, vms):
+        message = answer.vms.add()
+        message.CopyFrom(vm.configured)
+        message.state = VM_STATES[vm.state]
+        if vm.host is not None:
+            message.host = vm.host.name
+        else:
+            message.last_host = vm.last_host
+        message.epoch = vm.epoch
+        message.failing_over = vm.failing_over
+        if vm.at_restart is not None:
+            message.at_restart.CopyFrom(vm.at_restart)
+        if vm.state is VmState.PAUSED:
+            message.held = vm.held
+        if vm.state in ON_HOST:
+            message.guest_fault = vm.guest_fault
+
+
+def add_use(messages: Iterable[vrm_pb2.Vm], use: Mapping[str, Sequence[float]]) -> None:
+    """Add the columns of ``vm_use`` to the messages of the same VMs."""
+    for field, column in use.items():
+        for message, value in zip(messages, column, strict=True):
+            setattr(message, field, value)
+
+
+def vm_use(inventory: Inventory, vms: Sequence[Vm]) -> dict[str, list[float]]:
+    """Return the present use of processors and disks by ``vms``, as columns of ``VmUse``."""
+    usage, numbers = inventory.usage.vms, [vm.number for vm in vms]
+    disks = [inventory.disk_use.of(vm.number) if vm.state in ON_HOST else NO_DISK_USE for vm in vms]
+    return {
+        "cpu_demand_mhz": usage.cpu_demand_mhz[numbers].tolist(),
+        "cpu_used_mhz": usage.cpu_used_mhz[numbers].tolist(),
+        "cpu_ready_s": usage.cpu_ready_s[numbers].tolist(),
+        "disk_wanted_iops": [disk.wanted_iops for disk in disks],
+        "disk_served_iops": [disk.served_iops for disk in disks],
+    }
+
+
+def cluster_answer(inventory: Inventory, cluster: ClusterSpec) -> vrm_pb2.Cluster:
+    figures, usage = inventory.host_figures, inventory.usage.hosts
+    rows = [host.row for host in inventory.hosts_of(cluster.name)]
+    vms = [vm for vm in inventory.vms.values() if vm.spec.cluster == cluster.name]
+
+    def total(column: NDArray[np.float64] | NDArray[np.int64]) -> float:
+        return float(column[rows].sum())
+
+    answer = cluster_to_message(cluster)
+    answer.hosts = len(rows)
+    answer.hosts_normal = int((figures.state[rows] == HOST_STATES[HostState.NORMAL]).sum())
+    answer.hosts_standby = sum(host.standby for host in inventory.hosts_of(cluster.name))
+    answer.vms = len(vms)
+    answer.vms_running = sum(vm.state is VmState.RUNNING for vm in vms)
+    answer.vms_unknown = sum(vm.state is VmState.UNKNOWN for vm in vms)
+    answer.cpu_capacity_mhz = total(figures.cpu_mhz)
+    answer.cpu_used_mhz = total(usage.cpu_used_mhz)
+    answer.memory_bytes = int(figures.memory_bytes[rows].sum())
+    answer.memory_used_bytes = int(usage.memory_used_bytes[rows].sum())
+    return answer
+
+
+def task_once(
+    tasks: Tasks, request_id: str, kind: str, name: str | None, start: Callable[[], Task]
+) -> vrm_pb2.Task:
+    """Return the task of an earlier request with this id, or else a new one from ``start``.
+
+    Raises ``InvalidInput`` if the earlier request had another ``kind`` or, unless it is ``None``,
+    was not about ``name``: the task would not show the result of this one.
+    """
+    task = tasks.of_request(request_id)
+    if task is not None and (
+        task.kind != kind or name not in (None, task.entity, task.entity_name)
+    ):
+        raise InvalidInput(
+            f"request_id: {request_id!r} belongs to task {task.id} ({task.kind} of "
+            f"{task.entity_name}); use a new id for each request"
+        )
+    return task_answer(task or start())
+
+
+def task_answer(task: Task) -> vrm_pb2.Task:
+    return vrm_pb2.Task(
+        id=task.id,
+        kind=task.kind,
+        entity=task.entity,
+        progress_percent=task.progress_percent,
+        status=_STATUS[task.status],
+        reason=task.reason,
+        started_s=task.started_s,
+        ended_s=task.ended_s,
+        cancellable=task.cancellable,
+        entity_name=task.entity_name,
+        migration=task.migration,
+    )
+
+
+def failover_answer(failover: Failover) -> vrm_pb2.Failover:
+    return vrm_pb2.Failover(
+        number=failover.number,
+        vm=failover.vm.id,
+        vm_name=failover.vm.name,
+        from_host=failover.from_host.name,
+        to_host=name_of(failover.to_host),
+        cause=failover.cause,
+        last_seen_s=failover.last_seen_s,
+        detected_s=failover.detected_s,
+        fenced_s=failover.fenced_s,
+        queued_s=failover.queued_s,
+        placed_s=failover.placed_s,
+        started_s=failover.started_s,
+        running_s=failover.running_s,
+        attempts=failover.attempts,
+        outcome=failover.outcome,
+        ended_s=failover.task.ended_s,
+    )
+
+
+def migration_answer(migration: Migration) -> vrm_pb2.MigrationRecord:
+    return vrm_pb2.MigrationRecord(
+        number=migration.number,
+        vm=migration.vm.id,
+        vm_name=migration.vm.name,
+        source=migration.source.name,
+        destination=name_of(migration.destination),
+        task=migration.task.id,
+        queued_s=migration.queued_s,
+        started_s=migration.started_s,
+        ended_s=migration.ended_s,
+        outcome=migration.outcome,
+        settings=migration.settings,
+        forecast=migration.forecast,
+        progress=migration.progress,
+        evacuates=migration.evacuates,
+        source_incarnation=migration.source_incarnation,
+        destination_incarnation=migration.destination_incarnation,
+    )
+
+
+def datastore_answers(
+    array: ArraySpec, reply: storage_pb2.ListDatastoresReply | None, closed: Mapping[str, str]
+) -> list[vrm_pb2.Datastore]:
+    """Return the datastores of ``array``; without a reply, nothing about their use."""
+    uses = {} if reply is None else {each.name: each for each in reply.datastores}
+    answers = []
+    for each in array.datastores:
+        answer = vrm_pb2.Datastore(
+            name=each.name,
+            array=array.name,
+            reachable=reply is not None,
+            capacity_bytes=each.capacity_bytes,
+            nearly_full=NEARLY_FULL,
+            devices=each.devices,
+            expansions=len(each.expansions),
+            closed=closed.get(each.name, ""),
+        )
+        if (use := uses.get(each.name)) is not None:
+            answer.capacity_bytes, answer.volumes = use.capacity_bytes, use.volumes
+            answer.allocated_bytes, answer.swap_bytes = use.allocated_bytes, use.swap_bytes
+            answer.provisioned_bytes = use.provisioned_bytes
+        answers.append(answer)
+    return answers
+
+
+def event_answer(event: Event) -> vrm_pb2.Event:
+    return vrm_pb2.Event(
+        number=event.number,
+        time_s=event.time_s,
+        severity=_SEVERITY[event.severity],
+        kind=event.kind,
+        message=event.message,
+        cluster=event.cluster,
+        host=event.host,
+        vm=event.vm,
+        task=event.task,
+    )

@@ -1,0 +1,326 @@
+"""Planner of migrations: checks, destinations and forecasts, from the present inventory."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import asdict
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.history import UNDER_WAY, WAITING
+from cluster.roles.vrm.inventory.migration_log import Migration
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.placement.placer import Placer
+from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves
+from cluster.rpc import convert
+from cluster.rpc.v1 import common_pb2, registry_pb2, vrm_pb2
+from fusion.errors import Refused
+from fusion.hosts.states import HostState
+from fusion.migration.forecast import forecast, once_bytes
+from fusion.migration.link_share import mean_share
+from fusion.migration.settings import MigrationSettings
+from fusion.policy import migration_checks
+from fusion.policy.destinations import choose, suitable, why_nowhere
+from fusion.policy.evacuation import evacuation
+from fusion.policy.migration_checks import Check, check_vm, refusal
+from fusion.policy.migration_facts import HostFacts, VmFacts, under_rules
+from fusion.policy.rules import Tenancy, sentence
+from fusion.spec import ClusterSpec
+from fusion.vms.states import VmState
+
+_FROZEN = {
+    registry_pb2.HOLD_CAUSE_LEASE: "its lease has ended",
+    registry_pb2.HOLD_CAUSE_SPACE: "its datastore is full",
+}
+
+
+class MigrationPlanner:
+    """Applies the policies of ``fusion`` to the present state of VMs and hosts."""
+
+    def __init__(self, core: Core, *, placer: Placer) -> None:
+        self._inventory = core.inventory
+        self._placer = placer
+        self.rules = placer.rules
+        self._migrations = core.migrations
+        self._with: dict[Vm, Moves] = {}
+
+    def announce(self, vm: Vm, moving: Moves) -> None:
+        """Have rules count VMs that are ``moving`` at the same time at their destinations, in all
+        decisions on ``vm`` until this is called without any.
+        """
+        if moving:
+            self._with[vm] = moving
+        else:
+            self._with.pop(vm, None)
+
+    def checks(
+        self,
+        vm: Vm,
+        destination: Host | None,
+        moving: Moves = NO_MOVES,
+        once_on: Collection[Host] = (),
+    ) -> tuple[Check, ...]:
+        """Return all checks for a migration of ``vm``, to ``destination`` or to any host.
+
+        Rules count VMs that are ``moving`` at the same time at their destinations. Hosts on standby
+        that are ``once_on`` count as in use.
+        """
+        if vm.host is None:
+            return self.checks_of_vm(vm)
+        if destination is None:
+            nowhere = Check("destination", passed=False, reason=self.why_nowhere(vm, moving))
+            return (*self.checks_of_vm(vm), nowhere)
+        (there,) = self._facts_for(vm, [destination], moving, once_on)
+        cluster = self._inventory.cluster(vm.spec.cluster)
+        return migration_checks.check(
+            self._facts(vm), vm.host.spec, there, cluster, cluster.migration
+        )
+
+    def checks_of_vm(self, vm: Vm) -> tuple[Check, ...]:
+        """Return the checks that do not depend on a destination."""
+        return check_vm(self._facts(vm), self._inventory.cluster(vm.spec.cluster).migration)
+
+    def check(self, vm: Vm, destination: Host, moving: Moves = NO_MOVES) -> None:
+        """Raise ``Refused`` with every failed check of a migration to ``destination``."""
+        why = refusal(self.checks(vm, destination, moving))
+        if why:
+            raise Refused(why)
+
+    def suitable_once_on(self, vm: Vm, hosts: Sequence[Host], moving: Moves) -> list[Host]:
+        """Return those of ``hosts``, which are off, to which ``vm`` could migrate otherwise."""
+        if vm.host is None or refusal(self.checks_of_vm(vm)):
+            return []
+        there, cluster = self._facts_for(vm, hosts, moving, hosts), vm.spec.cluster
+        fits = suitable(self._facts(vm), vm.host.spec, there, self._inventory.cluster(cluster))
+        return [host for host, each in zip(hosts, fits.tolist(), strict=True) if each]
+
+    def broken_by(self, vm: Vm, host: Host) -> str:
+        """Return the "must" rule that ``vm`` would break on ``host``, as a clause; empty without
+        any.
+        """
+        rules = self.rules.rules_of(vm.spec)
+        tenancy = self._tenancy([vm], [host]) if rules else None
+        broken = tenancy.broken(rules, 0) if tenancy is not None else []
+        return next((sentence(rule) for rule in broken if rule.strength.strict), "")
+
+    def destination(
+        self,
+        vm: Vm,
+        named: Host | None,
+        avoided: Collection[str] = (),
+        moving: Moves = NO_MOVES,
+    ) -> Host | None:
+        """Return the ``named`` destination for ``vm`` or else the best one, ``None`` if only
+        ``avoided`` hosts are suitable.
+
+        Raises ``Refused`` if the VM cannot move there, or to any host.
+        """
+        if named is not None:
+            self.check(vm, named, moving)
+            return named
+        chosen = self.best(vm, avoided, moving)
+        if chosen is None and not (avoided and self.best(vm, moving=moving)):
+            raise Refused(self.why_nowhere(vm, moving))
+        return chosen
+
+    def best(self, vm: Vm, avoided: Collection[str] = (), moving: Moves = NO_MOVES) -> Host | None:
+        """Return the best destination for ``vm``, ``None`` if only ``avoided`` hosts are suitable.
+
+        Hosts with room for VMs that are ``moving`` and have to share a host with it are preferred.
+        Raises ``Refused`` if the VM itself cannot be moved.
+        """
+        why = refusal(self.checks_of_vm(vm))
+        if why:
+            raise Refused(why)
+        assert vm.host is not None
+        cluster = self._inventory.cluster(vm.spec.cluster)
+        moving = moving or self._with.get(vm, NO_MOVES)
+        hosts = self._hosts(cluster, avoided)
+        chosen = choose(
+            self._facts(vm),
+            vm.host.spec,
+            self._all_facts(hosts, [vm]),
+            cluster,
+            self._placer.policy_of(cluster),
+            tenancy=self._tenancy([vm], hosts, moving),
+            others=[self._facts(each) for each in (*moving, *self.rules.awaited())],
+        )
+        return None if chosen.host is None else self._inventory.host(chosen.host)
+
+    def why_nowhere(self, vm: Vm, moving: Moves = NO_MOVES) -> str:
+        """Return why ``vm`` has no destination."""
+        assert vm.host is not None
+        hosts = self._inventory.hosts_of(vm.spec.cluster)
+        there = self._facts_for(vm, hosts, moving, [host for host in hosts if host.standby])
+        cluster = self._inventory.cluster(vm.spec.cluster)
+        return why_nowhere(self._facts(vm), vm.host.spec, there, cluster)
+
+    def _facts_for(
+        self, vm: Vm, hosts: Sequence[Host], moving: Moves, once_on: Collection[Host]
+    ) -> Sequence[HostFacts]:
+        """Return ``hosts`` with the rules that ``vm`` would break on each of them."""
+        tenancy = self._tenancy([vm], hosts, moving or self._with.get(vm, NO_MOVES))
+        return under_rules(self._facts(vm), self._all_facts(hosts, [vm], once_on), tenancy)
+
+    def evacuation_once_on(
+        self, host: Host, vms: Sequence[Vm], others: Collection[Host]
+    ) -> tuple[list[tuple[Vm, Host]], dict[str, str]]:
+        """Return the same as ``evacuation``, to ``others`` alone, which are on standby."""
+        cluster = self._inventory.hosts_of(host.spec.cluster)
+        avoided = {each.name for each in cluster} - {each.name for each in others}
+        return self._evacuation(host, vms, avoided, others)
+
+    def evacuation(
+        self, host: Host, vms: Sequence[Vm], avoided: Collection[str] = ()
+    ) -> tuple[list[tuple[Vm, Host]], dict[str, str]]:
+        """Return a destination for each of ``vms`` on ``host``, and the reasons of those without
+        one, by name.
+
+        Hosts in ``avoided`` are used only if more VMs can leave that way.
+        """
+        moves, stay = self._evacuation(host, vms, avoided)
+        if stay and avoided:
+            anywhere, stuck = self._evacuation(host, vms)
+            if len(stuck) < len(stay):
+                return anywhere, stuck
+            stay |= stuck  # the reasons that remain with all hosts
+        return moves, stay
+
+    def _evacuation(
+        self,
+        host: Host,
+        vms: Sequence[Vm],
+        avoided: Collection[str] = (),
+        once_on: Collection[Host] = (),
+    ) -> tuple[list[tuple[Vm, Host]], dict[str, str]]:
+        cluster = self._inventory.cluster(host.spec.cluster)
+        hosts = self._hosts(cluster, avoided)
+        plan = evacuation(
+            [self._facts(vm) for vm in vms],
+            host.spec,
+            self._all_facts(hosts, vms, once_on),
+            cluster,
+            policy=self._placer.policy_of(cluster),
+            settings=cluster.migration,
+            tenancy=self._tenancy(vms, hosts),
+            others=[self._facts(each) for each in self.rules.awaited()],
+        )
+        moves = [
+            (self._inventory.vms[move.vm.number], self._inventory.host(move.destination))
+            for move in plan.moves
+        ]
+        return moves, {stuck.vm.spec.name: stuck.reason for stuck in plan.stuck}
+
+    def forecast(
+        self, vm: Vm, source: Host, destination: Host, settings: common_pb2.MigrationSettings
+    ) -> vrm_pb2.MigrationForecast:
+        """Return the forecast, for the present load of the guest.
+
+        The network is shared with all open migrations.
+        """
+        expected = forecast(
+            vm.spec.memory,
+            vm.spec.memory_bytes,
+            self._settings(vm, settings),
+            self._bandwidth_bps(vm, source, destination, settings),
+            self.write_pace(vm),
+        )
+        return vrm_pb2.MigrationForecast(**asdict(expected))
+
+    def _bandwidth_bps(
+        self, vm: Vm, source: Host, destination: Host, settings: common_pb2.MigrationSettings
+    ) -> float:
+        """Return the average bandwidth that ``vm`` gets until all of it is sent."""
+        size_bytes = self._once_bytes(vm, settings)
+        others = [each for each in self._migrations.open() if each.vm is not vm]
+        leaving = [each for each in others if each.source is source]
+        arriving = [each for each in others if each.destination is destination]
+        most = self._inventory.cluster(vm.spec.cluster).migration.per_host
+        return min(
+            host.spec.migration_bps * self._share(size_bytes, there, most)
+            for host, there in ((source, leaving), (destination, arriving))
+        )
+
+    def _share(self, size_bytes: float, others: Sequence[Migration], most: int) -> float:
+        """Return the share of a link that is left beside ``others``.
+
+        Those that wait are assumed to start as soon as they have a slot.
+        """
+        active = [each for each in others if each.outcome == UNDER_WAY]
+        left_bytes = [each.forecast.wire_bytes - each.progress.wire_bytes for each in active]
+        waiting_bytes = (
+            self._once_bytes(each.vm, each.settings) for each in others if each.outcome == WAITING
+        )
+        return mean_share(size_bytes, (max(each, 0) for each in left_bytes), waiting_bytes, most)
+
+    def _once_bytes(self, vm: Vm, settings: common_pb2.MigrationSettings) -> float:
+        """Return the bytes on the network of all pages of ``vm``."""
+        return once_bytes(
+            vm.spec.memory, vm.spec.memory_bytes, self._settings(vm, settings).compression
+        )
+
+    def _settings(self, vm: Vm, chosen: common_pb2.MigrationSettings) -> MigrationSettings:
+        cluster = self._inventory.cluster(vm.spec.cluster)
+        return convert.migration_from_message(chosen, cluster.migration)
+
+    def write_pace(self, vm: Vm) -> float:
+        """Return the share of its full write rates that the guest reaches; see ``GuestMemory``."""
+        usage = self._inventory.usage.vms
+        demand_mhz = float(usage.cpu_demand_mhz[vm.number])
+        if demand_mhz <= 0:
+            return vm.spec.memory.pace(0.0)
+        got = min(float(usage.cpu_used_mhz[vm.number]) / demand_mhz, 1.0)
+        return vm.spec.memory.pace(min(demand_mhz / vm.spec.cpu_mhz, 1.0)) * got
+
+    def _hosts(self, cluster: ClusterSpec, avoided: Collection[str]) -> list[Host]:
+        hosts = self._inventory.hosts_of(cluster.name)
+        return [host for host in hosts if host.name not in avoided]
+
+    def _tenancy(
+        self, without: Collection[Vm], hosts: Sequence[Host], moving: Moves = NO_MOVES
+    ) -> Tenancy | None:
+        """Return the VMs of all rules on ``hosts``, ``without`` some of them."""
+        tenancy = self.rules.tenancy(without=without, moving=moving)
+        return tenancy and tenancy.of_hosts([host.row for host in hosts])
+
+    def _all_facts(
+        self, hosts: Sequence[Host], vms: Collection[Vm], once_on: Collection[Host] = ()
+    ) -> list[HostFacts]:
+        """Return ``hosts`` as they are without the standbys of ``vms``, which leave before these
+        migrate.
+        """
+        figures, woken = self._inventory.host_figures, set(once_on)  # for look-ups alone
+        standbys = [
+            (vm.pair.standby.row, vm.pair.reserved)
+            for vm in vms
+            if vm.pair is not None and vm.pair.standby is not None and vm.pair.reserved is not None
+        ]
+        for row, spec in standbys:
+            figures.expect(row, spec, times=-1)
+        try:
+            return [self._host_facts(host, once_on=host in woken) for host in hosts]
+        finally:
+            for row, spec in standbys:
+                figures.expect(row, spec)
+
+    def _host_facts(self, host: Host, *, once_on: bool) -> HostFacts:
+        figures, row = self._inventory.host_figures, host.row
+        return HostFacts(
+            spec=host.spec,
+            state=HostState.NORMAL if once_on else host.state,
+            withdrawn=host.withdrawn and not once_on,
+            standby=host.standby,
+            missed=host.missed,
+            spare=self._placer.is_spare(host),
+            memory_committed_bytes=int(figures.memory_committed_bytes[row]),
+            cpu_committed_mhz=float(figures.cpu_committed_mhz[row]),
+            cpu_expected_mhz=float(figures.cpu_expected_mhz[row]),
+            cpu_reserved_mhz=float(figures.cpu_reserved_mhz[row]),
+            cpu_demand_mhz=float(self._inventory.usage.hosts.cpu_demand_mhz[row]),
+            functions_used=int(figures.functions_used[row]),
+            memory_reserved_bytes=int(figures.memory_reserved_bytes[row]),
+            vcpus=int(figures.vcpus[row]),
+        )
+
+    def _facts(self, vm: Vm) -> VmFacts:
+        held = _FROZEN.get(vm.held, "") if vm.state is VmState.PAUSED else ""
+        return VmFacts(vm.number, vm.spec, vm.state, held, self.rules.rules_of(vm.spec))

@@ -1,0 +1,403 @@
+"""Live migration as the VRM controls it, from the request to the source until the outcome.
+
+Messages, in their order (``docs/migration.md`` has the failures at each):
+
+    VRM          -> source       Agent.MigrateVm: settings, and two epochs reserved for it
+    source       -> destination  Migration.Receive, one call: Begin, Pages, RoundEnd, Final
+    destination  -> home array   StorageArray.HandOver: the VM's epoch becomes ``epoch_there``
+    destination  -> source       Resumed, the end of that call
+    source       -> VRM          Agent.WatchMigration: progress, ended by MOVED or STAYED
+
+Decisions:
+
+- The VRM decides on the start, the destination and the epochs.
+- The source decides on rounds and on the pause, and can give up until it has sent ``Final``.
+- The home array decides on the owner. If the destination fails after ``Final``, the source calls
+  ``HandOver`` for itself, with ``epoch_back``. The array accepts the first of both calls only.
+- The VRM never decides on the owner. It reads the outcome from the source or, if that is lost or
+  silent, from the epoch at the array.
+"""
+
+from __future__ import annotations
+
+from contextlib import aclosing
+from dataclasses import KW_ONLY, dataclass, replace
+from enum import Enum, auto
+
+from cluster.roles.vrm.agents.agents import Agents
+from cluster.roles.vrm.agents.client import PATIENCE, AgentError, AgentUnavailable
+from cluster.roles.vrm.agents.owners import Owners
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause, Loss
+from cluster.roles.vrm.inventory.history import UNDER_WAY
+from cluster.roles.vrm.inventory.migration_log import Migration
+from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
+from cluster.roles.vrm.migration.planner import MigrationPlanner
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.tasks import CANCELLING
+from cluster.rpc.pauses import paused_s
+from cluster.rpc.v1 import agent_pb2
+from fusion.errors import FusionError, NotFound, Refused
+from fusion.units import format_size
+from fusion.vms.states import VmAction, VmState
+
+#: Highest share of progress of a migration that is under way.
+MOST = 0.99
+
+#: Migrations that start within that time were requested together.
+TOGETHER_S = 1.0
+
+
+class _End(Enum):
+    """Owner of the VM in the end."""
+
+    MOVED = auto()  # the destination
+    STAYED = auto()  # the source
+    LOST = auto()  # the source was lost, and the destination does not have the VM
+
+
+@dataclass(frozen=True, slots=True)
+class _Outcome:
+    """``epoch`` is that of the VM from now on, unless it was lost."""
+
+    end: _End
+    epoch: int
+    reason: str = ""
+
+
+@dataclass(eq=False)
+class MigrationProcedure:
+    """Carries out migrations that have left the queue.
+
+    Until the outcome is certain, the VM counts as the source's at its old epoch, its resources stay
+    reserved on the destination, and the VM's state in reports is ignored.
+    """
+
+    core: Core
+    agents: Agents
+    _: KW_ONLY
+    planner: MigrationPlanner
+    availability: HighAvailability
+
+    def __post_init__(self) -> None:
+        self._owners = Owners(self.core, self.agents.arrays, self.agents.client)
+        self._losses: dict[Migration, Loss] = {}  # of their sources
+
+    # Start, cancellation and losses
+
+    def start(self, migration: Migration, destination: Host) -> None:
+        """Start a migration that passed every check; durable before any request is sent."""
+        vm, source = migration.vm, migration.source
+        forecast = self.planner.forecast(vm, source, destination, migration.settings)
+        with self.core.store.transaction():
+            operation = self.core.operations.begin(vm, VmAction.MIGRATE, migration.task)
+            epochs = self.core.inventory.reserve_epochs(vm)
+            self.core.migrations.start(migration, destination, epochs, forecast)
+            self._emit(
+                migration,
+                Severity.INFO,
+                "vm.migrate.began",
+                f"VM {vm.title} is migrated from {source.name} to {destination.name}; "
+                f"{forecast.duration_s:.1f} s are expected, {forecast.downtime_s:.2f} s of them "
+                "paused",
+            )
+            self._update_forecasts(migration)
+        self.core.inventory.expect(vm, destination)
+        self.core.spawn(self._carry_out(migration, operation))
+
+    def _update_forecasts(self, latest: Migration) -> None:
+        """Repeat the forecasts of migrations that have just started and share a network with the
+        ``latest``.
+
+        Requests that an operator gives together arrive one by one, so the first forecasts were made
+        without the later ones.
+        """
+        for each in self.core.migrations.under_way():
+            shared = each.source is latest.source or each.destination is latest.destination
+            recent = latest.started_s - each.started_s <= TOGETHER_S
+            if shared and recent and each.started_s < latest.queued_s:
+                forecast = self.planner.forecast(each.vm, each.source, each.target, each.settings)
+                self.core.migrations.update_forecast(each, forecast)
+
+    def resume(self, migration: Migration) -> None:
+        """Find the outcome of a migration that was under way before a restart of the VRM."""
+        migration.task.cancellable = True
+        operation = self.core.operations.resume(migration.vm, VmAction.MIGRATE, migration.task)
+        self.core.inventory.expect(migration.vm, migration.target)
+        self.core.spawn(self._find_out(migration, operation))
+
+    async def cancel(self, migration: Migration) -> None:
+        """Request the source to end a migration that is under way; its task gets the outcome.
+
+        Raises ``Refused`` if it is too late, and ``AgentUnavailable``.
+        """
+        self.core.tasks.check_cancellable(migration.task)
+        self.core.tasks.set_mode(migration.task, CANCELLING)
+        while migration.outcome == UNDER_WAY:
+            try:
+                await self.agents.client.cancel_migration(migration.source, migration)
+                return
+            except NotFound:  # the request to start has yet to arrive, or the migration has ended
+                await self._pause()
+            except Refused:
+                self.core.tasks.set_mode(migration.task, "")
+                raise
+
+    def source_lost(self, vm: Vm, cause: Cause, last_seen_s: float) -> None:
+        """Have the array decide on the owner of ``vm``, because its source was lost."""
+        migration = self.core.migrations.active(vm)
+        assert migration is not None
+        self._losses.setdefault(migration, Loss(cause, last_seen_s))
+
+    def handle_host_restart(self, host: Host) -> None:
+        """Record the loss of ``host`` as a source: a new incarnation holds no VMs of the last."""
+        last_seen_s = self.core.inventory.last_report_s(host)
+        for migration in self.core.migrations.under_way():
+            if migration.source is host:
+                self.source_lost(migration.vm, Cause.HALTED, last_seen_s)
+
+    # The procedure
+
+    async def _carry_out(self, migration: Migration, operation: VmOperation) -> None:
+        if operation.previous is not None:
+            await operation.previous.wait()
+        try:
+            await self.agents.client.migrate(migration.source, migration)
+        except AgentUnavailable:
+            pass  # it may have started: the next session of the source shows that, or the array
+        except FusionError as refusal:
+            if not self._is_source_lost(migration):
+                await self._end_stayed(migration, operation, migration.epoch, str(refusal))
+                return
+        await self._find_out(migration, operation)
+
+    async def _find_out(self, migration: Migration, operation: VmOperation) -> None:
+        """Wait for the outcome of a migration that its source may have started, and apply it."""
+        outcome = await self._outcome(migration)
+        match outcome.end:
+            case _End.MOVED:
+                await self._end_moved(migration, operation)
+            case _End.STAYED:
+                await self._end_stayed(migration, operation, outcome.epoch, outcome.reason)
+            case _End.LOST:
+                self._fail_over(migration, operation, outcome)
+
+    async def _outcome(self, migration: Migration) -> _Outcome:
+        """Return the outcome as soon as the source or the array has reported it."""
+        source = migration.source
+        forgotten = False  # by the source, though the destination may have yet to decide
+        failures = 0  # of attempts to follow the source, in a row
+        while not self._is_source_lost(migration):
+            if source.reachable:
+                if migration.task.mode == CANCELLING:  # the request may not have arrived
+                    await self._cancel_at(source, migration)
+                try:
+                    outcome = await self._follow(migration)
+                except NotFound:  # it never started, or its host has just lost its power
+                    if await self._end_at_destination(migration):
+                        break
+                    forgotten = True
+                except AgentUnavailable as error:
+                    failures += 1
+                    broken = isinstance(error, AgentError) and failures >= PATIENCE
+                    if broken and await self._give_up(migration):
+                        kept = self._outcome_at(migration, await self._owners.epoch(migration.vm))
+                        return replace(kept, reason=f"{error}, and the migration was given up")
+                else:
+                    failures = 0
+                    if outcome is not None:
+                        return outcome
+            # It may finish without reporting to the VRM.
+            if forgotten or failures > 1 or not source.reachable:
+                epoch = await self._owners.try_epoch(migration.vm)
+                if epoch in (migration.epoch_there, migration.epoch_back):
+                    return self._outcome_at(migration, epoch)
+            await self._pause()
+        return self._outcome_at(migration, await self._owners.epoch(migration.vm))
+
+    async def _follow(self, migration: Migration) -> _Outcome | None:
+        """Apply the progress that the source reports; return the outcome, ``None`` if it stops
+        before that.
+
+        Raises ``NotFound`` and ``AgentUnavailable``.
+        """
+        async with aclosing(
+            self.agents.client.watch_migration(migration.source, migration)
+        ) as reports:
+            async for progress in reports:
+                if self._is_source_lost(migration):
+                    return None
+                self._apply_progress(migration, progress)
+                if progress.phase == agent_pb2.MIGRATION_PHASE_MOVED:
+                    return _Outcome(_End.MOVED, migration.epoch_there)
+                if progress.phase == agent_pb2.MIGRATION_PHASE_STAYED:
+                    return _Outcome(_End.STAYED, progress.epoch, progress.reason)
+        return None
+
+    def _apply_progress(self, migration: Migration, progress: agent_pb2.MigrationProgress) -> None:
+        migration.progress = progress
+        if progress.phase >= agent_pb2.MIGRATION_PHASE_HAND_OVER:
+            self.core.tasks.lock(migration.task)
+        left_s = progress.left_s
+        if left_s < 0:
+            left_s = max(migration.forecast.duration_s - progress.elapsed_s, 0.0)
+        whole_s = progress.elapsed_s + left_s
+        share = min(progress.elapsed_s / whole_s, MOST) if whole_s > 0 else 0.0
+        self.core.tasks.progress_migration(migration.task, share, progress)
+        if migration.vm.state is VmState.UNKNOWN:  # its source was silent, or the VRM restarted
+            self.core.operations.observe(migration.vm, VmState.MIGRATING)
+
+    async def _give_up(self, migration: Migration) -> bool:
+        """Have either side end the migration; return whether the owner can no longer change.
+
+        A source that has ended it sends no further request to the array. Without its destination a
+        migration cannot succeed: a source that had sent everything takes the VM back at once.
+        """
+        if await self._cancel_at(migration.source, migration):
+            return True
+        if not await self._end_at_destination(migration):
+            return False
+        await self._pause()
+        return True
+
+    async def _end_at_destination(self, migration: Migration) -> bool:
+        """Return whether the destination can no longer request the VM from its array."""
+        destination = migration.target
+        gone = destination.has_lost(migration.destination_incarnation)
+        return gone or await self._cancel_at(destination, migration)
+
+    async def _cancel_at(self, host: Host, migration: Migration) -> bool:
+        """Return whether the migration has ended at ``host``."""
+        try:
+            await self.agents.client.cancel_migration(host, migration)
+        except NotFound:
+            return True
+        except FusionError:  # it has reached the hand-over there, or the host does not answer
+            return False
+        return True
+
+    def _is_source_lost(self, migration: Migration) -> bool:
+        """Return whether the incarnation in which the source had the VM has ended."""
+        source = migration.source
+        return (
+            migration in self._losses
+            or source.incarnation != migration.source_incarnation
+            or source.incarnation <= source.ended
+        )
+
+    def _outcome_at(self, migration: Migration, epoch: int) -> _Outcome:
+        """Return the outcome that the ``epoch`` of the VM at its array stands for."""
+        if epoch == migration.epoch_there:
+            return _Outcome(_End.MOVED, epoch)
+        source = migration.source.name
+        if self._is_source_lost(migration):
+            return _Outcome(_End.LOST, epoch, f"host {source} was lost before the hand-over")
+        if epoch == migration.epoch_back:
+            reason = f"the hand-over did not succeed, and {source} took the VM back"
+        else:
+            reason = f"host {source} did not hand it over"
+        return _Outcome(_End.STAYED, epoch, reason)
+
+    async def _pause(self) -> None:
+        await self.core.clock.sleep(self.core.interval_s)
+
+    # The outcome
+
+    async def _end_moved(self, migration: Migration, operation: VmOperation) -> None:
+        """Give the VM to the destination, with all consequences in one transaction."""
+        vm, source, destination = migration.vm, migration.source, migration.target
+        self._losses.pop(migration, None)
+        with self.core.store.transaction():
+            self.core.inventory.drop_expected(vm, destination)
+            self.core.inventory.hand_over(vm, destination, migration.epoch_there)
+            self.core.migrations.end_moved(migration)
+            if migration.evacuates:
+                self.core.evacuated.add(vm, source)
+            else:
+                self.core.evacuated.drop(vm)
+            self.agents.copies.mark(source, vm)
+            self._emit(migration, Severity.INFO, "vm.migrate", _summary(migration))
+            if destination.has_lost(migration.destination_incarnation):
+                self.core.operations.end(operation)
+                last_seen_s = self.core.inventory.last_report_s(destination)
+                self.availability.fail_over(destination, Cause.DEAD, last_seen_s, [vm])
+            else:
+                self.core.operations.observe(vm, _state_on(destination))
+        self.agents.copies.discard(source)
+        if paused_s(migration.progress) is None:  # the destination has not confirmed it
+            await self._wait_for_arrival(migration, operation)
+        await self._owners.accept_reports(destination, operation)
+
+    async def _wait_for_arrival(self, migration: Migration, operation: VmOperation) -> None:
+        """Wait until the destination has resumed the VM, which the array has given to it.
+
+        It may still wait for the answer of the array, and its reports lack the VM until then.
+        """
+        destination = migration.target
+        while operation.unanswered and not destination.has_lost(migration.destination_incarnation):
+            if destination.reachable and await self._cancel_at(destination, migration):
+                return  # nothing was left to cancel
+            await self._pause()
+
+    async def _end_stayed(
+        self, migration: Migration, operation: VmOperation, epoch: int, reason: str
+    ) -> None:
+        """Leave the VM with the source, at its old epoch or at that of its return."""
+        vm, source, destination = migration.vm, migration.source, migration.target
+        with self.core.store.transaction():
+            self.core.inventory.drop_expected(vm, destination)
+            if epoch == migration.epoch_back:
+                self.core.inventory.hand_over(vm, source, epoch)
+            if migration.task.mode == CANCELLING:
+                self.core.migrations.end_cancelled(migration)
+                message = f"the migration of VM {vm.title} to {destination.name} was cancelled"
+                self._emit(migration, Severity.INFO, "vm.migrate", message)
+            else:
+                self._fail(migration, reason)
+            self.core.operations.observe(vm, _state_on(source))
+        await self._owners.accept_reports(source, operation)
+
+    def _fail_over(self, migration: Migration, operation: VmOperation, outcome: _Outcome) -> None:
+        """Fence and restart a VM that was lost, with the incomplete copy at the destination."""
+        vm, source = migration.vm, migration.source
+        loss = self._losses.pop(
+            migration, Loss(Cause.HALTED, self.core.inventory.last_report_s(source))
+        )
+        with self.core.store.transaction():
+            self.core.inventory.drop_expected(vm, migration.target)
+            self._fail(migration, outcome.reason)
+            self.core.operations.end(operation)
+            self.availability.fail_over(source, loss.cause, loss.last_seen_s, [vm])
+
+    def _fail(self, migration: Migration, reason: str) -> None:
+        self.core.migrations.end_stayed(migration, reason)
+        message = f"VM {migration.vm.title} did not migrate to {migration.target.name}: {reason}"
+        self._emit(migration, Severity.ERROR, "vm.migrate", message)
+
+    def _emit(self, migration: Migration, severity: Severity, kind: str, message: str) -> None:
+        vm = migration.vm
+        host = vm.host or migration.source
+        self.core.events.emit_about(vm, severity, kind, message, host=host, task=migration.task)
+
+
+def _state_on(host: Host) -> VmState:
+    return VmState.RUNNING if host.reachable else VmState.UNKNOWN
+
+
+def _summary(migration: Migration) -> str:
+    """Return the figures of a migration that moved its VM, each beside its forecast."""
+    actual, expected = migration.progress, migration.forecast
+    source = migration.source.name
+    moved = f"VM {migration.vm.title} moved from {source} to {migration.target.name}"
+    if actual.phase != agent_pb2.MIGRATION_PHASE_MOVED:
+        return f"{moved}, according to its array: {source} did not report the outcome"
+    pause_s = paused_s(actual)
+    paused = "for an unknown time" if pause_s is None else f"for {pause_s:.2f} s"
+    return (
+        f"{moved} in {actual.elapsed_s:.1f} s ({expected.duration_s:.1f} s expected), "
+        f"{actual.round} rounds ({expected.rounds}), {format_size(actual.raw_bytes)} of memory "
+        f"({format_size(expected.raw_bytes)}) as {format_size(actual.wire_bytes)} on the network "
+        f"({format_size(expected.wire_bytes)}), paused {paused} "
+        f"({expected.downtime_s:.2f} s)"
+    )

@@ -1,0 +1,103 @@
+"""Configuration of the distributed switch, in durable revisions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from itertools import takewhile
+from typing import Any
+
+from cluster.roles.vrm.core import Core
+from cluster.rpc import networks
+from cluster.rpc.v1 import network_pb2 as pb
+from fusion.networks.switching.config import NetworkConfig
+
+#: Kinds of objects, as in ``networks.KINDS``.
+PORT_GROUP = "port-group"
+SECURITY_GROUP = "security-group"
+SUBNET = "subnet"
+SWITCH = "switch"
+MIRROR = "mirror"
+FIREWALL = "firewall"
+
+#: Name of the durable counter of revisions.
+_COUNTER = "network"
+
+
+class NetworkConfiguration:
+    """Configuration of the datacenter file, with the stored changes of operators.
+
+    Every change is in the store, with its revision, when its method returns.
+    """
+
+    def __init__(self, core: Core, initial: NetworkConfig) -> None:
+        self._store = core.store
+        changes: dict[str, dict[str, Any]] = {}
+        revisions: dict[tuple[str, str], int] = {}
+        rows = core.store.read(
+            "SELECT kind, name, revision, object FROM network_changes ORDER BY rowid"
+        )
+        for name, key, revision, written in rows:
+            kind = networks.KINDS.get(name)
+            if kind is None:
+                continue  # of another part
+            revisions[name, key] = revision
+            item = None if written is None else kind.message.FromString(written)
+            changes.setdefault(name, {})[key] = item and kind.from_message(item)
+        #: Revision of the last change of each object, by kind and name; the latest comes last.
+        #: Removed ones stay.
+        self._changed = dict(sorted(revisions.items(), key=lambda row: row[1]))
+        ((revision,),) = core.store.read(
+            "SELECT COALESCE(MAX(value), 0) FROM meta WHERE key = ?", (_COUNTER,)
+        )
+        #: The present configuration.
+        self.config = replace(networks.with_changes(initial, changes), revision=revision)
+
+    @property
+    def revision(self) -> int:
+        """Revision of the last change of the configuration or of a port."""
+        return self.config.revision
+
+    def raise_revision(self) -> int:
+        """Begin a revision for a change, within its transaction."""
+        revision = self._store.raise_counter(_COUNTER)
+        self.config = replace(self.config, revision=revision)
+        return revision
+
+    def put(self, kind: str, items: Mapping[str, Any]) -> None:
+        """Add objects of a ``kind``, replace those of their names, or remove them: ``None``."""
+        to_message = networks.KINDS[kind].to_message
+        with self._store.transaction():
+            revision = self.raise_revision()
+            self._store.write_many(
+                "INSERT INTO network_changes VALUES (?, ?, ?, ?) ON CONFLICT (kind, name) "
+                "DO UPDATE SET revision = excluded.revision, object = excluded.object",
+                [
+                    (
+                        kind,
+                        name,
+                        revision,
+                        None if item is None else to_message(name, item).SerializeToString(),
+                    )
+                    for name, item in items.items()
+                ],
+            )
+        self.config = networks.with_changes(self.config, {kind: items})
+        for name in items:
+            self._changed.pop((kind, name), None)
+            self._changed[kind, name] = revision
+
+    def changes_since(self, revision: int, ports: Iterable[pb.Port]) -> pb.NetworkChanges:
+        """Return the changes after ``revision``, with ``ports``."""
+        changes = pb.NetworkChanges(revision=self.revision, ports=ports)
+        missing = takewhile(lambda row: row[1] > revision, reversed(self._changed.items()))
+        for (name, key), _ in reversed([*missing]):
+            kind = networks.KINDS[name]
+            item = getattr(self.config, kind.field).get(key)
+            if item is not None:
+                getattr(changes, kind.field).append(kind.to_message(key, item))
+            elif name == FIREWALL:
+                changes.firewalls.append(pb.Firewall(host=key))
+            else:
+                getattr(changes, f"removed_{kind.field}").append(key)
+        return changes

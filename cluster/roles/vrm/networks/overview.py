@@ -1,0 +1,119 @@
+"""Configuration and use of the distributed switch, for operators."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+
+from google.protobuf.field_mask_pb2 import FieldMask
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.networks.configuration import FIREWALL, MIRROR, SECURITY_GROUP, SWITCH
+from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
+from cluster.roles.vrm.networks.port_counters import ReportedCounters
+from cluster.rpc import network_objects as objects
+from cluster.rpc import networks
+from cluster.rpc.masks import check_paths
+from cluster.rpc.v1 import network_pb2 as pb
+from fusion.networks.gateway import GATEWAY
+from fusion.networks.switching.learning import Location
+from fusion.networks.switching.links import Links
+
+#: Columns with an entry for each port group.
+_OF_GROUPS = {"port_groups", "ports", "ports_on", "loads"}
+_ALL = [field.name for field in pb.GetNetworkResponse.DESCRIPTOR.fields]
+
+
+@dataclass(eq=False)
+class Overview:
+    """Answers to ``GetNetwork``."""
+
+    core: Core
+    switch: DistributedSwitch
+    counters: ReportedCounters
+
+    def read(self, parts: Collection[str]) -> pb.GetNetworkResponse:
+        """Return the fields of the answer that ``parts`` names, or all.
+
+        Raises ``InvalidInput`` for unknown ones.
+        """
+        check_paths(FieldMask(paths=parts), _ALL)
+        wanted, config = parts or _ALL, self.switch.configuration.config
+        response = pb.GetNetworkResponse(revision=config.revision)
+        if not _OF_GROUPS.isdisjoint(wanted):
+            self._add_port_groups(response)
+        if "subnets" in wanted:
+            response.subnets.extend(self._subnets())
+        if "uplinks" in wanted:
+            response.uplinks.extend(self._uplinks())
+        for kind in map(networks.KINDS.__getitem__, (SWITCH, SECURITY_GROUP, MIRROR, FIREWALL)):
+            if kind.field in wanted:
+                items = getattr(config, kind.field).items()
+                getattr(response, kind.field).extend(kind.to_message(*item) for item in items)
+        for mirror in response.mirrors:
+            mirror.problem = self.switch.mirrors.problem(config.mirrors[mirror.name])
+        return response
+
+    def failed_uplinks(self) -> list[tuple[str, str]]:
+        """Return the uplinks that do not work, by host and network card, as hosts report them."""
+        return [key for key, load in self.counters.uplinks.present() if not load.capacity_bps]
+
+    def _add_port_groups(self, response: pb.GetNetworkResponse) -> None:
+        total, on = self.switch.ports.count()
+        loads = self._loads()
+        for group in self.switch.configuration.config.port_groups.values():
+            if group.name != GATEWAY:
+                response.port_groups.append(networks.port_group_to_message(group))
+                response.ports.append(total[group.name])
+                response.ports_on.append(on[group.name])
+                response.loads.append(loads.get(group.name) or pb.NetworkLoad())
+
+    def _loads(self) -> dict[str, pb.NetworkLoad]:
+        """Return the traffic of all ports in each port group, and the highest peak of one."""
+        loads: dict[str, pb.NetworkLoad] = {}
+        of_port = self.counters.port_loads()
+        for _, port in self.switch.ports.all() if of_port else ():
+            if load := of_port.get(port.name):
+                total = loads.setdefault(port.group, pb.NetworkLoad())
+                total.sent_bps += load.sent_bps
+                total.received_bps += load.received_bps
+                total.peak_bps = max(total.peak_bps, load.peak_bps)
+        return loads
+
+    def _subnets(self) -> Iterator[pb.Subnet]:
+        for subnet in self.switch.configuration.config.subnets.values():
+            message = objects.subnet_to_message(subnet)
+            message.free_addresses = self.switch.ports.addresses.of_subnet(subnet.name).free
+            yield message
+
+    def _uplinks(self) -> Iterator[pb.GetNetworkResponse.Uplink]:
+        """Yield the uplinks of hosts, with their load and the number of ports that use each."""
+        config, links = self.switch.configuration.config, Links()
+        links.rewire(config.wiring)
+        broken = set(self.failed_uplinks())
+        for failed in broken:
+            links.set_uplink(*failed, up=False)
+        loads = self.counters.uplink_loads()
+        used: Counter[tuple[str, str]] = Counter()
+        for _, port in self.switch.ports.all():
+            at = Location(config.port_groups[port.group].switch, port.host)
+            if port.host and (uplink := links.uplink(at, port.name)):
+                used[port.host, uplink.nic] += 1
+        rates = {
+            (host.name, nic.name): nic.link_bps
+            for host in self.core.inventory.hosts
+            for nic in host.spec.nics
+        }
+        for host in config.wiring.hosts:
+            for uplink in host.uplinks if host.host != GATEWAY else ():
+                yield pb.GetNetworkResponse.Uplink(
+                    host=host.host,
+                    switch=host.switch,
+                    nic=uplink.nic,
+                    physical_switch=uplink.to,
+                    link_bps=rates.get((host.host, uplink.nic), 0.0),
+                    ports=used[host.host, uplink.nic],
+                    load=loads.get((host.host, uplink.nic)),
+                    failed=(host.host, uplink.nic) in broken,
+                )

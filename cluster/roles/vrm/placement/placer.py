@@ -1,0 +1,222 @@
+"""Placement of VMs: a snapshot of the hosts, and the decisions of the clusters' policies."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Collection, Iterable, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
+from dataclasses import KW_ONLY, dataclass, replace
+from typing import NamedTuple
+
+import numpy as np
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.rpc.enumerations import HOST_STATES as STATE_NUMBERS
+from cluster.runtime.policies.interface import CustomPolicies
+from fusion.hosts.numa.room import placing_nodes
+from fusion.hosts.states import HostState
+from fusion.policy.bounds import Bounds, spares
+from fusion.policy.launch import confirmed, place_initially, why_not_on
+from fusion.policy.placement import (
+    HOST_STATES,
+    POLICIES,
+    Decision,
+    HostsSnapshot,
+    Mask,
+    PlacementPolicy,
+    PlacementRequest,
+)
+from fusion.spec import ClusterSpec, VmSpec
+
+#: From a host state's number in the protocol to its code in a snapshot.
+_CODE = np.zeros(max(STATE_NUMBERS.values()) + 1, dtype=np.int8)
+for _code, _state in enumerate(HOST_STATES):
+    _CODE[STATE_NUMBERS[_state]] = _code
+
+
+class _Group(NamedTuple):
+    """VMs of one cluster that start together, with the names of their initial hosts."""
+
+    cluster: ClusterSpec
+    vms: Sequence[Vm]
+    requests: Sequence[PlacementRequest]
+    initial: Sequence[str]
+
+
+@dataclass(eq=False)
+class Placer:
+    """Places VMs by the policy of their cluster, and counts placements and the time spent."""
+
+    core: Core
+    _: KW_ONLY
+    policies: CustomPolicies
+
+    def __post_init__(self) -> None:
+        self.rules = RuleBook(self.core)
+        specs = [host.spec for host in self.core.inventory.hosts]
+        clusters = list(self.core.inventory.clusters.values())
+        self._names = tuple(host.name for host in specs)
+        self._clusters = tuple(self.core.inventory.clusters)
+        self._cluster = np.array(
+            [self._clusters.index(host.cluster) for host in specs], dtype=np.int64
+        )
+        self._spares = spares(specs, clusters)
+        self._bounds = Bounds(specs, clusters)
+        self._nodes = placing_nodes(host.numa for host in specs)
+        #: Masks of the hosts that reach the arrays of VMs, for one revision of ``_reach``.
+        self._reaching: dict[tuple[int, tuple[str, ...]], Mask] = {}
+        self._reached_revision = self.core.reach.revision
+        self._turns = {name: asyncio.Lock() for name in self._clusters}
+        self.placed_total = 0
+        self.spent_s = 0.0
+
+    @asynccontextmanager
+    async def turn(self, vms: Iterable[Vm]) -> AsyncIterator[None]:
+        """Let nobody else place VMs that start in the clusters of ``vms`` until their hosts are
+        assigned.
+
+        Policies of users may take some time, and have to see the effect of earlier placements.
+        """
+        async with AsyncExitStack() as held:
+            for name in sorted({vm.spec.cluster for vm in vms}):
+                await held.enter_async_context(self._turns[name])
+            yield
+
+    async def place(self, vms: Sequence[Vm], initial: Mapping[str, str]) -> list[Decision]:
+        """Return a decision for each of ``vms``; each placement counts for the next ones.
+
+        ``initial`` has the initial hosts of VMs that have one, by the name of the VM.
+        """
+        began_s = self.core.clock.now()
+        decisions: dict[int, Decision] = {}
+        custom, packaged = list[_Group](), list[_Group]()
+        for cluster in self.core.inventory.clusters.values():
+            # Clusters share no hosts, so their placements are independent.
+            members = [vm for vm in vms if vm.spec.cluster == cluster.name]
+            if members:
+                wanted = [initial.get(vm.name, "") for vm in members]
+                group = _Group(cluster, members, self._requests_of(members), wanted)
+                is_custom = self.policies.placement_of(cluster.name) is not None
+                (custom if is_custom else packaged).append(group)
+        revision = self.revision
+        chosen = [await self._ask(group) for group in custom]
+        if self.revision != revision:
+            custom = [group._replace(requests=self._requests_of(group.vms)) for group in custom]
+        hosts = self.snapshot(self.kept_back())  # they may have changed while policies decided
+        placed = [
+            *(
+                confirmed(group.requests, made, then, hosts, self.policy_of(group.cluster))
+                for group, (made, then) in zip(custom, chosen, strict=True)
+            ),
+            *(
+                place_initially(each.requests, each.initial, hosts, self.policy_of(each.cluster))
+                for each in packaged
+            ),
+        ]
+        for group, found in zip([*custom, *packaged], placed, strict=True):
+            for vm, decision in zip(group.vms, found, strict=True):
+                decisions[vm.number] = decision
+                self.placed_total += decision.host is not None
+        self.spent_s += self.core.clock.now() - began_s
+        return [decisions[vm.number] for vm in vms]
+
+    def why_not_on(self, vm: Vm, host: Host) -> str:
+        """Return why ``host`` cannot take ``vm`` now, as a clause; empty if it can."""
+        if host.standby:
+            return f"{host.name} is on standby"
+        if host.state is HostState.NORMAL:
+            if host.withdrawn:
+                return f"{host.name} is being taken out of use"
+            if self.is_spare(host):
+                return f"{host.name} is kept free for failovers"
+        return why_not_on(host.name, self.request_of(vm.spec), self.snapshot(self.kept_back()))
+
+    async def _ask(self, group: _Group) -> tuple[list[Decision], HostsSnapshot]:
+        """Return the decisions of a policy of users, and the hosts that it was shown."""
+        hosts = self.snapshot(self.kept_back())
+        found = await self.policies.place(group.cluster, group.requests, group.initial, hosts)
+        return found, hosts
+
+    def _requests_of(self, vms: Iterable[Vm]) -> list[PlacementRequest]:
+        return [self.request_of(vm.spec) for vm in vms]
+
+    def request_of(self, spec: VmSpec) -> PlacementRequest:
+        """Return the needs of a VM, the hosts on which it may run, and its rules."""
+        request, rules = self._bounds.request_of(spec), self.rules.rules_of(spec)
+        missed = self.core.reach.missed(spec.arrays)
+        if missed:
+            request = self._within_reach(request, missed)
+        return replace(request, rules=rules) if rules else request
+
+    def _within_reach(self, request: PlacementRequest, arrays: Sequence[str]) -> PlacementRequest:
+        """Return ``request`` for those of its hosts that reach ``arrays``.
+
+        Equal requests share their masks.
+        """
+        if self._reached_revision != self.core.reach.revision:
+            self._reaching, self._reached_revision = {}, self.core.reach.revision
+        key = id(request.allowed), tuple(arrays)
+        if key not in self._reaching:
+            mask = self.core.reach.reaching(arrays)
+            self._reaching[key] = mask if request.allowed is None else mask & request.allowed
+        noun = "arrays" if len(arrays) > 1 else "array"
+        needs = f"it needs {noun} {' and '.join(arrays)}, out of reach for some hosts"
+        bound = f"{request.bound}, {needs}" if request.bound else needs
+        return replace(request, allowed=self._reaching[key], bound=bound)
+
+    @property
+    def revision(self) -> tuple[int, int]:
+        """Number that changes whenever requests of unchanged VMs may."""
+        return self.rules.revision, self.core.reach.revision
+
+    def policy_of(self, cluster: ClusterSpec) -> PlacementPolicy:
+        return self.policies.placement_of(cluster.name) or POLICIES[cluster.placement]
+
+    def is_spare(self, host: Host) -> bool:
+        """Return whether ``host`` is a spare for failovers."""
+        return bool(self._spares[host.row])
+
+    def kept_back(self, *, but_spares: bool = False, avoided: Collection[str] = ()) -> Mask:
+        """Return the hosts ``[H]`` that accept no VMs now, regardless of their free capacity.
+
+        These are hosts without storage, hosts that an operator is taking out of use, and those
+        ``avoided``. Spares count too, except with ``but_spares``, for failovers.
+        """
+        mask = np.array(
+            [host.without_storage or host.withdrawn for host in self.core.inventory.hosts],
+            dtype=np.bool_,
+        )
+        if not but_spares:
+            mask |= self._spares
+        for name in avoided:
+            mask[self.core.inventory.host(name).row] = True
+        return mask
+
+    def snapshot(self, kept_back: Mask) -> HostsSnapshot:
+        """Return the present state of the hosts; columns that change are copied."""
+        figures = self.core.inventory.host_figures
+        demand_mhz = self.core.inventory.usage.hosts.cpu_demand_mhz.copy()
+        return HostsSnapshot(
+            names=self._names,
+            clusters=self._clusters,
+            cluster=self._cluster,
+            state=_CODE[figures.state],
+            cores=figures.cores,
+            memory_bytes=figures.memory_bytes,
+            memory_committed_bytes=figures.memory_committed_bytes.copy(),
+            cpu_mhz=figures.cpu_mhz,
+            cpu_committed_mhz=figures.cpu_committed_mhz.copy(),
+            cpu_reserved_mhz=figures.cpu_reserved_mhz.copy(),
+            cpu_demand_mhz=demand_mhz,
+            kept_back=kept_back,
+            cpu_expected_mhz=np.maximum(figures.cpu_expected_mhz, demand_mhz),
+            tenancy=self.rules.tenancy(),
+            companions=self.rules.companions(self.request_of),
+            functions_free=figures.functions - figures.functions_used,
+            gpus_free=figures.gpus - figures.gpus_used,
+            vcpus_free=None if figures.most_vcpus is None else figures.most_vcpus - figures.vcpus,
+            memory_unreserved_bytes=figures.frames_bytes - figures.memory_reserved_bytes,
+            nodes=self._nodes,
+        )

@@ -1,0 +1,41 @@
+"""Services, metrics, and parts for checks, which capabilities of the VRM offer to others."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
+
+from cluster.rpc.services import Services
+from cluster.telemetry.metrics.vrm import Render, Series
+
+T = TypeVar("T")
+
+
+class Published(Services):
+    """Services, parts and metrics, which capabilities add while they are built."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._metrics: list[tuple[Render, Callable[[], Any]]] = []
+
+    def gauge(self, name: str, text: str, read: Callable[[], Any], *labels: str) -> None:
+        """Declare a metric; with ``labels``, ``read`` returns a mapping by their values."""
+        self.metrics(read, Series(GaugeMetricFamily, name, text, labels).render)
+
+    def counter(self, name: str, text: str, read: Callable[[], Any], *labels: str) -> None:
+        """Declare a metric that only grows."""
+        self.metrics(read, Series(CounterMetricFamily, name, text, labels).render)
+
+    def metrics(self, read: Callable[[], T], render: Callable[[str, T], Any]) -> None:
+        """Declare metrics that ``render`` makes, in another thread, of what ``read`` returned."""
+        self._metrics.append((render, read))
+
+    def figures(self) -> list[tuple[Render, Any]]:
+        """Return all metrics as they are now, to be rendered later."""
+        return [(render, _copy(read())) for render, read in self._metrics]
+
+
+def _copy(figures: Any) -> Any:
+    return dict(figures) if isinstance(figures, Mapping) else figures

@@ -1,0 +1,75 @@
+"""Alarms about services that are down or degraded."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import name_of
+from cluster.roles.vrm.tasks.events import Severity, active_objects
+from fusion.availability.services.present import ServiceState, State
+from fusion.base.names import format_names
+
+#: Kinds of events about services, each with an alarm of its name.
+DOWN, DEGRADED = "service.down", "service.degraded"
+
+#: Outages that are over before raise no alarm.
+SHORT_S = 2.0
+#: Services that are degraded, or wait for a takeover, raise an alarm after this time.
+PATIENCE_S = 30.0
+#: VMs without answers that a sentence names.
+NAMED = 5
+
+
+class ServiceAlarms:
+    """Reports outages, except for those that a takeover ends soon, and their ends."""
+
+    def __init__(self, core: Core) -> None:
+        self._core = core
+        self._active = {
+            name: kind for kind in (DEGRADED, DOWN) for name in active_objects(core.store, kind)
+        }
+
+    def check(self, states: Mapping[str, ServiceState]) -> None:
+        now_s = self._core.clock.now()
+        for name, one in states.items():
+            before = self._active.get(name)
+            kind = self._kind(one, now_s, before)
+            if kind == before:
+                continue
+            if before is not None:
+                del self._active[name]
+                again = "answers all users again" if before == DOWN else "is not degraded any more"
+                self._emit(Severity.INFO, before, name, f"service {name} {again}")
+            if kind is not None:
+                self._active[name] = kind
+                severity = Severity.ERROR if kind == DOWN else Severity.WARNING
+                self._emit(severity, kind, name, self._sentence(name, one))
+
+    def _kind(self, one: ServiceState, now_s: float, before: str | None) -> str | None:
+        """Return the alarm of a service in this state."""
+        if one.state is State.UNKNOWN:
+            return before
+        if one.state is State.UP:
+            return None
+        kind = DOWN if one.state.is_outage else DEGRADED
+        patience_s = SHORT_S if one.state.is_outage and one.lasts else PATIENCE_S
+        urgent = now_s - one.since_s >= patience_s
+        return kind if urgent or kind == before else None
+
+    def _sentence(self, name: str, one: ServiceState) -> str:
+        """Return the state of a service with its cause."""
+        vms = [f"{vm} ({self.host_of(vm) or 'on no host'})" for vm in one.silent]
+        verb = "needs" if one.state.is_outage else "wants"
+        return (
+            f"service {name} is {one.state}: it {verb} {one.reason}, and there is no answer from "
+            f"{format_names(vms, NAMED)}"
+        )
+
+    def host_of(self, vm: str) -> str:
+        """Return the host of a VM; empty if it is on none."""
+        found = self._core.inventory.known_vm(vm)
+        return name_of(found.host) if found is not None else ""
+
+    def _emit(self, severity: Severity, kind: str, name: str, text: str) -> None:
+        self._core.events.emit(severity, kind, text, about=name)

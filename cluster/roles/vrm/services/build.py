@@ -1,0 +1,31 @@
+"""Construction of the states of services."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.networks.traffic import TrafficResults
+from cluster.roles.vrm.services.alarms import ServiceAlarms
+from cluster.roles.vrm.services.requests import RequestSilences
+from cluster.roles.vrm.services.service import ServiceReportsService, ServicesService
+from cluster.roles.vrm.services.watch import ServiceWatch
+from fusion.spec import Datacenter
+
+
+def build(core: Core, datacenter: Datacenter) -> None:
+    """Offer the states of services, and their metrics."""
+    services, published = datacenter.services, core.published
+    alarms = ServiceAlarms(core)
+    watch = ServiceWatch(core, {each.name: each for each in services}, alarms.check)
+    requests = RequestSilences(published.part(TrafficResults), services, core.interval_s)
+    service = ServicesService(watch, alarms, core.clock)
+    reports = ServiceReportsService(watch, requests, core.clock)
+    published.serve(service, reports)
+    published.show(watch)
+    if not services:
+        return
+    text = "Share of the users of a service that have answers; missing while nobody knows it"
+    published.gauge("fusion_service_up", text, watch.answered, "service")
+    text = "Time without answers, times the share of the users that had none (emulated seconds)"
+    published.counter("fusion_service_lost_seconds", text, watch.lost_s, "service")
+    text = "Share of the time for which users of a service are to have answers"
+    published.gauge("fusion_service_objective_ratio", text, watch.objectives, "service")

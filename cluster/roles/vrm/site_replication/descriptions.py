@@ -1,0 +1,127 @@
+"""Specifications of VMs whose copies arrive, with the places and names of this datacenter."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass, replace
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.networks.build import Networks
+from cluster.roles.vrm.vms.volumes import VmVolumes
+from cluster.rpc.convert import vm_from_message
+from cluster.rpc.v1 import copies_pb2 as pb
+from fusion.errors import InvalidInput
+from fusion.networks.card_numbers import by_number
+from fusion.networks.gateway import GATEWAY
+from fusion.networks.vm_cards import cards_of, group_of
+from fusion.policy.site_addresses import mapped_address
+from fusion.spec import VmSpec, Vnic, VolumeSpec
+from fusion.vms.validation import complete_spec
+
+
+@dataclass(eq=False)
+class Descriptions:
+    """Translates specifications. All methods raise ``InvalidInput`` if something is missing here.
+
+    A VM gets the cluster and the datastores of the same names, or else the first ones. ``taken``
+    collects the addresses of the VMs of one copy, which have no ports yet.
+    """
+
+    core: Core
+    _: KW_ONLY
+    networks: Networks
+    volumes: VmVolumes
+
+    def new(self, vm: pb.CopiedVm, places: pb.CopyPlaces, taken: set[str]) -> VmSpec:
+        """Return the specification of a VM that is not here yet."""
+        spec, clusters = vm_from_message(vm.spec), self.core.inventory.clusters
+        cluster = spec.cluster if spec.cluster in clusters else next(iter(clusters))
+        hosts = [host.spec for host in self.core.inventory.hosts_of(cluster)]
+        try:
+            spec = replace(
+                spec,
+                cluster=cluster,
+                volumes=tuple(map(self._volume, spec.volumes)),
+                vnics=self._cards(spec, (), places, taken),
+                pinned_to="",
+            )
+            spec = self.volumes.with_volumes(complete_spec(spec, hosts))
+            self.networks.check_cards(spec, None)
+        except InvalidInput as problem:
+            raise InvalidInput(f"VM {spec.name}: {problem}") from None
+        return spec
+
+    def update(
+        self, vm: pb.CopiedVm, here: VmSpec, places: pb.CopyPlaces, taken: set[str]
+    ) -> VmSpec | None:
+        """Return the present specification of a VM that is ``here``.
+
+        Its volumes may have grown. ``None`` if it has other ones, so that it has to be made anew.
+        """
+        spec = vm_from_message(vm.spec)
+        if len(spec.volumes) != len(here.volumes):
+            return None
+        pairs = list(zip(here.volumes, spec.volumes, strict=True))
+        if any(volume.size_bytes > wanted.size_bytes for volume, wanted in pairs):
+            return None
+        try:
+            cards = self._cards(spec, here.vnics, places, taken)
+        except InvalidInput as problem:
+            raise InvalidInput(f"VM {spec.name}: {problem}") from None
+        return replace(
+            spec,
+            cluster=here.cluster,
+            volumes=tuple(
+                replace(volume, size_bytes=wanted.size_bytes) for volume, wanted in pairs
+            ),
+            vnics=cards,
+            pinned_to=here.pinned_to,
+        )
+
+    def _volume(self, volume: VolumeSpec) -> VolumeSpec:
+        catalog = self.volumes.arrays.catalog
+        admitted = volume.datastore in catalog.admitting()
+        datastore = volume.datastore if admitted else catalog.default()
+        return VolumeSpec(
+            datastore, "", volume.size_bytes, volume.thin, volume.qos, disk=volume.disk
+        )
+
+    def _cards(
+        self, spec: VmSpec, before: Sequence[Vnic], places: pb.CopyPlaces, taken: set[str]
+    ) -> tuple[Vnic, ...]:
+        """Return the network cards of a VM, which had those ``before`` here."""
+        if self.networks.switch is None:
+            return tuple(
+                Vnic(card.network, card.kind, queues=card.queues, number=card.number)
+                for card in spec.vnics
+            )
+        former = by_number(before)
+        cards = cards_of(spec) if spec.vnics or places.port_groups else {}
+        return tuple(self._card(card, former.get(k), places, taken) for k, card in cards.items())
+
+    def _card(
+        self, card: Vnic, former: Vnic | None, places: pb.CopyPlaces, taken: set[str]
+    ) -> Vnic:
+        switch = self.networks.switch
+        assert switch is not None
+        config, there = switch.configuration.config, group_of(card)
+        # Several port groups may stand for one: then a card stays where it was.
+        groups = [each.here for each in places.port_groups if each.exported == there] or [there]
+        stays = former is not None and group_of(former) in groups
+        group = group_of(former) if former is not None and stays else groups[0]
+        if group not in config.port_groups or group == GATEWAY:
+            known = ", ".join(name for name in config.port_groups if name != GATEWAY)
+            raise InvalidInput(
+                f"there is no port group {group!r}; give --port-group {there}=NAME, with one of "
+                f"{known}"
+            )
+        for name in card.security_groups:
+            if name not in config.security_groups:
+                raise InvalidInput(f"there is no security group {name!r}; create it first")
+        address = former.address if former is not None and stays else ""
+        subnet = config.port_groups[group].subnet
+        if card.address and subnet:
+            wanted = mapped_address(card.address, config.subnets[subnet].network)
+            if wanted not in taken and not switch.ports.addresses.why_not(group, wanted):
+                taken.add(address := wanted)
+        return replace(card, port_group=group, address=address)

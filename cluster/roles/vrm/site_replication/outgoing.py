@@ -1,0 +1,252 @@
+"""Copies that are sent to another datacenter: one instant, then what changed since the last one."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import KW_ONLY, dataclass, field, replace
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.export_import.clients import TransferArrays
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.networks.build import Networks
+from cluster.roles.vrm.site_replication.array_turns import ArrayTurns
+from cluster.roles.vrm.site_replication.instants import JointSnapshots
+from cluster.roles.vrm.site_replication.peers import Peer, ask, ask_once
+from cluster.roles.vrm.site_replication.records import CopyLog, user_of
+from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
+from cluster.rpc.convert import vm_to_message
+from cluster.rpc.v1 import copies_pb2 as pb
+from cluster.rpc.v1 import storage_pb2, transfers_pb2
+from cluster.runtime.interruption import Interruption
+from fusion.errors import FusionError, NotFound, Refused
+from fusion.networks.card_numbers import by_number
+from fusion.networks.switching.config import Binding
+from fusion.spec import Vnic
+from fusion.storage.attached_volumes import copied_volumes, volumes_in
+from fusion.vms.states import VmState
+
+#: Volumes of a group that are sent at the same time.
+AT_ONCE = 16
+
+
+class _Unrelated(Exception):
+    """A volume has other content than changes since the last copy, which is all sent then."""
+
+    def __init__(self, key: str) -> None:
+        super().__init__(key)
+        self.key = key
+
+
+@dataclass(slots=True)
+class _Order:
+    """Copy to be sent. The VMs with the keys in ``whole`` are sent with all of their content.
+
+    The clock of the peer is at least ``ahead_s``, so that no delay makes a copy seem newer there.
+    """
+
+    group: str
+    vms: Sequence[Vm]
+    copy: pb.StoredCopy
+    peer: Peer
+    turn: int
+    whole: set[str] = field(default_factory=set)
+    ahead_s: float = 0.0
+    begun: int = 0
+
+
+@dataclass(eq=False)
+class OutgoingCopies:
+    """Sends copies. A copy that is interrupted is given up; the next one has what it lacks."""
+
+    core: Core
+    datacenter: str
+    _: KW_ONLY
+    log: CopyLog
+    networks: Networks
+    instants: JointSnapshots
+    contents: TransferArrays
+    array_turns: ArrayTurns
+
+    async def check(self, group: str, vms: Sequence[Vm], peer: Peer) -> None:
+        """Raise ``FusionError`` unless ``peer`` has everything that ``vms`` need."""
+        request = pb.BeginCopyRequest(group=group, places=peer.places)
+        for vm in vms:
+            request.vms.add(spec=vm_to_message(vm.spec))
+        await ask_once(peer, lambda stub: stub.CheckCopy, request)
+
+    async def send(
+        self, group: str, vms: Sequence[Vm], peer: Peer, turn: int, interruption: Interruption
+    ) -> pb.StoredCopy:
+        """Copy ``vms`` as they are at one instant; return once ``peer`` has everything.
+
+        Raises ``FusionError``; the peer then still has the copy before.
+        """
+        record = self.log.group(group)
+        check_copyable(group, vms)
+        if record.copies and not record.served:
+            raise Refused(f"group {group} is served at datacenter {peer.datacenter}")
+        keys = self._keys(record, vms)
+        snapshots, instant_s = await self.instants.take(vms, user_of(group), interruption)
+        identity = pb.CopyId(
+            datacenter=self.datacenter, number=snapshots[0].number, taken_s=instant_s
+        )
+        copy = pb.StoredCopy(id=identity, instant_s=instant_s)
+        for key, snapshot in zip(keys, snapshots, strict=True):
+            copy.vms.add(key=key, vm_number=snapshot.vm.number, snapshot=snapshot.number)
+        record.copies.append(copy)
+        record.served = True
+        self.log.put(group)
+        order = _Order(group, vms, copy, peer, turn)
+        try:
+            with interruption:
+                while not await self._send_content(order):
+                    pass
+        except FusionError:
+            record.copies.remove(copy)
+            self.log.put(group)
+            raise
+        # From now on, the peer may have it.
+        there_s = instant_s + order.ahead_s
+        complete = pb.CompleteCopyRequest(
+            group=group, copy=identity, instant_s=there_s, begun=order.begun
+        )
+        with interruption:
+            await ask(peer, self.core.clock, lambda stub: stub.CompleteCopy, complete)
+        copy.complete = True
+        self._keep_only(group, copy)
+        return copy
+
+    def _keys(self, record: pb.StoredGroup, vms: Sequence[Vm]) -> list[str]:
+        """Return the names of VMs that are the same at both datacenters."""
+        known = {vm.vm_number: vm.key for copy in record.copies for vm in copy.vms}
+        return [known.get(vm.number, f"{self.datacenter}/{vm.id}") for vm in vms]
+
+    def _keep_only(self, group: str, *copies: pb.StoredCopy) -> None:
+        kept = [pb.StoredCopy.FromString(copy.SerializeToString()) for copy in copies]
+        record = self.log.group(group)
+        del record.copies[:]
+        record.copies.extend(kept)
+        self.log.put(group)
+
+    async def _send_content(self, order: _Order) -> bool:
+        """Send all blocks that the peer lacks.
+
+        Returns False if that has to begin again, with one more VM that is sent as a whole.
+        """
+        reply = await ask(
+            order.peer, self.core.clock, lambda stub: stub.BeginCopy, self._begin(order)
+        )
+        order.ahead_s, order.begun = reply.now_s - self.core.clock.now(), reply.begun
+        base: dict[str, int] = {}
+        if reply.HasField("base"):
+            copies = self.log.group(order.group).copies
+            found = next(each for each in copies if each.id == reply.base)
+            found.complete = True
+            base = {vm.key: vm.snapshot for vm in found.vms}
+            self._keep_only(order.group, found, order.copy)
+        at_once = asyncio.Semaphore(AT_ONCE)
+        try:
+            async with asyncio.TaskGroup() as sending:
+                for place, changes_only in enumerate(reply.changes_only):
+                    since = base[order.copy.vms[place].key] if changes_only else 0
+                    sending.create_task(self._send_vm(order, place, since, at_once))
+        except ExceptionGroup as failures:
+            failure = failures.exceptions[0]
+            if not isinstance(failure, _Unrelated):
+                raise failure from None
+            order.whole.add(failure.key)
+            return False
+        return True
+
+    def _begin(self, order: _Order) -> pb.BeginCopyRequest:
+        copies = self.log.group(order.group).copies
+        request = pb.BeginCopyRequest(
+            group=order.group,
+            copy=order.copy.id,
+            bases=[each.id for each in copies if each.id != order.copy.id],
+            places=order.peer.places,
+            turn=order.turn,
+        )
+        for vm, stored in zip(order.vms, order.copy.vms, strict=True):
+            volumes = copied_volumes(vm.spec, stored.snapshot)
+            volumes = tuple(replace(each, index=0) for each in volumes)
+            spec = replace(vm.spec, volumes=volumes, vnics=self._cards(vm))
+            request.vms.add(
+                key=stored.key, spec=vm_to_message(spec), whole=stored.key in order.whole
+            )
+        return request
+
+    def _cards(self, vm: Vm) -> tuple[Vnic, ...]:
+        """Return the network cards of a VM, with the addresses that their ports keep."""
+        switch = self.networks.switch
+        if switch is None:
+            return vm.spec.vnics
+        groups = switch.configuration.config.port_groups
+        addresses = {
+            port.vnic: port.addresses[0]
+            for port in switch.ports.of(vm)
+            if port.addresses and groups[port.group].binding is Binding.STATIC
+        }
+        cards = by_number(vm.spec.vnics).items()
+        return tuple(replace(card, address=addresses.get(k, card.address)) for k, card in cards)
+
+    async def _send_vm(
+        self, order: _Order, place: int, since: int, at_once: asyncio.Semaphore
+    ) -> None:
+        """Send what was written to the volumes of a VM after snapshot ``since``; 0: everything."""
+        vm, stored, peer = order.vms[place], order.copy.vms[place], order.peer
+        for volume, (index, spec) in enumerate(volumes_in(vm.spec, stored.snapshot).items()):
+            wanted = transfers_pb2.ReadBlocksRequest(
+                vm_number=vm.number, index=index, snapshot=stored.snapshot, since=since
+            )
+            async with at_once:
+                async for blocks in self._blocks(spec.array, wanted, stored.key):
+                    size_bytes = sum(block.size_bytes for block in blocks)
+                    peer.sent_bytes += size_bytes
+                    await peer.link.transfer(size_bytes)
+                    part = pb.WriteCopyRequest(
+                        group=order.group,
+                        copy=order.copy.id,
+                        vm=place,
+                        volume=volume,
+                        blocks=blocks,
+                        begun=order.begun,
+                    )
+                    await ask(peer, self.core.clock, lambda stub: stub.WriteCopy, part)
+
+    async def _blocks(
+        self, array: str, request: transfers_pb2.ReadBlocksRequest, key: str
+    ) -> AsyncIterator[Sequence[storage_pb2.Block]]:
+        while True:
+            try:
+                async with self.array_turns[array]:
+                    reply = await self.contents.read_blocks(array, request)
+            except (Refused, NotFound):
+                if request.since:
+                    raise _Unrelated(key) from None
+                raise
+            if reply.blocks:
+                yield reply.blocks
+            if not reply.more:
+                return
+            request.from_offset = reply.blocks[-1].offset + 1
+
+
+def check_copyable(group: str, vms: Sequence[Vm]) -> None:
+    """Raise ``Refused`` if a VM can never be copied, with the reason."""
+    if not vms:
+        raise Refused(f"group {group} has no VM")
+    for vm in vms:
+        if vm.spec.fault_tolerance is not None or vm.pair is not None:
+            raise Refused(
+                f"VM {vm.title} has a standby on another host, which would not pause with it for "
+                f"a copy; run 'fusion vm unprotect {vm.name}' first"
+            )
+        check_no_member(vm, NotForMembers.SITE)
+        if vm.deleted:
+            raise Refused(f"VM {vm.title} was deleted")
+        if vm.state is VmState.CREATING:
+            raise Refused(f"VM {vm.title} is being created, or is a copy itself")
+        if not vm.spec.volumes:
+            raise Refused(f"VM {vm.title} has no volume, so there is nothing to copy")

@@ -1,0 +1,310 @@
+"""The pair of two sites, and the groups that they replicate."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.site_replication.copies import GroupCopies
+from cluster.roles.vrm.site_replication.outgoing import check_copyable
+from cluster.roles.vrm.site_replication.peers import PeerSilent
+from cluster.roles.vrm.sites.group_log import GroupLog, OtherSite, SiteGroup, is_stopped
+from cluster.roles.vrm.sites.partner import Partner, SiteSilent
+from cluster.roles.vrm.sites.recovery_tests import RecoveryTests
+from cluster.roles.vrm.sites.replication import Replication
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.kinds import RESTARTED
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.rpc.v1 import sites_pb2 as pb
+from fusion.availability.second_site import LineSpec
+from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.networks.vm_cards import cards_of, group_of
+from fusion.policy import sites as rules
+from fusion.policy.site_groups import check_interval, members, start_steps
+from fusion.policy.sites import GroupSeat, SiteRole, first_seat
+from fusion.vms.rules import name_violations
+from fusion.vms.states import VmState
+
+#: Kinds of events and tasks.
+PAIR, PROTECT, UNPROTECT = "site.pair", "site.protect", "site.unprotect"
+
+
+@dataclass(eq=False)
+class GroupProtection:
+    """Pairs this site with another one, and adds, changes and removes groups."""
+
+    core: Core
+    _: KW_ONLY
+    log: GroupLog
+    partner: Partner
+    copies: GroupCopies
+    replication: Replication
+    tests: RecoveryTests
+
+    def __post_init__(self) -> None:
+        self.core.kinds.register(UNPROTECT, self._resume)
+        self._protecting = set[str]()  # names of groups for which the other site is asked
+        hooks = self.core.hooks
+        hooks.check_copy.follow(self._check_copy)
+        hooks.copy_arrived.follow(self._note_copy)
+        hooks.check_deletable.follow(self._check_deletable)
+        hooks.check_standby.follow(self._check_standby)
+        hooks.check_member.follow(self._check_member)
+
+    # The other site
+
+    def pair(self, site: str, address: str, bandwidth_bps: float = 0.0) -> None:
+        """Store the other site. Raises ``InvalidInput`` and ``Refused``."""
+        if not site or site == self.partner.here:
+            raise InvalidInput(f"site: {site!r} is no other datacenter")
+        if not 0.0 <= bandwidth_bps < math.inf:
+            raise InvalidInput("bandwidth: give a rate such as 1Gbit/s")
+        other = self.log.other
+        if other is not None and other.name != site and any(self.log):
+            raise Refused(
+                f"{self.partner.here} replicates groups with {other.name}; unprotect them first"
+            )
+        self.log.pair(OtherSite(site, address, bandwidth_bps or LineSpec().bandwidth_bps))
+        self.core.events.emit(Severity.INFO, PAIR, f"{site} is the other site from now on")
+
+    def unpair(self) -> None:
+        """Forget the other site. Raises ``Refused`` while groups are replicated."""
+        site = self.log.partner().name
+        groups = ", ".join(group.name for group in self.log)
+        if groups:
+            raise Refused(
+                f"{site} and {self.partner.here} replicate {groups}; unprotect them first"
+            )
+        self.log.pair(None)
+        self.core.events.emit(Severity.INFO, PAIR, f"{site} is not the other site from now on")
+
+    def check_sender(self, site: str) -> None:
+        """Raise ``Refused`` unless ``site`` is the other one."""
+        if self.log.other is None or self.log.other.name != site:
+            raise Refused(f"{self.partner.here} is not paired with {site}")
+
+    # Groups
+
+    async def protect(self, request: pb.ProtectGroupRequest) -> SiteGroup:
+        """Copy the VMs of a group from now on, or change how that is done.
+
+        Raises ``InvalidInput`` and ``Refused``, with nothing changed.
+        """
+        name = request.group
+        for violation in name_violations(name):
+            raise InvalidInput(f"{violation.place('group')}: {violation.sentence}")
+        check_interval(request.interval_s)
+        if name in self._protecting:
+            raise Refused(f"another request is protecting group {name}; wait")
+        group, vms = self._checked(request)
+        settings = pb.GroupSettings(
+            interval_s=request.interval_s,
+            order=request.order,
+            port_groups=request.port_groups,
+            vms=[vm.name for vm in vms],
+            stopped=[vm.name for vm in vms if is_stopped(vm)],
+        )
+        seat = first_seat(first=True) if group is None else group.seat
+        stored = pb.StoreGroupRequest(
+            site=self.partner.here, group=name, number=seat.number, settings=settings
+        )
+        self._protecting.add(name)
+        try:
+            await self.copies.outgoing.check(name, vms, self.replication.peer(request.port_groups))
+            await self.partner.store(stored)
+        except (SiteSilent, PeerSilent) as silence:
+            raise Refused(f"{silence}, so that nothing can be copied there") from None
+        finally:
+            self._protecting.remove(name)
+        if self._checked(request) != (group, vms):
+            raise Refused(f"the VMs of group {name} have changed meanwhile; repeat the request")
+        ids = pb.GroupMembers(ids=[vm.id for vm in vms])
+        with self.core.store.transaction():
+            if group is None:
+                group = SiteGroup(name, True, seat, settings, ids, copied_s=self.core.clock.now())
+                self.log.add(group)
+            else:
+                group.settings, group.members, group.urgent = settings, ids, True
+                self.log.put(group)
+            text = f"{len(vms)} VMs of group {name} are copied to {self.log.partner().name}"
+            self.core.events.emit(Severity.INFO, PROTECT, text, about=name)
+        return group
+
+    def _checked(self, request: pb.ProtectGroupRequest) -> tuple[SiteGroup | None, list[Vm]]:
+        """Return the group if it exists, and its VMs in the order of their start."""
+        site, group = self.log.partner().name, self.log.find(request.group)
+        if group is not None:
+            self._check_served(group, "protect its VMs there")
+        if not request.vms:
+            raise InvalidInput("vms: name the VMs, or give patterns such as 'web-*'")
+        inventory = self.core.inventory
+        names = members(request.vms, [vm.name for vm in inventory.vms.values()])
+        members(request.order, names, "order")
+        vms = [inventory.vm(name) for step in start_steps(names, request.order) for name in step]
+        for vm in vms:
+            other = self.log.group_of(vm)
+            if other is not None and other is not group:
+                raise Refused(f"VM {vm.title} is in group {other.name} already")
+        check_copyable(request.group, vms)
+        used = {group_of(card) for vm in vms for card in cards_of(vm.spec).values()}
+        mapped = [pair.here for pair in request.port_groups]
+        for name in mapped:
+            if name not in used:
+                known = ", ".join(sorted(used))
+                raise InvalidInput(
+                    f"port-group: no VM of the group is in {name!r}, only in {known}"
+                )
+            if mapped.count(name) > 1:
+                raise InvalidInput(f"port-group: give one port group of {site} for {name}")
+        return group, vms
+
+    def _check_served(self, group: SiteGroup, hint: str) -> None:
+        """Raise ``Refused`` unless a group is served here, and its start has ended."""
+        site, name = self.log.partner().name, group.name
+        if group.seat.role is not SiteRole.SERVING:
+            raise Refused(f"group {name} is served by {site}; {hint}")
+        if not group.seat.sure:
+            raise Refused(f"{site} may serve group {name} by now, and has not answered yet")
+        if group.starts:
+            raise Refused(f"the VMs of group {name} are being started; wait, or cancel that task")
+
+    def store(self, request: pb.StoreGroupRequest) -> SiteGroup:
+        """Store a group that the other site serves. Raises ``Refused``."""
+        group, site = self.log.find(request.group), self.log.partner().name
+        known = group is not None and rules.accepts_copy(group.seat, request.number)
+        if not known and (group is not None or request.group in self._protecting):
+            raise Refused(
+                f"{self.partner.here} has a group {request.group} that {site} does not serve"
+            )
+        settings = _seen_from_here(request.settings)
+        if group is None:
+            for vm in filter(None, map(self.core.inventory.vm_named, settings.vms)):
+                raise Refused(
+                    f"{self.partner.here} has a VM {vm.title} of its own; delete one of them"
+                )
+            group = SiteGroup(
+                request.group,
+                not rules.owns(request.number, first=True),
+                GroupSeat(request.number, SiteRole.FOLLOWING),
+                settings,
+                pb.GroupMembers(),
+                copied_s=self.core.clock.now(),
+            )
+            self.log.add(group)
+        group.settings = settings
+        group.copied_bytes = request.copied_bytes or group.copied_bytes
+        self.log.put(group)
+        return group
+
+    def _note_copy(self, name: str) -> None:
+        """Note a copy that has become complete here."""
+        group, copy = self.log.find(name), self.copies.newest(name)
+        if group is not None and copy is not None:
+            group.copied_s = copy.instant_s
+            group.members.ids[:] = [vm.id for vm in copy.vms]
+            self.log.put(group)
+
+    def _check_deletable(self, vm: Vm) -> None:
+        group = self.log.group_of(vm)
+        if group is not None and vm.state is not VmState.CREATING:  # else it is an old copy
+            raise Refused(
+                f"VM {vm.title} is in group {group.name}, which is copied to another site; run "
+                "'fusion site protect' without it first, or 'fusion site unprotect'"
+            )
+
+    def _check_standby(self, vm: Vm) -> None:
+        group = self.log.group_of(vm)
+        if group is not None:
+            raise Refused(
+                f"VM {vm.title} is in group {group.name}, and a standby would not pause with it "
+                "for copies to the other site; run 'fusion site protect' without it first"
+            )
+
+    def _check_member(self, vm: Vm) -> None:
+        group = self.log.group_of(vm)
+        if group is not None:
+            raise Refused(
+                f"VM {vm.title} is in group {group.name}, and other VMs would write to a shared "
+                "volume during copies to the other site; run 'fusion site protect' without it first"
+            )
+
+    def _check_copy(self, name: str, number: int) -> None:
+        """Raise ``Refused`` for a copy that would replace newer content, or changes made here."""
+        group = self.log.find(name)
+        if group is None and self.log.other is not None:
+            raise Refused(f"there is no group {name}")
+        if group is not None and not rules.accepts_copy(group.seat, number):
+            raise Refused(f"copies of group {name} are not taken now")
+
+    # Ends
+
+    def unprotect(self, group: SiteGroup, request_id: str, *, force: bool) -> Task:
+        """End the replication of a group, whose VMs stay where they are served."""
+        if not force or group.starts:
+            self._check_served(
+                group, "unprotect it there, or give --force to delete the copies here"
+            )
+        if group.seat.role in (SiteRole.ASKING, SiteRole.RELEASING):
+            raise Refused(f"group {group.name} is changing its site; wait, or cancel the failover")
+        task = self.core.tasks.open(UNPROTECT, group.name, group.name, request_id)
+        self.core.spawn(self._unprotect(task, group, force=force))
+        return task
+
+    async def _unprotect(self, task: Task, group: SiteGroup, *, force: bool) -> None:
+        request = pb.RemoveGroupRequest(
+            site=self.partner.here, group=group.name, number=group.seat.number
+        )
+        try:
+            if rules.may_start(group.seat):
+                await self.partner.remove(request)
+        except FusionError as failure:
+            if not force:
+                hint = "give --force to end it here alone"
+                self.core.outcomes.fail(task, f"{failure}; {hint}")
+                return
+        await self._forget(group)
+        self.core.tasks.succeed(task)
+
+    async def remove(self, request: pb.RemoveGroupRequest) -> None:
+        """Delete a group with its copies, as the site that serves it wants. Raises ``Refused``."""
+        group = self.log.find(request.group)
+        if group is None:
+            return
+        if not rules.accepts_copy(group.seat, request.number):
+            raise Refused(f"{self.partner.here} does not follow in group {group.name}")
+        self._remove(group)
+        self.core.spawn(self._forget(group))  # it outlasts the request
+
+    async def _forget(self, group: SiteGroup) -> None:
+        """Remove a group with its copies, which a test may read."""
+        self._remove(group)
+        await self.tests.make_way(group, patient=True)
+        await self.copies.drop(group.name)
+
+    def _remove(self, group: SiteGroup) -> None:
+        if group in self.log:
+            with self.core.store.transaction():
+                self.log.remove(group)
+                text = f"group {group.name} is not replicated from now on"
+                self.core.events.emit(Severity.INFO, UNPROTECT, text, about=group.name)
+
+    async def drop_leftovers(self) -> None:
+        """Delete copies whose group was removed just before a restart of the VRM."""
+        for name in self.copies.log if self.log.other is not None else ():
+            if self.log.find(name) is None:
+                await self.copies.drop(name)
+
+    def _resume(self, task: Task) -> None:
+        if self.log.find(task.entity) is None:
+            self.core.tasks.succeed(task)
+        else:
+            self.core.tasks.fail(task, f"{RESTARTED}; repeat the request")
+
+
+def _seen_from_here(settings: pb.GroupSettings) -> pb.GroupSettings:
+    """Return the settings that the other site has sent, for copies in the other direction."""
+    for pair in settings.port_groups:
+        pair.here, pair.there = pair.there, pair.here
+    return settings

@@ -1,0 +1,184 @@
+"""Returns of VMs to snapshots. A VM that gets its memory back runs on from the same instant."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass
+from functools import partial
+
+from cluster.roles.vrm.agents.array_client import ArrayClient, HomeArrayClient
+from cluster.roles.vrm.agents.client import AgentClient
+from cluster.roles.vrm.agents.stale_copies import StaleCopies
+from cluster.roles.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.hibernation.orders import Hibernation
+from cluster.roles.vrm.inventory.holds import Hold
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.clients import SnapshotArrays
+from cluster.roles.vrm.snapshots.orders import SnapshotOrders
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
+from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
+from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
+from cluster.rpc.v1 import common_pb2
+from fusion.errors import FusionError, Refused
+from fusion.policy.memory_snapshots import changed_hardware
+from fusion.vms.states import VmState
+
+#: Second word of the mode of a task whose VM has its memory back and only has to wake.
+WAKES = "wakes"
+
+#: States of a VM that can be returned to a snapshot with its memory.
+_RESTORABLE = (VmState.RUNNING, VmState.PAUSED, VmState.STOPPED, VmState.HIBERNATED)
+
+
+@dataclass(eq=False)
+class SnapshotRestores:
+    """Returns VMs to snapshots.
+
+    A restore with memory ends the VM's present copy. It makes the VM a hibernated one, whose image
+    is the memory of the snapshot, and wakes it.
+    """
+
+    core: Core
+    _: KW_ONLY
+    log: SnapshotLog
+    orders: SnapshotOrders
+    arrays: SnapshotArrays
+    locks: ArrayClient
+    home_arrays: HomeArrayClient
+    agents: AgentClient
+    copies: StaleCopies
+    hibernation: Hibernation
+    retry_s: float
+
+    def __post_init__(self) -> None:
+        self._fencing = Fencing(self.core, arrays=self.locks, retry_s=self.retry_s)
+
+    # Checks
+
+    def check(self, snapshot: VmSnapshot, *, memory: bool) -> None:
+        """Raise ``Refused`` if the VM cannot return to ``snapshot`` now."""
+        vm = snapshot.vm
+        check_no_member(vm, NotForMembers.SNAPSHOT)
+        check_not_migrating(vm, self.core.migrations)
+        vm.holds.check(vm.title, Hold.CHANGE)
+        if not memory:
+            check_at_rest(vm, "stop it first: what it has written since would be undone")
+            return
+        if vm.state not in _RESTORABLE:
+            raise Refused(f"VM {vm.title} is {vm.state}; wait until it runs or is stopped")
+        if vm.failing_over or vm.recovering or vm.operation is not None:
+            raise Refused(f"VM {vm.title} is about to change its state; wait for the end of that")
+        check_unprotected(vm)
+        other = ", ".join(changed_hardware(vm.spec, snapshot.spec or vm.spec))
+        if other:
+            raise Refused(
+                f"VM {vm.title} has other settings than in snapshot {snapshot.name}, which its "
+                f"memory needs: {other}; set them back, or restore with --without-memory"
+            )
+
+    # The procedure
+
+    async def restore(self, snapshot: VmSnapshot, task: Task, *, memory: bool) -> None:
+        """Begin a restore if all arrays have their pieces; from then on it is only finished."""
+        vm, reason = snapshot.vm, await self._missing(snapshot, memory=memory)
+        vm.holds.drop(task)
+        try:
+            self.check(snapshot, memory=memory)
+        except Refused as refusal:  # it has changed meanwhile
+            reason = reason or str(refusal)
+        if reason:
+            self.core.outcomes.fail(task, f"VM {vm.title} stays as it is: {reason}", vm)
+            return
+        host = vm.host
+        self._begin(snapshot, task, memory=memory)
+        if host is not None:
+            with suppress(FusionError):  # then it discards the copy when it returns
+                await self.agents.stop(host, vm, common_pb2.STOP_MODE_FORCE)
+            self.copies.discard(host)
+        await self.finish(snapshot, task)
+
+    async def _missing(self, snapshot: VmSnapshot, *, memory: bool) -> str:
+        """Return which part of ``snapshot`` cannot be read, if there is one."""
+        vm = snapshot.vm
+        try:
+            for array in snapshot.arrays:
+                use = (await self.arrays.uses(array, vm.number)).get(snapshot.number)
+                if use is None:
+                    return f"array {array} has no piece of it"
+                if memory and array == vm.spec.arrays[0] and not use.memory:
+                    return f"array {array} does not have all of its memory"
+        except FusionError as failure:
+            return str(failure)
+        return ""
+
+    def _begin(self, snapshot: VmSnapshot, task: Task, *, memory: bool) -> None:
+        """Take the VM from its host or its image, and store the epochs of the restore."""
+        vm = snapshot.vm
+        vm.holds.take(task, Hold.PLACE)
+        with self.core.store.transaction():
+            if vm.host is not None:
+                self.copies.mark(vm.host, vm)  # reports that are under way still have it
+            self.core.inventory.take_down(vm)
+            image_epoch = self.core.inventory.reserve_epochs(vm)[0] if memory else 0
+            self.log.begin_restore(snapshot, image_epoch)
+
+    async def finish(self, snapshot: VmSnapshot, task: Task) -> None:
+        """Return all volumes once no copy can write, and then give the VM its memory."""
+        vm = snapshot.vm
+        home, image_epoch = vm.spec.arrays[0], self.log.image_epoch(vm.number)
+        read_epoch = partial(self.home_arrays.epoch, vm)
+        if not image_epoch or await self.orders.insist(snapshot, home, read_epoch) != image_epoch:
+            await self._fencing.fence(vm)
+            for array in snapshot.arrays:
+                epoch = image_epoch if array == home else 0
+                await self.orders.insist(
+                    snapshot, array, partial(self.arrays.revert, array, snapshot, epoch)
+                )
+        if not image_epoch:
+            with self.core.store.transaction():
+                self.log.set_state(snapshot, SnapshotState.READY)
+                text = f"VM {vm.title} is as it was in snapshot {snapshot.name}"
+                self.core.outcomes.succeed(task, text, vm)
+            vm.holds.drop(task)
+            return
+        await self.orders.insist(snapshot, home, partial(self._hand_over, snapshot, image_epoch))
+        with self.core.store.transaction():
+            self.log.set_state(snapshot, SnapshotState.READY)
+            self.core.inventory.hibernate(vm, image_epoch, snapshot.cpu_generation)
+            self.core.tasks.set_mode(task, f"{snapshot.number} {WAKES}")
+        vm.holds.drop(task)
+        await self.wake(snapshot, task)
+
+    async def wake(self, snapshot: VmSnapshot, task: Task) -> None:
+        """Wake the VM from the memory of ``snapshot``, and end ``task``."""
+        vm, request_id = snapshot.vm, f"wake for {task.id}"
+        wake, reason = self.core.tasks.of_request(request_id), ""
+        try:
+            wake = wake or self.hibernation.wake(vm, request_id)
+            await self.core.tasks.wait_until_ended(wake)
+            reason = "" if wake.status is TaskStatus.SUCCEEDED else wake.reason
+        except FusionError as refusal:
+            reason = str(refusal)
+        if reason:
+            why = f"VM {vm.title} is as it was in snapshot {snapshot.name}, and did not wake"
+            self.core.outcomes.fail(task, f"{why}: {reason}", vm)
+        else:
+            text = f"VM {vm.title} runs on from the instant of snapshot {snapshot.name}"
+            self.core.outcomes.succeed(task, text, vm)
+
+    async def _hand_over(self, snapshot: VmSnapshot, image_epoch: int) -> None:
+        """Have the home array make the memory valid. Raises ``FusionError`` until it has."""
+        vm = snapshot.vm
+        reply = await self.home_arrays.hand_over(vm, snapshot.epoch, image_epoch)
+        if not reply.granted:
+            raise Refused(f"VM {vm.title} has epoch {reply.epoch} on its array, and not an image")
+
+
+def check_at_rest(vm: Vm, hint: str) -> None:
+    """Raise ``Refused`` unless ``vm`` is stopped, and nothing is about to start it."""
+    if vm.state is not VmState.STOPPED:
+        raise Refused(f"VM {vm.title} is {vm.state}; {hint}")
+    if vm.failing_over or vm.recovering or vm.operation is not None or vm.host is not None:
+        raise Refused(f"VM {vm.title} may be about to start; wait until it runs or is stopped")

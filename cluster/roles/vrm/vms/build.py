@@ -1,0 +1,76 @@
+"""Construction of the life cycle of VMs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from cluster.roles.vrm.agents.agents import Agents
+from cluster.roles.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.restart_queue import RestartQueue
+from cluster.roles.vrm.availability.resync import HostResync
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.networks.build import CheckCards
+from cluster.roles.vrm.placement.placer import Placer
+from cluster.roles.vrm.vms.configuration import VmConfiguration
+from cluster.roles.vrm.vms.lifecycle import VmLifecycle
+from cluster.roles.vrm.vms.starter import VmStarter
+from cluster.roles.vrm.vms.volumes import VmVolumes
+
+
+@dataclass(frozen=True, slots=True)
+class VmParts:
+    """Parts that create, start, reconfigure and delete VMs."""
+
+    starter: VmStarter
+    volumes: VmVolumes
+    configuration: VmConfiguration
+    lifecycle: VmLifecycle
+
+
+def build(
+    core: Core,
+    agents: Agents,
+    placer: Placer,
+    restarts: RestartQueue,
+    resync: HostResync,
+    *,
+    retry_s: float,
+    check_cards: CheckCards,
+    cards_changed: Callable[[Vm], object],
+) -> VmParts:
+    """Return the parts. Starts wait for ``resync``, and stopped VMs leave ``restarts``.
+
+    Requests to an array that does not answer are repeated after ``retry_s``. ``check_cards`` raises
+    ``InvalidInput`` if network cards cannot be connected, and ``cards_changed`` connects those of a
+    VM that runs.
+    """
+    admission = AdmissionControl(core.inventory, resync)
+    starter = VmStarter(
+        core, placer=placer, admission=admission, agents=agents.client, resync=resync
+    )
+    volumes = VmVolumes(core, arrays=agents.arrays, retry_s=retry_s)
+    configuration = VmConfiguration(
+        core,
+        agents=agents.client,
+        admission=admission,
+        check_cards=check_cards,
+        cards_changed=cards_changed,
+    )
+    lifecycle = VmLifecycle(
+        core,
+        starter=starter,
+        agents=agents.client,
+        volumes=volumes,
+        admission=admission,
+        resync=resync,
+        restarts=restarts,
+        check_cards=check_cards,
+    )
+    core.published.gauge(
+        "fusion_vrm_vms_to_restart",
+        "VMs with settings that they get at their next restart",
+        lambda: configuration.waiting,
+    )
+    return VmParts(starter, volumes, configuration, lifecycle)

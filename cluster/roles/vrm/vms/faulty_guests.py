@@ -1,0 +1,73 @@
+"""Stops and restarts of VMs whose guests hang or have crashed."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass
+
+from cluster.roles.vrm.agents.client import AgentClient
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.pending_losses import why_not_restarted
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from cluster.roles.vrm.vms.lifecycle import VmLifecycle
+from cluster.roles.vrm.vms.migration_check import check_not_migrating
+from cluster.rpc.v1 import common_pb2
+from fusion.errors import FusionError, Refused
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+
+
+@dataclass(eq=False)
+class FaultyGuests:
+    """Stops VMs or has them restarted on other hosts, if that is the response to a fault of their
+    guests.
+
+    The VRM stops them, and not the host, since otherwise high availability would restart them.
+    """
+
+    core: Core
+    agents: AgentClient
+    lifecycle: VmLifecycle
+    failover: HighAvailability
+
+    def __post_init__(self) -> None:
+        self._responding: set[Vm] = set()
+
+    def respond(self, vm: Vm) -> None:
+        """Stop or restart ``vm``, whose guest does not work, if that is its configured response."""
+        if vm not in self._responding and _faulty_on(vm) is not None:
+            self._responding.add(vm)
+            self.core.spawn(self._respond(vm))
+
+    async def _respond(self, vm: Vm) -> None:
+        """Respond as soon as other operations allow it, unless the guest works again."""
+        while (host := _faulty_on(vm)) is not None:
+            if vm.operation is None and not (vm.recovering or vm.failing_over):
+                with suppress(Refused):  # it migrates, for example
+                    if vm.spec.on_guest_fault is GuestFaultResponse.STOP:
+                        task = self.lifecycle.stop(vm, common_pb2.STOP_MODE_FORCE, "")
+                        await self.core.tasks.wait_until_ended(task)
+                    elif vm.desired is Desired.RUNNING:
+                        await self._restart(vm, host)
+            await self.core.clock.sleep(self.core.interval_s)
+        self._responding.discard(vm)
+
+    async def _restart(self, vm: Vm, host: Host) -> None:
+        """Have ``vm`` taken from ``host`` and restarted, or boot its guest there if high
+        availability does not apply, or if it has a standby, whose guest has the same fault.
+        """
+        check_not_migrating(vm, self.core.migrations)
+        if vm.pair is not None or not vm.spec.volumes or why_not_restarted(self.core.inventory, vm):
+            task = self.lifecycle.reboot(vm, common_pb2.STOP_MODE_FORCE, "")
+            await self.core.tasks.wait_until_ended(task)
+            return
+        self.failover.fail_over(host, Cause.GUEST_FAULT, self.core.clock.now(), [vm])
+        with suppress(FusionError):  # fencing ends what its host does not stop
+            await self.agents.stop(host, vm, common_pb2.STOP_MODE_FORCE)
+
+
+def _faulty_on(vm: Vm) -> Host | None:
+    """Return the host of ``vm`` if its guest is faulty, and the VRM is to respond."""
+    by_vrm = vm.spec.on_guest_fault in (GuestFaultResponse.STOP, GuestFaultResponse.FAILOVER)
+    return vm.host if by_vrm and vm.guest_fault else None

@@ -1,0 +1,101 @@
+"""Start of several VMs for one task, also of those that a restart of the VRM interrupted."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.state_resolver import VmStateResolver
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Desired, Vm, VmOperation
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter
+from fusion.vms.states import VmAction, VmState
+
+#: Different reasons that a summary of failed starts has at most.
+REASONS_TOLD = 3
+
+
+@dataclass(eq=False)
+class GroupStart:
+    """Starts those of a task's VMs that do not run."""
+
+    core: Core
+    _: KW_ONLY
+    starter: VmStarter
+    resolver: VmStateResolver
+
+    def keep(self, task: Task, vms: Sequence[Vm]) -> None:
+        """Keep ``vms`` to a ``task`` that a restart of the VRM interrupted, until ``settle``."""
+        for vm in vms:
+            if not self.core.tasks.superseded(task, vm.id):
+                vm.recovering = True
+
+    async def settle(self, vms: Sequence[Vm]) -> None:
+        """Wait until the states of kept ``vms`` are known."""
+        await asyncio.gather(*(self._resolve_state(vm) for vm in vms if vm.recovering))
+
+    async def start(
+        self,
+        task: Task,
+        vms: Sequence[Vm],
+        progress: Callable[[float], None],
+        initial: Mapping[str, str] = {},
+    ) -> list[StartFailure]:
+        """Start ``vms``, which are settled; return the failures, also reported by events.
+
+        ``progress`` is called with the share that runs. VMs start on their ``initial`` hosts, by
+        name, where these can take them.
+        """
+        failures: list[StartFailure] = []
+        with self.core.store.transaction():
+            operations = self._begin(task, vms, failures)
+        before = len(vms) - len(operations)
+        failures += await self.starter.start(
+            operations, lambda running: progress((before + running) / len(vms)), initial
+        )
+        with self.core.store.transaction():
+            for vm, reason, superseded in failures:
+                if not superseded:
+                    text = f"VM {vm.title} did not start: {reason}"
+                    self.core.events.emit_about(vm, Severity.ERROR, START, text, task=task)
+        return failures
+
+    async def _resolve_state(self, vm: Vm) -> None:
+        await self.resolver.state(vm)
+        vm.recovering = False
+
+    def _begin(
+        self, task: Task, vms: Sequence[Vm], failures: list[StartFailure]
+    ) -> list[VmOperation]:
+        """Begin to start those of ``vms`` that do not run; return the operations."""
+        operations = []
+        for vm in vms:
+            if vm.failing_over:  # while the states of others were resolved
+                failures.append(StartFailure(vm, "it is to be restarted after a failure"))
+            elif vm.state is VmState.STOPPED and not self.core.tasks.superseded(task, vm.id):
+                operation = self.core.operations.begin(vm, VmAction.START, task)
+                operation.desired_before = Desired.STOPPED
+                operations.append(operation)
+            elif vm.state is VmState.UNKNOWN and vm.host is not None:
+                failures.append(StartFailure(vm, f"host {vm.host.name} is silent"))
+            elif vm.state is not VmState.RUNNING:
+                reason = f"it is {vm.state} by a later request"
+                failures.append(StartFailure(vm, reason, superseded=True))
+        return operations
+
+
+def summary(failures: Sequence[StartFailure], wanted: int) -> str:
+    """Return how many of ``wanted`` failed, and the most frequent reasons with an example each."""
+    example = {failure.reason: failure.vm.name for failure in reversed(failures)}
+    counts = Counter(failure.reason for failure in failures)
+    reasons = [
+        f"{example[reason]}{f' and {count - 1} more' if count > 1 else ''}: {reason}"
+        for reason, count in counts.most_common(REASONS_TOLD)
+    ]
+    if len(counts) > REASONS_TOLD:
+        reasons.append("…")
+    return f"{len(failures)} of {wanted} VMs did not start ({'; '.join(reasons)})"

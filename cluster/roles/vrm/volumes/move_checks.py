@@ -1,0 +1,54 @@
+"""Checks of requests to move a volume, before anything changes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.restoring import check_at_rest
+from cluster.roles.vrm.volumes.checks import VolumeChecks
+from cluster.roles.vrm.volumes.volume_log import FoundVolume
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
+from fusion.errors import Refused
+from fusion.vms.clones import some_of
+from fusion.vms.states import VmState
+
+
+@dataclass(eq=False)
+class MoveChecks:
+    """Each method raises ``Refused`` with a remedy."""
+
+    checks: VolumeChecks
+
+    def check(self, volume: FoundVolume, array: str) -> None:
+        """Check that ``volume`` can move to a datastore of ``array`` now."""
+        self.checks.check_settled(volume)
+        across = array != volume.spec.array
+        if across and volume.members:
+            names = some_of([vm.title for vm in volume.vms])
+            raise Refused(
+                f"volume {volume.title} is shared, and moves to another array only without VMs, "
+                f"whose writes no single host could pause; detach it from {names} first"
+            )
+        if across:
+            self.checks.check_without_snapshots(volume)
+        for vm in volume.vms:
+            self.checks.check_unclaimed(vm)
+            if across or vm.state is not VmState.HIBERNATED:
+                self._check_state(vm, array)
+            if across:
+                self.checks.check_independent(volume, vm)
+
+    def _check_state(self, vm: Vm, array: str) -> None:
+        """Check that ``vm`` runs, is stopped, or is frozen only for want of space."""
+        if vm.state is VmState.HIBERNATED:
+            raise Refused(
+                f"VM {vm.title} is hibernated, with its memory on its array; wake it first"
+            )
+        full = vm.state is VmState.PAUSED and vm.held == HOLD_CAUSE_SPACE
+        if vm.host is None or not (full or vm.state is VmState.RUNNING):
+            check_at_rest(vm, "its volumes move while it runs or is stopped")
+        elif vm.failing_over or vm.recovering:
+            raise Refused(f"VM {vm.title} is being restarted; wait until it runs")
+        else:
+            self.checks.check_reaches(vm, vm.host, array)

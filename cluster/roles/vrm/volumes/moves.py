@@ -1,0 +1,255 @@
+"""Moves of volumes to other datastores, which keep their identity.
+
+An array moves a volume among its own datastores in one step, with its snapshots, whatever its VM
+does. Another array gets a copy first: from the host if the VM runs (``live_moves.py``), or else
+from the VRM. Once the outcome is stored, the original or the copy is deleted, however long that
+takes.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import KW_ONLY, dataclass, replace
+from functools import partial
+
+from cluster.roles.vrm.agents.array_client import ArrayUnavailable
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.holds import Hold
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.tasks.kinds import RESTARTED
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.volumes.clients import VolumeArrays
+from cluster.roles.vrm.volumes.copies import CANCELLED, CopyOrder, VolumeCopies
+from cluster.roles.vrm.volumes.live_moves import LiveMoves
+from cluster.roles.vrm.volumes.move_checks import MoveChecks
+from cluster.roles.vrm.volumes.move_order import MoveOrder
+from cluster.roles.vrm.volumes.plugging import VolumePlugging
+from cluster.roles.vrm.volumes.repetition import Repetition
+from cluster.roles.vrm.volumes.room import Room
+from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
+from cluster.roles.vrm.volumes.snapshots import VolumeSnapshots
+from cluster.roles.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
+from cluster.runtime.hooks import Event
+from cluster.runtime.interruption import Interruption
+from fusion.errors import FusionError, NotFound, Refused
+from fusion.spec import VolumeSpec
+from fusion.vms.states import VmState
+
+#: Kind of the tasks.
+MIGRATE = "volume.migrate"
+
+
+@dataclass(eq=False)
+class VolumeMoves:
+    """Carries out orders that have passed its ``checks``, each for one task."""
+
+    core: Core
+    _: KW_ONLY
+    log: VolumeLog
+    snapshot_log: VolumeSnapshotLog
+    snapshots: VolumeSnapshots
+    copies: VolumeCopies
+    checks: MoveChecks
+    live: LiveMoves
+    room: Room
+    plugging: VolumePlugging
+    arrays: VolumeArrays
+    repetition: Repetition
+
+    def __post_init__(self) -> None:
+        self._copying: dict[Task, tuple[FoundVolume, Interruption]] = {}
+        #: Moves that have ended since the start of the VRM, by way and outcome.
+        self.totals: Counter[tuple[str, str]] = Counter()
+        #: A volume is on another array now, while the original still exists.
+        self.moved = Event[[FoundVolume, MoveOrder]]()
+        self.core.kinds.register(MIGRATE, self._resume, self.cancel)
+
+    def begin(self, found: FoundVolume, target: VolumeSpec, task: Task) -> None:
+        """Store an order with its task, within a transaction, and begin it."""
+        vm = found.vm
+        order = MoveOrder(
+            volume=str(found.id),
+            array=found.spec.array,
+            to_array=target.array,
+            datastore=target.datastore,
+            content=self.core.store.raise_counter("snapshot", by=2) - 1,
+        )
+        if order.across and vm is not None and vm.host is not None:
+            order = self.live.reserve(order, vm, vm.host)
+        elif order.across:
+            snapshot = self.snapshot_log.add(found.id, found.spec, "", hidden=True)
+            snapshot.copies.append(task)
+            order = replace(order, snapshot=snapshot.number)
+        self.core.tasks.set_mode(task, order.packed())
+        self._hold(found, order, task)
+        if order.across:
+            self._allow_cancelling(found, task)
+        move = self._move_across if order.across else self._move_within
+        self.core.spawn(move(found, order, task))
+
+    async def cancel(self, task: Task) -> None:
+        """Leave a volume where it is. Raises ``Refused`` if it is too late."""
+        self.core.tasks.check_cancellable(task)
+        found, interruption = self._copying[task]
+        order = self._update(task, replace(MoveOrder.of(task), cancelled=True))
+        interruption.interrupt(Refused(CANCELLED))
+        if found.vm is not None:
+            await self.live.cancel(found.vm, order)
+
+    def _hold(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Hold the VMs of a volume for as long as the order concerns them."""
+        for vm in found.vms:
+            if order.decided and order.leftover_array not in vm.spec.arrays:
+                vm.holds.drop(task)  # that array may be silent for long
+            elif order.across or vm.state is VmState.HIBERNATED:
+                vm.holds.take(task, Hold.CHANGE | Hold.PLACE)
+            else:
+                vm.holds.take(task, Hold.CHANGE)
+
+    def _allow_cancelling(self, found: FoundVolume, task: Task) -> None:
+        self._copying[task] = found, Interruption()
+        self.core.tasks.unlock(task)
+
+    def _update(self, task: Task, order: MoveOrder) -> MoveOrder:
+        self.core.tasks.set_mode(task, order.packed())
+        return order
+
+    # On one array
+
+    async def _move_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Have one array move a volume to another of its datastores."""
+        while True:
+            try:
+                await self.arrays.move(found.id, order.array, order.datastore, order.content)
+                break
+            except ArrayUnavailable as silence:  # it may have moved the volume
+                self.core.tasks.set_wait_reason(task, f"waits: {silence}")
+                await self.core.clock.sleep(self.repetition.retry_s)
+            except FusionError as refusal:
+                self._end(found, replace(order, failure=str(refusal)), task)
+                return
+        with self.core.store.transaction():
+            there = replace(found.spec, id=found.id, datastore=order.datastore)
+            self.log.configure(found, there)
+        for vm in found.vms:
+            await self.plugging.settle(vm, vm.epoch)
+        self._end(found, order, task)
+
+    # To another array
+
+    async def _move_across(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Give another array a copy, and then the VM the copy."""
+        try:
+            with self._copying[task][1]:
+                await self._prepare(found, order, task)
+        except FusionError as failure:
+            self._decide(found, task, str(failure))
+        else:
+            if order.host and found.vm is not None:
+                there = order.placed(found, order.last)
+                epoch, reason = await self.live.carry_out(found.vm, task, there)
+                self._decide(found, task, reason, epoch)
+            else:
+                self._decide(found, task)
+        await self._finish(found, task)
+
+    async def _prepare(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        """Create the volume on the other array, and attach it. Raises ``FusionError``.
+
+        It has all content then, unless its VM runs.
+        """
+        attempt = self.repetition.attempt
+        await attempt(partial(self.room.check, found, order.to_array, order.datastore))
+        copy = LooseVolume(found.id, order.placed(found, order.content), VolumeState.CREATING)
+        await attempt(partial(self.arrays.receive, copy))
+        snapshot = self.snapshot_log.get(order.snapshot)
+        if snapshot is not None:
+            await self.snapshots.take(snapshot)
+            source = CopyOrder(order.volume, order.array, order.snapshot, image=False)
+            await self.copies.transfer(copy, source, task)
+        vm = found.vm
+        if vm is not None:
+            there = order.placed(found, order.last)
+            attached = LooseVolume(found.id, there, VolumeState.ATTACHING, vm.number)
+            await attempt(partial(self.arrays.attach, attached, order.epoch or vm.epoch))
+
+    def _decide(self, found: FoundVolume, task: Task, reason: str = "", epoch: int = 0) -> None:
+        """Store the new place or the ``reason`` against it, and the ``epoch`` of a running VM."""
+        order = replace(MoveOrder.of(task), committed=not reason, failure=reason)
+        self._copying.pop(task, None)
+        self.core.tasks.lock(task)
+        with self.core.store.transaction():
+            if found.vm is not None:
+                self.core.inventory.note_epoch(found.vm, epoch)
+            if order.committed:
+                attachment = order.content if found.vm is None else order.last
+                self.log.configure(found, order.placed(found, attachment))
+            self._update(task, order)
+        self._hold(found, order, task)
+        if order.committed:
+            self.moved(found, order)
+
+    async def _finish(self, found: FoundVolume | None, task: Task) -> None:
+        """Delete the original, or what there is of the copy."""
+        order = MoveOrder.of(task)
+        release = partial(self.arrays.release, order.leftover_array, order.volume_id, order.last)
+        await self.repetition.insist(release, task)
+        self._end(found, order, task)
+
+    # The end
+
+    def _end(self, found: FoundVolume | None, order: MoveOrder, task: Task) -> None:
+        """End an order, whose volume may have been deleted with its VM."""
+        title, vm = (order.volume, None) if found is None else (found.title, found.vm)
+        stays = f"volume {title} stays " + (
+            "where it was" if found is None else f"on datastore {found.spec.datastore}"
+        )
+        outcomes = self.core.outcomes
+        with self.core.store.transaction():
+            snapshot = self.snapshot_log.get(order.snapshot)
+            if snapshot is not None:
+                self.snapshots.release(snapshot, task)
+            if not order.failure:
+                outcomes.succeed(task, f"volume {title} is on datastore {order.datastore} now", vm)
+            elif order.cancelled:
+                outcomes.end_cancelled(task, f"{stays}: {CANCELLED}", vm)
+            else:
+                outcomes.fail(task, f"{stays}: {order.failure}", vm)
+        way = "live" if order.host else "copy" if order.across else "on-array"
+        self.totals[way, task.status.value] += 1
+        for each in found.vms if found is not None else ():
+            each.holds.drop(task)
+
+    # After a restart of the VRM
+
+    def _resume(self, task: Task) -> None:
+        """Continue a move. A copy by the VRM that was not committed is undone."""
+        order = MoveOrder.of(task)
+        snapshot = self.snapshot_log.get(order.snapshot)
+        if snapshot is not None:
+            snapshot.copies.append(task)
+        try:
+            found = self.log.find(order.volume)
+        except NotFound:
+            if order.decided:
+                self.core.spawn(self._finish(None, task))
+            else:
+                self.core.tasks.fail(task, f"{RESTARTED}, and volume {order.volume} is gone")
+            return
+        if order.across and not (order.host or order.decided):
+            order = self._update(task, replace(order, failure=f"{RESTARTED}; repeat the request"))
+        self._hold(found, order, task)
+        if not order.across:
+            self.core.spawn(self._move_within(found, order, task))
+        elif found.vm is not None and not order.decided:
+            self._allow_cancelling(found, task)
+            self.live.expect(found.vm)
+            self.core.spawn(self._find_out(found, found.vm, task))
+        else:
+            self.core.spawn(self._finish(found, task))
+
+    async def _find_out(self, found: FoundVolume, vm: Vm, task: Task) -> None:
+        """Finish a move that a host may have continued without the VRM."""
+        epoch, reason = await self.live.outcome(vm, task)
+        self._decide(found, task, reason, epoch)
+        await self._finish(found, task)

@@ -1,0 +1,254 @@
+"""Orders about volumes: each is checked and stored, and then carried out as a task."""
+
+from __future__ import annotations
+
+from dataclasses import KW_ONLY, dataclass, replace
+
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.holds import Hold
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.volumes.checks import VolumeChecks
+from cluster.roles.vrm.volumes.copies import COPY, VolumeCopies
+from cluster.roles.vrm.volumes.moves import MIGRATE, VolumeMoves
+from cluster.roles.vrm.volumes.procedure import (
+    ATTACH,
+    CREATE,
+    DETACH,
+    REMOVE,
+    RESIZE,
+    VolumeProcedure,
+)
+from cluster.roles.vrm.volumes.sharing_checks import SharingChecks
+from cluster.roles.vrm.volumes.sources import CopySource, CopySources
+from cluster.roles.vrm.volumes.volume_log import FoundVolume, Volume, VolumeLog, VolumeState
+from fusion.base import plausible
+from fusion.base.names import suggestion
+from fusion.errors import InvalidInput, Refused
+from fusion.spec import VolumeSpec
+from fusion.storage.attached_volumes import free_index, without_volume
+from fusion.storage.shared_volumes import MAX_MEMBERS, free_partition
+from fusion.units import format_size
+from fusion.vms.rules import name_violations, volume_violations
+
+
+@dataclass(eq=False)
+class VolumeOrders:
+    """Stores orders about volumes, and begins them.
+
+    Each request raises ``FusionError``, with nothing changed, if it is not possible.
+    """
+
+    core: Core
+    _: KW_ONLY
+    log: VolumeLog
+    checks: VolumeChecks
+    sharing: SharingChecks
+    procedure: VolumeProcedure
+    sources: CopySources
+    copies: VolumeCopies
+    moves: VolumeMoves
+    datastores: ArrayClient
+
+    def create(self, name: str, wanted: VolumeSpec, request_id: str, source: str = "") -> Task:
+        """Create a volume that no VM has, on its datastore or on the first one.
+
+        With a ``source``, it gets the content, and unless others are wanted the size and datastore
+        of that.
+        """
+        origin = self.sources.find(source) if source else None
+        if origin is not None:
+            wanted = replace(
+                wanted,
+                datastore=wanted.datastore or origin.spec.datastore,
+                size_bytes=wanted.size_bytes or origin.size_bytes,
+            )
+            _check_fits(origin, wanted.size_bytes)
+        spec = self._checked(name, wanted)
+        if spec.shared:
+            spec = replace(spec, partition_bytes=spec.size_bytes // MAX_MEMBERS)
+        with self.core.store.transaction():
+            if origin is not None:
+                spec = self.copies.numbered(spec)
+            volume = self.log.put(self.log.new_id(), spec, VolumeState.CREATING)
+            task = self._open(CREATE, volume, request_id)
+            if origin is not None:
+                self.copies.begin(volume, origin, task)
+        if origin is None:
+            self.core.spawn(self.procedure.create(volume, task))
+        return task
+
+    def copy(self, source: str, name: str, request_id: str) -> Task:
+        """Replace the content of a volume that no VM has by that of ``source``."""
+        found, origin = self.log.find(name), self.sources.find(source)
+        self.checks.check_free(found)
+        self.checks.check_without_snapshots(found)
+        if origin.volume == found.id:
+            raise Refused(f"volume {found.title} has the content of {origin.title} already")
+        _check_fits(origin, found.spec.size_bytes)
+        with self.core.store.transaction():
+            spec = self.copies.numbered(found.spec)
+            volume = self.log.put(found.id, spec, VolumeState.CREATING)
+            task = self._open(COPY, found, request_id)
+            self.copies.begin(volume, origin, task)
+        return task
+
+    def remove(self, name: str, request_id: str) -> Task:
+        """Delete a volume that no VM has."""
+        found = self.log.find(name)
+        self.checks.check_free(found)
+        self.checks.check_without_snapshots(found)
+        with self.core.store.transaction():
+            volume = self.log.put(found.id, found.spec, VolumeState.DELETING)
+            task = self._open(REMOVE, found, request_id)
+        self.core.spawn(self.procedure.delete(volume, task))
+        return task
+
+    def attach(
+        self,
+        name: str,
+        vm: Vm,
+        request_id: str,
+        index: int | None = None,
+        *,
+        launching: bool = False,
+    ) -> Task:
+        """Attach a volume to a VM that runs or is stopped, at ``index`` or at the lowest free one.
+
+        The first volume of a VM that has none is attached while that is stopped. A VM that is
+        ``launching`` is kept for the caller, which starts it later.
+        """
+        found = self.log.find(name)
+        spec, details = found.spec, ""
+        if spec.shared:
+            self.sharing.check_joinable(found, vm, launching=launching)
+            spec, details = self._with_partition(found, vm), f" {vm.number}"
+        else:
+            self.checks.check_free(found)
+            self.checks.check_attachable(vm, spec.array)
+        index = free_index(vm.spec, self.log.leaving(vm), index)
+        with self.core.store.transaction():
+            # The number is one of snapshots: each has what was attached before it.
+            spec = replace(self.copies.numbered(spec), index=index)
+            volume = self.log.put(found.id, spec, VolumeState.ATTACHING, vm.number)
+            task = self._open(ATTACH, found, request_id, details)
+        vm.holds.take(task, Hold.CHANGE)
+        self.core.spawn(self.procedure.attach(volume, vm, task))
+        return task
+
+    def _with_partition(self, found: FoundVolume, vm: Vm) -> VolumeSpec:
+        """Return the specification of a shared volume with a partition that no other VM has."""
+        others = [self.log.member(found, each) for each in found.vms]
+        size_bytes = max(1, found.spec.partition_bytes)
+        taken = {
+            each.spec.partition_offset // size_bytes
+            for each in (*others, *self.log.moving_shares(found.id))
+        }
+        return replace(found.spec, partition_offset=free_partition(vm.number, taken) * size_bytes)
+
+    def detach(
+        self, name: str, request_id: str, *, drop_snapshots: bool = False, vm: Vm | None = None
+    ) -> Task:
+        """Detach a volume from its VM, which runs or is stopped; a shared one from ``vm``."""
+        found = self.log.find(name)
+        if found.spec.shared:
+            return self._detach_shared(found, vm, request_id)
+        if vm is not None:
+            self.log.member(found, vm)
+        vm = found.vm
+        if vm is None or found.state is not VolumeState.ATTACHED:
+            raise Refused(f"volume {found.title} is {found.state}, so there is nothing to detach")
+        self.checks.check_detachable(found, vm, drop_snapshots=drop_snapshots)
+        self.sharing.check_keeps_first(found, vm)
+        with self.core.store.transaction():
+            spec = replace(found.spec, index=found.index)
+            volume = self.log.put(found.id, spec, VolumeState.DETACHING, vm.number)
+            self.procedure.configure(vm, without_volume(vm.spec, found.index))
+            task = self._open(DETACH, found, request_id)
+        vm.holds.take(task, Hold.CHANGE)
+        self.procedure.hold(volume, vm, task)  # before another order can start the VM
+        self.core.spawn(self.procedure.detach(volume, vm, task))
+        return task
+
+    def _detach_shared(self, found: FoundVolume, named: Vm | None, request_id: str) -> Task:
+        vm = self.sharing.leaving_vm(found, named)
+        with self.core.store.transaction():
+            task = self._open(DETACH, found, request_id, f" {vm.number}")
+        self.procedure.shared_detachment.begin(self.log.member(found, vm), vm, task)
+        return task
+
+    def resize(self, name: str, size_bytes: int, request_id: str) -> Task:
+        """Enlarge a volume, also of a running VM."""
+        found = self.log.find(name)
+        before_bytes = found.spec.size_bytes
+        if size_bytes <= before_bytes:
+            raise Refused(
+                f"volume {found.title} has {format_size(before_bytes)}, and volumes only grow; "
+                "give it more than that"
+            )
+        self._check_size(replace(found.spec, size_bytes=size_bytes))
+        self.checks.check_changeable(found)
+        with self.core.store.transaction():
+            task = self._open(RESIZE, found, request_id, f" {size_bytes}")
+        for vm in found.vms:
+            vm.holds.take(task, Hold.CHANGE)
+        self.core.spawn(self.procedure.resize(found, size_bytes, task))
+        return task
+
+    def migrate(self, name: str, datastore: str, request_id: str) -> Task:
+        """Move a volume to another datastore."""
+        found = self.log.find(name)
+        target = self._placed(replace(found.spec, datastore=datastore))
+        if not datastore or datastore == found.spec.datastore:
+            raise InvalidInput(
+                f"datastore: volume {found.title} is on {found.spec.datastore}; name another one"
+            )
+        self.moves.checks.check(found, target.array)
+        with self.core.store.transaction():
+            task = self._open(MIGRATE, found, request_id)
+            self.moves.begin(found, target, task)
+        return task
+
+    def _checked(self, name: str, wanted: VolumeSpec) -> VolumeSpec:
+        """Return the specification of a new volume, with its array."""
+        if not self.datastores.array_of:
+            raise Refused("this datacenter has no storage arrays, so it has no volumes")
+        if name:
+            for violation in name_violations(name):
+                raise InvalidInput(str(violation))
+            if name in {found.spec.name for found in self.log.all()} or name.startswith("vol-"):
+                raise InvalidInput(f"name: there is a volume {name} already; choose another name")
+        return self._placed(replace(wanted, name=name))
+
+    def _placed(self, wanted: VolumeSpec) -> VolumeSpec:
+        """Return a specification with the array of its datastore, by default of the first one."""
+        array_of = self.datastores.array_of
+        datastore = wanted.datastore or self.datastores.catalog.default()
+        if datastore not in array_of:
+            hint = suggestion(datastore, array_of, f"there are: {', '.join(array_of)}")
+            raise InvalidInput(f"datastore: there is no datastore {datastore!r}; {hint}")
+        self.datastores.catalog.check_admits(datastore)
+        spec = replace(wanted, datastore=datastore, array=array_of[datastore])
+        self._check_size(spec)
+        return spec
+
+    def _check_size(self, spec: VolumeSpec) -> None:
+        for violation in volume_violations(spec, self.datastores.capacity_bytes[spec.datastore]):
+            raise InvalidInput(str(violation))
+        try:
+            plausible.VOLUME.check(spec.size_bytes)
+        except InvalidInput as problem:
+            raise InvalidInput(f"size: {problem}") from None
+
+    def _open(self, kind: str, volume: Volume, request_id: str, details: str = "") -> Task:
+        mode = f"{volume.id}{details}"
+        return self.core.tasks.open(kind, *volume.entity, request_id, mode=mode)
+
+
+def _check_fits(source: CopySource, size_bytes: int) -> None:
+    if size_bytes < source.size_bytes:
+        raise InvalidInput(
+            f"size: {source.title} has {format_size(source.size_bytes)}, which do not fit on "
+            f"{format_size(size_bytes)}"
+        )

@@ -1,0 +1,57 @@
+"""Space that volumes need on another datastore, and space that datastores have."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.volumes.clients import VolumeArrays
+from cluster.roles.vrm.volumes.volume_log import FoundVolume
+from fusion.errors import Refused
+from fusion.storage.attached_volumes import is_first
+from fusion.storage.evacuation import Space
+from fusion.storage.swap_files import swap_bytes
+from fusion.storage.volume_id import VolumeId
+from fusion.units import format_size
+from fusion.vms.states import VmState
+
+
+@dataclass(eq=False)
+class Room:
+    """Asks arrays for their space. Requests raise ``ArrayUnavailable``."""
+
+    core: Core
+    _: KW_ONLY
+    arrays: VolumeArrays
+    datastores: ArrayClient
+
+    async def spaces(self, array: str) -> list[Space]:
+        """Return the datastores of ``array``."""
+        reply = await self.datastores.datastores(array)
+        return [
+            Space(each.name, array, each.capacity_bytes, each.capacity_bytes - each.allocated_bytes)
+            for each in reply.datastores
+        ]
+
+    async def uses(self, array: str) -> Mapping[VolumeId, int]:
+        """Return the space that each volume on ``array`` takes."""
+        return await self.arrays.allocated_bytes(array)
+
+    def needed_bytes(self, found: FoundVolume, uses: Mapping[VolumeId, int]) -> int:
+        """Return the space of a volume, and of the swap file that follows a first one."""
+        size_bytes, vm = uses.get(found.id, 0), found.vm
+        if vm is None or not is_first(vm.spec, found.index) or vm.state is VmState.STOPPED:
+            return size_bytes
+        return size_bytes + swap_bytes(vm.spec, self.core.inventory.cluster(vm.spec.cluster))
+
+    async def check(self, found: FoundVolume, array: str, datastore: str) -> None:
+        """Raise ``Refused`` if a copy of a volume would fill ``datastore``, and freeze its VMs."""
+        needed_bytes = self.needed_bytes(found, await self.uses(found.spec.array))
+        for space in await self.spaces(array):
+            if space.name == datastore and space.free_bytes < needed_bytes:
+                raise Refused(
+                    f"datastore {datastore} has {format_size(max(space.free_bytes, 0))} free, and "
+                    f"{format_size(needed_bytes)} are needed; expand it, or choose another"
+                )

@@ -1,0 +1,175 @@
+"""The virtual resource manager (VRM), which places, migrates and restarts VMs."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Awaitable, Callable, Sequence
+
+from prometheus_client.registry import Collector
+
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.request_log.log import RequestLog, SharedRequestLog
+from cluster.roles.vrm.tasks.events import Events, Severity
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.wiring import Wiring
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network
+from cluster.runtime.policies.in_process import DirectPolicies
+from cluster.runtime.policies.interface import CustomPolicies
+from cluster.runtime.power import Power
+from cluster.runtime.role import Endpoint
+from cluster.runtime.stores import Stores
+from cluster.telemetry.metrics.discovery import Target, discovery
+from cluster.telemetry.metrics.vrm import VrmMetrics, VrmView
+from fusion.policy.vrm_pair import Switchover
+from fusion.spec import Datacenter
+
+#: Opens the VRM's database; the function is called after a failed write.
+OpenStore = Callable[[Stores, Callable[[BaseException], None]], VrmStore]
+
+
+class Vrm:
+    """The VRM as a role. ``collectors`` and ``discovery`` may be used from any thread.
+
+    ``policies`` are those of users.
+    ``neighbours`` are further targets for service discovery, such as arrays and the gateway.
+    With ``log_requests``, accepted changes are logged, so that they can be repeated.
+    It continues open operations, whose time limits begin then, once ``may_begin`` returns.
+    """
+
+    def __init__(
+        self,
+        *,
+        datacenter: Datacenter,
+        endpoint: Endpoint,
+        world: str,
+        clock: Clock,
+        network: Network,
+        power: Power,
+        stores: Stores,
+        policies: CustomPolicies | None = None,
+        neighbours: Sequence[Target] = (),
+        log_requests: bool = False,
+        open_store: OpenStore = VrmStore.open,
+        may_begin: Callable[[], Awaitable[None]] | None = None,
+    ) -> None:
+        self._datacenter = datacenter
+        self._endpoint = endpoint
+        self._world = world
+        self._clock = clock
+        self._network = network
+        self._power = power
+        self._stores = stores
+        self._policies = policies or DirectPolicies()
+        self._neighbours = tuple(neighbours)
+        self._log_requests = log_requests
+        self._open_store = open_store
+        self._may_begin = may_begin
+        self._view = VrmView()
+        self._events: Events | None = None
+        self._scraped = False
+        #: Read-only view for the same thread; ``None`` until the VRM serves.
+        self.facts: VrmInspection | None = None
+
+    def collectors(self) -> list[Collector]:
+        """Return the metrics collectors; from now on the view is updated at every interval."""
+        self._scraped = True
+        return [VrmMetrics(self._datacenter.name, lambda: self._view)]
+
+    def discovery(self) -> str:
+        """Return the document for Prometheus' HTTP service discovery: all processes, as JSON."""
+        return json.dumps(discovery((*self._view.targets, *self._neighbours)))
+
+    def note_standby(self, ready: bool) -> None:
+        """Record that another node has become the standby of this VRM, or that there is none."""
+        if self._events is None:
+            return
+        if ready:
+            self._events.emit(Severity.INFO, "vrm.standby", "the VRM has a standby")
+        else:
+            self._events.emit(Severity.WARNING, "vrm.alone", "the VRM has no standby")
+
+    def note_takeover(self, switchover: Switchover) -> None:
+        """Record that this node has become active in place of the other one."""
+        assert self._events is not None
+        text = f"{switchover.target} has taken over from {switchover.source}"
+        if switchover.planned:
+            self._events.emit(Severity.INFO, "vrm.switchover", f"{text}, as planned")
+        else:
+            self._events.emit(Severity.WARNING, "vrm.takeover", f"{text}, which fell silent")
+
+    async def run(self, serving: Callable[[], None]) -> None:
+        """Serve until cancelled, and launch the datacenter or finish its launch.
+
+        Raises ``FusionError`` if the store cannot be used or the address is in use.
+        """
+        crash: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+
+        def failed(error: BaseException) -> None:
+            if not crash.done():
+                crash.set_exception(error)
+
+        store = self._open_store(self._stores, failed)
+        try:
+            async with asyncio.TaskGroup() as work:
+                await self._serve(store, work, crash, serving)
+        except ExceptionGroup as failures:
+            raise _cause(failures) from failures
+        finally:
+            store.close()
+
+    async def _serve(
+        self,
+        store: VrmStore,
+        work: asyncio.TaskGroup,
+        crash: asyncio.Future[None],
+        serving: Callable[[], None],
+    ) -> None:
+        parts = Wiring(
+            datacenter=self._datacenter,
+            endpoint=self._endpoint,
+            world=self._world,
+            clock=self._clock,
+            network=self._network,
+            power=self._power,
+            store=store,
+            spawn=work.create_task,
+            policies=self._policies,
+        )
+        if self._may_begin is not None:
+            await self._may_begin()
+        parts.resume()
+        self.facts, self._events = parts.facts, parts.events
+
+        def publish() -> None:
+            if self._scraped:  # never in the simulated world
+                self._view = parts.view()
+
+        self._view = parts.view()
+        log = self._open_log(store) if self._log_requests else None
+        register = parts.register if log is None else log.recording(parts.register)
+        server = await self._network.serve(self._endpoint.name, register)
+        try:
+            work.create_task(parts.liveness.watch(publish))
+            parts.start_background_work()
+            work.create_task(parts.launch.run(self._datacenter.vms))
+            serving()
+            await crash
+        finally:
+            await server.stop()
+            if log is not None:
+                log.close()
+
+    def _open_log(self, store: VrmStore) -> RequestLog:
+        if self._datacenter.standby_vrm:
+            return SharedRequestLog(store, self._clock)
+        return RequestLog.open(self._stores, self._clock)
+
+
+def _cause(failures: ExceptionGroup[Exception]) -> Exception:
+    """Return the only failure, or the whole group if there are several."""
+    (first, *others) = failures.exceptions
+    if others:
+        return failures
+    return _cause(first) if isinstance(first, ExceptionGroup) else first

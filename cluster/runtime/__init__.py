@@ -1,0 +1,1 @@
+"""Interfaces that a world gives to its roles, and helpers of all roles."""

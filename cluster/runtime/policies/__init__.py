@@ -1,0 +1,1 @@
+"""Policies of users: their interface to the VRM, and their files."""

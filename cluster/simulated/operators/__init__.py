@@ -1,0 +1,1 @@
+"""Random requests of operators, drawn from a seed."""

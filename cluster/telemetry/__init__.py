@@ -1,0 +1,1 @@
+"""Observation of a datacenter: metrics, dashboards, and recorded states."""

@@ -1,0 +1,139 @@
+"""Metrics of single hosts, VMs and migrations, as recorded by the VRM.
+
+Agents serve metrics of the actual state of hosts and VMs. The metrics here are the VRM's records of
+it, which exist also while an agent is silent or dead.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+from prometheus_client.core import Metric, Sample
+
+from cluster.telemetry.metrics.exposition import LabelSet
+
+
+@dataclass(frozen=True, slots=True)
+class KnownHost:
+    """A host with its state in the VRM's records."""
+
+    cluster: str
+    rack: str
+    host: str
+    state: str
+
+
+@dataclass(frozen=True, slots=True)
+class RestartedVm:
+    """A VM that was lost for ``cause``, and ran again on ``host`` at ``at_s``."""
+
+    vm: str
+    vm_name: str
+    host: str
+    cause: str
+    at_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class MovingVm:
+    """A live migration under way, as its source last reported it."""
+
+    vm: str
+    vm_name: str
+    source: str
+    destination: str
+    round: int
+    remaining_bytes: int
+    rate_bytes_s: float
+    dirty_bytes_s: float
+    throttle_share: float
+
+
+#: Metrics of a migration under way.
+_OF_MIGRATIONS: tuple[tuple[str, str, Callable[[MovingVm], float]], ...] = (
+    ("round", "Round of pages that a live migration is in, from 1", lambda each: each.round),
+    (
+        "remaining_bytes",
+        "Guest memory that a live migration still has to send",
+        lambda each: each.remaining_bytes,
+    ),
+    (
+        "rate_bytes_per_second",
+        "Guest memory that a live migration currently sends, per emulated second",
+        lambda each: each.rate_bytes_s,
+    ),
+    (
+        "dirty_bytes_per_second",
+        "Guest memory that a migrating guest currently overwrites, per emulated second",
+        lambda each: each.dirty_bytes_s,
+    ),
+    (
+        "throttle_ratio",
+        "Share by which a migrating guest is slowed down to let its migration end",
+        lambda each: each.throttle_share,
+    ),
+)
+
+
+class KnownHosts:
+    """Renders hosts. Their labels are cached, also those of each state so far."""
+
+    def __init__(self, datacenter: str) -> None:
+        self._datacenter = datacenter
+        self._labels: dict[tuple[str, ...], LabelSet] = {}
+
+    def collect(self, hosts: Sequence[KnownHost], heard_s: Sequence[float]) -> Iterator[Metric]:
+        """Yield the states of hosts and the instants of their last heartbeats, unless below 0."""
+        state = Metric("fusion_vrm_host_state", "1 for the state that the host is in", "gauge")
+        state.samples = [Sample(state.name, self._bears(host, host.state), 1) for host in hosts]
+        yield state
+        heartbeat = Metric(
+            "fusion_vrm_host_last_heartbeat_seconds",
+            "Last heartbeat of the host at the VRM (emulated seconds since the launch)",
+            "gauge",
+        )
+        heartbeat.samples = [
+            Sample(heartbeat.name, self._bears(host), at_s)
+            for host, at_s in zip(hosts, heard_s, strict=True)
+            if at_s >= 0
+        ]
+        yield heartbeat
+
+    def _bears(self, host: KnownHost, *state: str) -> LabelSet:
+        key = (host.host, *state)
+        labels = self._labels.get(key)
+        if labels is None:
+            names = ("datacenter", "cluster", "rack", "host", "state")
+            values = (self._datacenter, host.cluster, host.rack, *key)
+            labels = self._labels[key] = LabelSet(dict(zip(names, values, strict=False)))
+        return labels
+
+
+def restarted_vms(datacenter: str, restarts: Sequence[RestartedVm]) -> Metric:
+    """Return the instant of each VM's last restart, for VMs that were restarted."""
+    family = Metric(
+        "fusion_vrm_vm_restarted_seconds",
+        "End of the VM's last failover (emulated seconds since the launch)",
+        "gauge",
+    )
+    for each in restarts:
+        labels = {"vm": each.vm, "vm_name": each.vm_name, "host": each.host, "cause": each.cause}
+        family.add_sample(family.name, {"datacenter": datacenter, **labels}, each.at_s)
+    return family
+
+
+def moving_vms(datacenter: str, migrations: Sequence[MovingVm]) -> Iterator[Metric]:
+    """Yield the progress and speed of every migration under way."""
+    for name, documentation, value in _OF_MIGRATIONS:
+        family = Metric(f"fusion_vrm_migration_{name}", documentation, "gauge")
+        for each in migrations:
+            labels = {
+                "datacenter": datacenter,
+                "vm": each.vm,
+                "vm_name": each.vm_name,
+                "source": each.source,
+                "destination": each.destination,
+            }
+            family.add_sample(family.name, labels, value(each))
+        yield family

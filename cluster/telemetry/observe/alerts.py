@@ -1,0 +1,418 @@
+"""Alert rules for operators, with their meaning."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from cluster.telemetry.observe.timing import RuleTimes, Timing
+from fusion.hosts.compute.spec import LEAST_RUN_S
+from fusion.storage.conditions import FULL, NEARLY_FULL, OVERLOADED
+
+#: Use of an uplink from which on transfers wait for each other.
+UPLINK_FULL = 0.95
+
+#: Share of the wanted interval beyond which checkpoints are late.
+_LATE_CHECKPOINTS = 1.5
+
+#: Rounds of pages after which a migration should have nearly converged.
+_ROUNDS = 3
+
+
+class AlertSeverity(StrEnum):
+    """Urgency of an alert."""
+
+    CRITICAL = "critical"
+    WARNING = "warning"
+    INFO = "info"
+
+
+@dataclass(frozen=True, slots=True)
+class Alert:
+    """Fires for every series of ``expression`` that has existed for ``lasting`` (a duration of
+    Prometheus), or at once.
+    """
+
+    name: str
+    severity: AlertSeverity
+    expression: str
+    summary: str
+    description: str
+    lasting: str = ""
+
+    def document(self, datacenter: str) -> dict[str, object]:
+        """Return the alert in the format of a rule file.
+
+        Dashboards and reports select alerts by ``datacenter``, a label that not every expression
+        has.
+        """
+        lasting = {"for": self.lasting} if self.lasting else {}
+        return {
+            "alert": self.name,
+            "expr": self.expression,
+            **lasting,
+            "labels": {"severity": self.severity.value, "datacenter": datacenter},
+            "annotations": {"summary": self.summary, "description": self.description},
+        }
+
+
+def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
+    """Return the alert rules of ``datacenter``."""
+    times = timing.texts
+    return (
+        *_of_hosts(f'datacenter="{datacenter}"', times),
+        *_of_the_vrm(datacenter, times),
+        *_of_pairs(f'datacenter="{datacenter}"', times),
+        *_of_sites(f'datacenter="{datacenter}"', times),
+        *_of_vms(f'datacenter="{datacenter}"', times),
+        Alert(
+            "FusionServiceDown",
+            AlertSeverity.CRITICAL,
+            f'fusion_service_up{{datacenter="{datacenter}"}} < 1',
+            "Service {{ $labels.service }} is down",
+            "{{ $value | humanizePercentage }} of its users have answers. 'fusion status' names "
+            "the VMs that are silent, and their hosts.",
+            times.settled,
+        ),
+        *_of_storage(f'datacenter="{datacenter}"', times),
+        *_of_balancing(f'datacenter="{datacenter}"', times),
+        *_of_the_network(f'datacenter="{datacenter}"', times),
+        Alert(
+            "FusionExperimentRunning",
+            AlertSeverity.INFO,
+            f'fusion_experiment_running{{datacenter="{datacenter}"}} > 0',
+            "Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}",
+            "It injects faults until it ends; expect alerts about their effects.",
+        ),
+    )
+
+
+def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    return (
+        Alert(
+            "FusionHostDown",
+            AlertSeverity.CRITICAL,
+            "max by (datacenter, cluster, rack, host)"
+            f' (fusion_vrm_host_state{{{of},state=~"disconnected|isolated|faulty"}}) == 1',
+            "Host {{ $labels.host }} is down",
+            "It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats "
+            "ended too, its VMs are fenced and restarted elsewhere; see 'fusion failover list'.",
+            times.settled,
+        ),
+        Alert(
+            "FusionHeartbeatLate",
+            AlertSeverity.WARNING,
+            f"avg_over_time(host:fusion_heartbeat_age:seconds{{{of}}}[{times.window}])"
+            f" > {times.late}",
+            "Heartbeats of {{ $labels.host }} are late",
+            "The last one is {{ $value | humanizeDuration }} old on average, with an interval of "
+            f"{times.heartbeat} s: the host or its management network is overloaded. After "
+            f"{times.misses} missed ones it counts as disconnected.",
+            times.settled,
+        ),
+        Alert(
+            "FusionHostSwapping",
+            AlertSeverity.WARNING,
+            f'fusion_host_memory_reclaimed_bytes{{{of},mechanism="swapping"}} > 0',
+            "Host {{ $labels.host }} swaps memory of its VMs out",
+            "They need more than it has, and wait for pages that are read back: see 'fusion host "
+            "memory {{ $labels.host }}'. Move some away, or lower the ratio of the cluster.",
+            times.settled,
+        ),
+        Alert(
+            "FusionRealtimeVmsWait",
+            AlertSeverity.WARNING,
+            f"fusion_host_realtime_wake_seconds{{{of}}} > {LEAST_RUN_S:g}",
+            "Realtime VMs wait for processors on {{ $labels.host }}",
+            "A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM wants more than "
+            "its share, or the host has fewer processors than realtime vCPUs. Move some away.",
+            times.settled,
+        ),
+    )
+
+
+def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
+    of = f'datacenter="{datacenter}"'
+    return (
+        Alert(
+            "FusionVrmDown",
+            AlertSeverity.CRITICAL,
+            f"absent(fusion_vrm_clock_seconds{{{of}}})",
+            "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
+            "VMs keep running, but none is placed, migrated or restarted until the VRM is back.",
+            times.settled,
+        ),
+        Alert(
+            "FusionVrmRestarted",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{of}}} - fusion_vrm_started_seconds{{{of}}}"
+            f" < {times.news} and fusion_vrm_generation{{{of}}} > 1",
+            "The VRM of {{ $labels.datacenter }} has restarted",
+            "It resumes operations from its store; its logs have the reason for the restart.",
+        ),
+        Alert(
+            "FusionProcessDown",
+            AlertSeverity.WARNING,
+            f'up{{job="fusion-{datacenter}"}} == 0',
+            "{{ $labels.process }} does not respond to scrapes",
+            "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
+            times.settled,
+        ),
+    )
+
+
+def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    taken = f'fusion_node_last_takeover_seconds{{{of},kind="unplanned"}}'
+    return (
+        Alert(
+            "FusionNoStandby",
+            AlertSeverity.WARNING,
+            f'max by (datacenter, pair) (fusion_node_state{{{of},state="paired"}}) == 0',
+            "{{ $labels.pair }} has no standby",
+            "Only one node has its records, and must not be lost. The other one is down, cut off "
+            "or too slow; it joins by itself once that is over.",
+            times.settled,
+        ),
+        Alert(
+            "FusionStandbyLags",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, pair) (fusion_node_lag_seconds{{{of}}}) > {times.late}",
+            "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
+            "Answers wait for it. The active node goes on alone after half a lease, unless it "
+            "cannot reach the witness either.",
+            times.settled,
+        ),
+        Alert(
+            "FusionTakeover",
+            AlertSeverity.WARNING,
+            f"max by (datacenter) (fusion_vrm_clock_seconds{{{of}}}) - on (datacenter)"
+            f" group_right () max by (datacenter, pair) ({taken}) < {times.news}",
+            "The standby of {{ $labels.pair }} has taken over",
+            "The node that was active fell silent. Nothing that it had acknowledged is lost.",
+        ),
+        Alert(
+            "FusionNodeDiskFailed",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, pair, node) (fusion_node_disk_failed{{{of}}}) == 1",
+            "{{ $labels.node }} cannot write to its disk",
+            "It can be neither active nor the standby. Free space on its machine; the node then "
+            "joins by itself.",
+            times.settled,
+        ),
+    )
+
+
+def _of_sites(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    return (
+        Alert(
+            "FusionSiteCopyLate",
+            AlertSeverity.WARNING,
+            f"fusion_site_copy_late{{{of}}} == 1",
+            "The last copy of group {{ $labels.group }} is older than its interval",
+            "The loss of its site would cost more data than the interval promises. The other site "
+            "is silent, or the link is too slow for what the VMs write.",
+            times.settled,
+        ),
+        Alert(
+            "FusionSiteSilent",
+            AlertSeverity.WARNING,
+            f"fusion_site_peer_up{{{of}}} == 0",
+            "The site {{ $labels.site }} does not answer",
+            "It is lost, or the link to it is cut. No group fails over until an operator requests "
+            "that.",
+            times.settled,
+        ),
+        Alert(
+            "FusionSiteOvertaken",
+            AlertSeverity.WARNING,
+            f'fusion_site_group_role{{{of},state="overtaken"}} == 1',
+            "The other site has taken group {{ $labels.group }} over",
+            "It did so while this site was silent, and lacks what the VMs wrote here after their "
+            "last copy.",
+            times.settled,
+        ),
+    )
+
+
+def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    moving = f"fusion_vrm_migration_rate_bytes_per_second{{{of}}}"
+    return (
+        Alert(
+            "FusionVmRestarted",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{of}}} - on (datacenter) group_right ()"
+            f" fusion_vrm_vm_restarted_seconds{{{of}}} < {times.news}",
+            "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
+            "High availability restarted it after its loss ({{ $labels.cause }}). See "
+            "'fusion client list' for the effect on clients.",
+        ),
+        Alert(
+            "FusionGuestFaulty",
+            AlertSeverity.WARNING,
+            f"fusion_vm_guest_fault{{{of}}} == 1",
+            "The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})",
+            "{{ $labels.host }} leaves it as it is. Reboot the VM, or change its response: 'fusion "
+            "vm set {{ $labels.vm_name }} --on-guest-fault restart'.",
+            times.settled,
+        ),
+        Alert(
+            "FusionMigrationNotConverging",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_migration_dirty_bytes_per_second{{{of}}} >= {moving}"
+            f" and {moving} > 0"
+            f" and fusion_vrm_migration_round{{{of}}} >= {_ROUNDS}",
+            "The migration of {{ $labels.vm_name }} does not converge",
+            "Its guest writes memory as fast as {{ $labels.source }} sends it, although it is "
+            "slowed down as far as its cluster allows. Cancel it, or retry at lower load.",
+            times.settled,
+        ),
+        Alert(
+            "FusionVmUnprotected",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_vm_protected{{{of}}} == 0",
+            "{{ $labels.vm_name }} has no standby",
+            "It would lose its memory with its host. No suitable host has room, or the copy is not "
+            "complete; 'fusion ft list' has the reason.",
+            times.ignored,
+        ),
+        Alert(
+            "FusionCheckpointsLate",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_pair_interval_seconds{{{of}}}"
+            f" > {_LATE_CHECKPOINTS} * fusion_vrm_pair_wanted_interval_seconds{{{of}}}",
+            "Checkpoints of {{ $labels.vm_name }} are taken less often than wanted",
+            "One every {{ $value | humanizeDuration }}: its guest writes memory faster than the "
+            "migration network carries, so its answers are late. Allow a longer interval, or "
+            "end its protection.",
+            times.settled,
+        ),
+        Alert(
+            "FusionHibernationPlanLate",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_vms_due{{{of}}} > 0",
+            "VMs that are to {{ $labels.action }} by their plans have not yet",
+            "Their hosts or arrays do not respond, or no host has room. The events "
+            "'vm.hibernation-plan' name a VM and its reason.",
+            times.ignored,
+        ),
+    )
+
+
+def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    used = f"datastore:fusion_space_utilisation:ratio{{{of}}}"
+    summary = "Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage }} full"  # noqa: E501
+    return (
+        Alert(
+            "FusionDatastoreNearlyFull",
+            AlertSeverity.WARNING,
+            f"{used} > {NEARLY_FULL} and {used} <= {FULL}",
+            summary,
+            "Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.",
+            times.settled,
+        ),
+        Alert(
+            "FusionDatastoreFull",
+            AlertSeverity.CRITICAL,
+            f"{used} > {FULL}",
+            summary,
+            "Writes of guests are about to fail: thin volumes can no longer grow.",
+            times.settled,
+        ),
+        Alert(
+            "FusionArrayOverloaded",
+            AlertSeverity.WARNING,
+            f"array:fusion_guest_service:ratio{{{of}}} < {OVERLOADED}",
+            "Array {{ $labels.array }} is overloaded",
+            "Guests get {{ $value | humanizePercentage }} of the operations that they want, and "
+            "boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use "
+            "another array.",
+            times.settled,
+        ),
+        Alert(
+            "FusionGuestClusterDown",
+            AlertSeverity.CRITICAL,
+            "sum by (datacenter, guest_cluster)"
+            f' (fusion_guest_cluster_members{{{of},state=~"active|unknown"}}) == 0',
+            "Guest cluster {{ $labels.guest_cluster }} has no active member",
+            "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
+            times.settled,
+        ),
+    )
+
+
+def _of_balancing(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    return (
+        Alert(
+            "FusionClusterUnbalanced",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_balancing_unbalanced{{{of}}} == 1",
+            "Cluster {{ $labels.cluster }} is unbalanced, and balancing does not help",
+            "No move has helped for several plans in a row: VMs are too large or not to be moved, "
+            "rules forbid it, or moves would cost more than they gain. 'fusion drs show "
+            "{{ $labels.cluster }}' has the reason.",
+        ),
+        Alert(
+            "FusionRecommendationsWaiting",
+            AlertSeverity.INFO,
+            f'fusion_vrm_recommendations{{{of},state="open"}} > 0',
+            "Recommendations for cluster {{ $labels.cluster }} wait for an operator",
+            "Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and "
+            "apply them with 'fusion drs apply --all'.",
+            times.ignored,
+        ),
+    )
+
+
+def _of_the_network(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    refused = f'fusion_port_refused_requests_total{{{of},reason="security-rule"}}'
+    return (
+        Alert(
+            "FusionUplinkDown",
+            AlertSeverity.WARNING,
+            f"fusion_uplink_up{{{of}}} == 0",
+            "Uplink {{ $labels.nic }} of {{ $labels.host }} is down",
+            "Its ports use the other uplinks of the host. Without any, its VMs reach only each "
+            "other. 'fusion net trace client VM --port N' shows who is affected.",
+            times.settled,
+        ),
+        Alert(
+            "FusionUplinkFull",
+            AlertSeverity.WARNING,
+            f"uplink:fusion_utilisation:ratio{{{of}}} > {UPLINK_FULL}",
+            "Uplink {{ $labels.nic }} of {{ $labels.host }} is {{ $value | humanizePercentage }} "
+            "full",
+            "Its ports share the bandwidth, and slow each other down. 'fusion net top' has the "
+            "busiest ones; limit them, or migrate VMs.",
+            times.settled,
+        ),
+        Alert(
+            "FusionDom0Full",
+            AlertSeverity.WARNING,
+            f"host:fusion_dom0_utilisation:ratio{{{of}}} >= 1",
+            "Dom0 of {{ $labels.host }} is full",
+            "Switching, I/O and compression need more cores than it has, so all of them are slow. "
+            "Migrate busy VMs, or use network cards that need less of it.",
+            times.settled,
+        ),
+        Alert(
+            "FusionNetworkOutdated",
+            AlertSeverity.WARNING,
+            "max by (datacenter, cluster, host)"
+            f" (fusion_host_network_revision{{{of}}}) < on (datacenter) group_left ()"
+            f" max by (datacenter) (fusion_host_network_latest_revision{{{of}}})",
+            "{{ $labels.host }} has an outdated network configuration",
+            "It still forwards and filters by revision {{ $value }}. It receives the changes once "
+            "it reaches the VRM again.",
+            times.settled,
+        ),
+        Alert(
+            "FusionRequestsBlocked",
+            AlertSeverity.WARNING,
+            # A host has the counter from the arrival of a VM on, with 0.
+            f"increase({refused}[{times.window}]) > 0",
+            "Security rules block requests to {{ $labels.vm_name }}",
+            '{{ $value | printf "%.0f" }} requests to port {{ $labels.port }} were refused lately. '
+            "If they should pass, 'fusion net trace client {{ $labels.vm_name }} --port N' names "
+            "the rule.",
+        ),
+    )

@@ -1,0 +1,25 @@
+"""Dashboards, each in its own file."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.dashboard import Dashboard
+from cluster.telemetry.observe.dashboards.availability import AVAILABILITY
+from cluster.telemetry.observe.dashboards.balancing import BALANCING
+from cluster.telemetry.observe.dashboards.datacenter import DATACENTER
+from cluster.telemetry.observe.dashboards.host import HOST
+from cluster.telemetry.observe.dashboards.migrations import MIGRATIONS
+from cluster.telemetry.observe.dashboards.network import NETWORK
+from cluster.telemetry.observe.dashboards.storage import STORAGE
+from cluster.telemetry.observe.dashboards.vm import VM
+
+#: The first one is Grafana's start page.
+ALL: tuple[Dashboard, ...] = (
+    DATACENTER,
+    HOST,
+    VM,
+    MIGRATIONS,
+    BALANCING,
+    AVAILABILITY,
+    STORAGE,
+    NETWORK,
+)

@@ -1,0 +1,268 @@
+"""Dashboard of balancing and power management: loads, moves by reason, and their effect."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.dashboard import Annotation, Dashboard, PanelRow
+from cluster.telemetry.observe.panels import (
+    ANY_IS_WORTH_A_LOOK,
+    Colour,
+    Heat,
+    Lines,
+    Query,
+    Stat,
+    Unit,
+)
+from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+
+_READY = "fusion_vm_cpu_ready_seconds_total"
+_CLOCK = f"datacenter:fusion_clock:rate{{{HERE}}}"
+
+_NUMBERS = PanelRow(
+    "Now",
+    (
+        Stat(
+            "Unbalanced clusters",
+            "Clusters that are unbalanced although no move has helped for several plans.",
+            (Query(f"sum(fusion_vrm_balancing_unbalanced{{{HERE}}}) or vector(0)", "clusters"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+            thresholds=ANY_IS_WORTH_A_LOOK,
+        ),
+        Stat(
+            "Largest distance",
+            "Largest difference between the load of a host and the mean of its cluster.",
+            (Query(f"max(fusion_vrm_balancing_load_distance_ratio{{{HERE}}})", "distance"),),
+            Unit.RATIO,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Waiting for an operator",
+            "Recommendations that can be applied ('fusion drs recommendations').",
+            (Query(f'sum(fusion_vrm_recommendations{{{HERE}, state="open"}})', "recommendations"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+            thresholds=ANY_IS_WORTH_A_LOOK,
+        ),
+        Stat(
+            "Under way",
+            "Recommendations that are being carried out.",
+            (
+                Query(
+                    f'sum(fusion_vrm_recommendations{{{HERE}, state="applied"}})', "recommendations"
+                ),
+            ),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "VMs moved",
+            "VMs that balancing and power management have moved since the VRM started.",
+            (Query(f"sum(fusion_vrm_balancing_moves_total{{{HERE}}})", "VMs"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Last plan",
+            "Time since the last plan of a cluster, the longest of all (emulated).",
+            (
+                Query(
+                    f"max(fusion_vrm_clock_seconds{{{HERE}}} - on (datacenter) group_right ()"
+                    f" fusion_vrm_balancing_last_plan_seconds{{{HERE}}})",
+                    "ago",
+                ),
+            ),
+            Unit.DURATION,
+            width=4,
+            height=4,
+        ),
+    ),
+)
+
+_LOADS = PanelRow(
+    "Loads",
+    (
+        Heat(
+            "Processor load by host",
+            "Demand of its VMs as a share of each host's processors, from idle (green) to full "
+            "(red). Balanced hosts have the same colour; a host that is off has gaps.",
+            (
+                Query(
+                    f"fusion_host_cpu_demand_mhz{{{HERE}}}"
+                    f" / fusion_host_cpu_capacity_mhz{{{HERE}}}",
+                    "{{host}}",
+                ),
+            ),
+            Unit.RATIO,
+            height=10,
+            most=1.0,
+        ),
+        Lines(
+            "Spread of loads",
+            "Mean load of the hosts of each cluster, standard deviation, and largest distance from "
+            "the mean, by the criterion that the cluster balances.",
+            tuple(
+                Query(
+                    f"fusion_vrm_balancing_load_{name}_ratio{{{HERE}}}", f"{{{{cluster}}}} {name}"
+                )
+                for name in ("mean", "deviation", "distance")
+            ),
+            Unit.RATIO,
+            height=10,
+        ),
+        Lines(
+            "Waiting for processors",
+            "Time that vCPUs wait for capacity, as a share of the processor time that VMs demand, "
+            "by cluster. Balancing should lower it.",
+            (
+                Query(
+                    "1 - sum by (cluster) (fusion_host_cpu_used_mhz"
+                    f"{{{HERE}}}) / (sum by (cluster) (fusion_host_cpu_demand_mhz{{{HERE}}}) > 0)",
+                    "{{cluster}}",
+                ),
+            ),
+            Unit.RATIO,
+        ),
+        Lines(
+            "VMs that wait most",
+            "Number of vCPUs that wait for capacity on average, of the ten VMs with the most.",
+            (
+                Query(
+                    f"topk(10, sum by (datacenter, vm_name) (rate({_READY}{{{HERE}}}"
+                    f"[$__rate_interval])) / on (datacenter) group_left () {_CLOCK})",
+                    "{{vm_name}}",
+                ),
+            ),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+_MOVES = PanelRow(
+    "Moves",
+    (
+        Lines(
+            "Moves by reason",
+            "VMs that were moved since the VRM started, by reason.",
+            (
+                Query(
+                    f"sum by (reason) (fusion_vrm_balancing_moves_total{{{HERE}}})",
+                    "{{reason}}",
+                ),
+            ),
+            Unit.NUMBER,
+            stacked=True,
+        ),
+        Lines(
+            "Gain and cost",
+            "Processor time that VMs gain by these moves until the next plan, and lose by the "
+            "migrations, as forecast (emulated seconds since the VRM started).",
+            tuple(
+                Query(f"sum(fusion_vrm_balancing_{name}_seconds_total{{{HERE}}})", name)
+                for name in ("gain", "cost")
+            ),
+            Unit.SECONDS,
+        ),
+        Lines(
+            "Recommendations",
+            "Recommendations that have ended since the VRM started, by outcome. Expired ones no "
+            "longer fitted, or a later plan did not have them.",
+            (
+                Query(
+                    f"sum by (outcome) (fusion_vrm_recommendations_ended_total{{{HERE}}})",
+                    "{{outcome}}",
+                ),
+            ),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Plans",
+            "Plans since the VRM started, by result.",
+            (
+                Query(
+                    f"sum by (cluster, result) (fusion_vrm_balancing_plans_total{{{HERE}}}) > 0",
+                    "{{cluster}} {{result}}",
+                ),
+            ),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+_POWER = PanelRow(
+    "Power management",
+    (
+        Lines(
+            "Hosts on and off",
+            "Hosts in use, hosts that boot, hosts on standby, which power management has switched "
+            "off, and others that are off.",
+            (
+                Query(f'sum(fusion_vrm_hosts{{{HERE}, state="normal"}})', "in use"),
+                Query(f'sum(fusion_vrm_hosts{{{HERE}, state="booting"}})', "booting"),
+                Query(f"sum(fusion_vrm_hosts_standby{{{HERE}}})", "standby"),
+                Query(
+                    f'sum(fusion_vrm_hosts{{{HERE}, state="powered-off"}})'
+                    f" - sum(fusion_vrm_hosts_standby{{{HERE}}})",
+                    "off",
+                ),
+            ),
+            Unit.NUMBER,
+            width=8,
+            stacked=True,
+        ),
+        Lines(
+            "Hosts switched",
+            "Hosts that power management has switched on or off since the VRM started.",
+            (
+                Query(
+                    f"sum by (action, reason) (fusion_vrm_power_switches_total{{{HERE}}})",
+                    "{{action}}: {{reason}}",
+                ),
+            ),
+            Unit.NUMBER,
+            width=8,
+        ),
+        Lines(
+            "Power",
+            "Power that hosts draw, by cluster, where their power curves are known.",
+            (
+                Query(
+                    f"sum by (cluster) (fusion_host_power_watts{{{HERE}}})",
+                    "{{cluster}}",
+                ),
+            ),
+            Unit.WATTS,
+            width=8,
+        ),
+        Lines(
+            "Hibernation",
+            "Hibernated VMs, which need no host, and those that are to hibernate or to wake by "
+            "their plans and have not yet.",
+            (
+                Query(f'sum(fusion_vrm_vms{{{HERE}, state="hibernated"}})', "hibernated"),
+                Query(f"sum by (action) (fusion_vrm_vms_due{{{HERE}}})", "to {{action}}"),
+            ),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+_UNBALANCED = Annotation(
+    "Balancing does not help",
+    f'ALERTS{{{HERE}, alertname="FusionClusterUnbalanced", alertstate="firing"}}',
+    Colour.WARN,
+    "{{cluster}} is unbalanced, and no move helps",
+)
+
+BALANCING = Dashboard(
+    "balancing",
+    "Balancing",
+    "Loads of hosts, moves with their reasons, their effect, and power management.",
+    (DATACENTER,),
+    (_NUMBERS, _LOADS, _MOVES, _POWER),
+    (*FAULTS, _UNBALANCED),
+)

@@ -1,0 +1,154 @@
+"""Dashboard of live migrations: those under way, and duration and downtime of the others."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.panels import ANY_IS_WORTH_A_LOOK, Lines, Query, Stat, Unit
+from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+
+
+def _quantiles(metric: str) -> tuple[Query, ...]:
+    """Return the median and the 90th percentile of migrations in the selected time range."""
+    return tuple(
+        Query(
+            f"histogram_quantile({quantile}, sum by (le) (increase("
+            f'{metric}_bucket{{{HERE}, outcome="moved"}}[$__range])))',
+            name,
+        )
+        for quantile, name in ((0.5, "p50"), (0.9, "p90"))
+    )
+
+
+_NUMBERS = PanelRow(
+    "Migrations",
+    (
+        Stat(
+            "Under way",
+            "VMs that are migrating between hosts.",
+            (Query(f"sum(fusion_vrm_migrations_under_way{{{HERE}}})", "VMs"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Waiting",
+            "Migrations that wait for a slot of a host or of their cluster.",
+            (Query(f"sum(fusion_vrm_migrations_waiting{{{HERE}}})", "VMs"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Moved",
+            "Migrations that ended at their destination, since the VRM started.",
+            (Query(f'sum(fusion_vrm_migrations_total{{{HERE}, outcome="moved"}})', "VMs"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Stayed",
+            "Migrations that failed or were cancelled, since the VRM started: their VMs stay on "
+            "their hosts.",
+            (Query(f'sum(fusion_vrm_migrations_total{{{HERE}, outcome!="moved"}})', "VMs"),),
+            Unit.NUMBER,
+            width=4,
+            height=4,
+            thresholds=ANY_IS_WORTH_A_LOOK,
+        ),
+        Stat(
+            "Duration",
+            "Duration of successful migrations in the selected time range (emulated seconds).",
+            _quantiles("fusion_migration_duration_seconds"),
+            Unit.SECONDS,
+            width=4,
+            height=4,
+        ),
+        Stat(
+            "Downtime",
+            "Pause of guests that migrated in the selected time range (emulated seconds).",
+            _quantiles("fusion_migration_downtime_seconds"),
+            Unit.SECONDS,
+            width=4,
+            height=4,
+        ),
+    ),
+)
+
+_MOVING = "{{vm_name}} {{source}} to {{destination}}"
+
+_UNDER_WAY = PanelRow(
+    "Under way",
+    (
+        Lines(
+            "Left to send",
+            "Memory that is left to send in the current round; it falls from round to round if the "
+            "migration converges.",
+            (Query(f"fusion_vrm_migration_remaining_bytes{{{HERE}}}", _MOVING),),
+            Unit.BYTES,
+        ),
+        Lines(
+            "Sent and overwritten",
+            "Memory that the source sends, and memory that the guest overwrites (per emulated "
+            "second). If the guest writes as fast, the migration does not converge.",
+            (
+                Query(f"fusion_vrm_migration_rate_bytes_per_second{{{HERE}}}", f"{_MOVING}: sent"),
+                Query(
+                    f"fusion_vrm_migration_dirty_bytes_per_second{{{HERE}}}", f"{_MOVING}: written"
+                ),
+            ),
+            Unit.BYTES_PER_SECOND,
+        ),
+        Lines(
+            "Rounds",
+            "Current round of pages of each migration.",
+            (Query(f"fusion_vrm_migration_round{{{HERE}}}", _MOVING),),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Guests slowed down",
+            "Share by which a guest is slowed down to let its migration end.",
+            (Query(f"fusion_vrm_migration_throttle_ratio{{{HERE}}}", _MOVING),),
+            Unit.RATIO,
+            most=1.0,
+        ),
+    ),
+)
+
+_TRAFFIC = PanelRow(
+    "Traffic",
+    (
+        Lines(
+            "On the migration network",
+            "Guest memory that agents send, before and after compression (bytes per second).",
+            tuple(
+                Query(
+                    f"sum(rate(fusion_migration_{kind}_bytes_total{{{HERE}}}[$__rate_interval]))",
+                    name,
+                )
+                for kind, name in (("raw", "memory"), ("wire", "network"))
+            ),
+            Unit.BYTES_PER_SECOND,
+        ),
+        Lines(
+            "By agent",
+            "Migrations under way at the hosts of each process, by direction.",
+            (
+                Query(
+                    f"sum by (agent, direction) (fusion_migrations_under_way{{{HERE}}})",
+                    "{{agent}} {{direction}}",
+                ),
+            ),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+MIGRATIONS = Dashboard(
+    "migrations",
+    "Migrations",
+    "Live migrations: those under way, duration and downtime of the others, and traffic.",
+    (DATACENTER,),
+    (_NUMBERS, _UNDER_WAY, _TRAFFIC),
+    FAULTS,
+)

@@ -1,0 +1,177 @@
+"""Dashboard of the distributed switch: uplinks, ports, and what does not pass."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.alerts import UPLINK_FULL
+from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.panels import (
+    ANY_IS_BAD,
+    ANY_IS_WORTH_A_LOOK,
+    Bars,
+    Colour,
+    Lines,
+    Query,
+    Stat,
+    Threshold,
+    Unit,
+)
+from cluster.telemetry.observe.variables import FAULTS, HERE, ON_HOSTS, WITH_HOSTS
+
+#: Number of series in panels of the busiest ones.
+_MOST = 10
+
+_UPLINK = "{{host}} {{nic}}"
+
+
+def _rate(metric: str, by: str) -> str:
+    """Return the increase of a counter per emulated second."""
+    return (
+        f"sum by (datacenter, {by}) (rate({metric}{{{ON_HOSTS}}}[$__rate_interval]))"
+        f" / on (datacenter) group_left () datacenter:fusion_clock:rate{{{HERE}}}"
+    )
+
+
+_NUMBERS = PanelRow(
+    "Now",
+    (
+        Stat(
+            "Failed uplinks",
+            "Uplinks of the selected hosts that do not work.",
+            (Query(f"count(fusion_uplink_up{{{ON_HOSTS}}} == 0) or vector(0)", "uplinks"),),
+            Unit.NUMBER,
+            width=6,
+            height=4,
+            thresholds=ANY_IS_BAD,
+        ),
+        Stat(
+            "Busiest uplink",
+            "Use of the busiest uplink of the selected hosts, in its busier direction.",
+            (Query(f"max(uplink:fusion_utilisation:ratio{{{ON_HOSTS}}})", "use"),),
+            Unit.RATIO,
+            width=6,
+            height=4,
+            thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
+        ),
+        Stat(
+            "Outdated hosts",
+            "Hosts that lack the last changes of the network's configuration.",
+            (
+                Query(
+                    f"count(fusion_host_network_revision{{{ON_HOSTS}}} < on () group_left ()"
+                    f" max(fusion_host_network_latest_revision{{{HERE}}})) or vector(0)",
+                    "hosts",
+                ),
+            ),
+            Unit.NUMBER,
+            width=6,
+            height=4,
+            thresholds=ANY_IS_WORTH_A_LOOK,
+        ),
+        Stat(
+            "Revision",
+            "Last revision of the network's configuration: it rises with every change.",
+            (Query(f"max(fusion_host_network_latest_revision{{{HERE}}})", "revision"),),
+            Unit.NUMBER,
+            width=6,
+            height=4,
+        ),
+    ),
+)
+
+_UPLINKS = PanelRow(
+    "Uplinks and Dom0",
+    (
+        Bars(
+            "Use of uplinks",
+            "Present use of each uplink, in its busier direction.",
+            (Query(f"uplink:fusion_utilisation:ratio{{{ON_HOSTS}}}", _UPLINK),),
+            Unit.RATIO,
+            thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
+            most=1.0,
+        ),
+        Lines(
+            "Traffic of uplinks",
+            "What hosts send and receive over each uplink per emulated second.",
+            tuple(
+                Query(f"fusion_uplink_{what}_bytes_per_second{{{ON_HOSTS}}}", f"{_UPLINK} {what}")
+                for what in ("sent", "received")
+            ),
+            Unit.BYTES_PER_SECOND,
+        ),
+        Lines(
+            "Capacity of uplinks",
+            "Bandwidth of each uplink in one direction: 0 while it is down.",
+            (Query(f"fusion_uplink_capacity_bytes_per_second{{{ON_HOSTS}}}", _UPLINK),),
+            Unit.BYTES_PER_SECOND,
+        ),
+        Lines(
+            "Use of Dom0",
+            "Cores that switching, I/O and compression need, relative to those of Dom0. Above "
+            "100 %, all of them slow down.",
+            (Query(f"host:fusion_dom0_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
+            Unit.RATIO,
+        ),
+    ),
+)
+
+_PORTS = PanelRow(
+    "Ports",
+    (
+        *(
+            Lines(
+                f"Ports that {verb} most",
+                f"The {_MOST} ports whose VMs {verb} most per emulated second.",
+                (
+                    Query(
+                        f"topk({_MOST}, {_rate(f'fusion_port_{what}_bytes_total', 'port')})",
+                        "{{port}}",
+                    ),
+                ),
+                Unit.BYTES_PER_SECOND,
+            )
+            for verb, what in (("send", "sent"), ("receive", "received"))
+        ),
+        Lines(
+            "Traffic by port group",
+            "What the VMs of each port group send per emulated second.",
+            (Query(_rate("fusion_port_sent_bytes_total", "port_group"), "{{port_group}}"),),
+            Unit.BYTES_PER_SECOND,
+            stacked=True,
+        ),
+        Lines(
+            "Packets",
+            "Packets that ports send and receive per emulated second, and those dropped beyond "
+            "their bandwidth, by port group.",
+            tuple(
+                Query(
+                    _rate(f"fusion_port_{what}_packets_total", "port_group"),
+                    f"{{{{port_group}}}} {what}",
+                )
+                for what in ("sent", "received", "dropped")
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Refused requests",
+            "Requests that the switch did not let through, since their VMs arrived on their hosts: "
+            "by reason, such as a security rule or a closed port.",
+            (
+                Query(
+                    f"sum by (port, reason) (fusion_port_refused_requests_total{{{ON_HOSTS}}}) > 0",
+                    "{{port}}: {{reason}}",
+                ),
+            ),
+            Unit.NUMBER,
+            width=24,
+        ),
+    ),
+)
+
+NETWORK = Dashboard(
+    "network",
+    "Network",
+    "The distributed switch: uplinks, ports, and what does not pass.",
+    WITH_HOSTS,
+    (_NUMBERS, _UPLINKS, _PORTS),
+    FAULTS,
+)

@@ -1,0 +1,234 @@
+"""Dashboard of storage: space on datastores, and operations and speed of arrays."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.panels import FULLNESS, Bars, Colour, Lines, Query, Threshold, Unit
+from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+from fusion.storage.conditions import FULL, NEARLY_FULL
+
+_OF_DATASTORE = "{{array}} {{datastore}}"
+
+_SPACE = PanelRow(
+    "Space",
+    (
+        Bars(
+            "Datastore utilisation",
+            "Share of each datastore that thick volumes reserve and thin ones have written.",
+            (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
+            Unit.RATIO,
+            thresholds=(Threshold(NEARLY_FULL, Colour.WARN), Threshold(FULL, Colour.BAD)),
+            most=1.0,
+        ),
+        Lines(
+            "Allocated and provisioned",
+            "Space in use, and the sizes of all volumes: above the capacity, the datastore is "
+            "overcommitted and fills up as guests write.",
+            tuple(
+                Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {what}")
+                for what in ("allocated", "provisioned", "capacity")
+            ),
+            Unit.BYTES,
+        ),
+        Lines(
+            "Volumes",
+            "Volumes on each datastore.",
+            (Query(f"fusion_datastore_volumes{{{HERE}}}", _OF_DATASTORE),),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Growth",
+            "Growth of allocated space per second, on average over the last five minutes.",
+            (Query(f"deriv(fusion_datastore_allocated_bytes{{{HERE}}}[5m])", _OF_DATASTORE),),
+            Unit.BYTES_PER_SECOND,
+        ),
+        Lines(
+            "Space of images",
+            "Parts of the allocated space that only snapshots hold, and that memory images take.",
+            tuple(
+                Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {legend}")
+                for what, legend in (("snapshot", "snapshots"), ("memory_image", "memory"))
+            ),
+            Unit.BYTES,
+        ),
+        Lines(
+            "Swap files",
+            "Part of the allocated space that VMs of overcommitted clusters take while they run.",
+            (Query(f"fusion_datastore_swap_bytes{{{HERE}}}", _OF_DATASTORE),),
+            Unit.BYTES,
+        ),
+        Lines(
+            "VMs without a swap file",
+            "Running VMs whose swap files find no room beside their first volumes.",
+            (Query(f"fusion_vrm_vms_without_swap_file{{{HERE}}}", "VMs"),),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Images",
+            "Volumes frozen by snapshots, memory images of VMs, and volumes of linked clones that "
+            "read images.",
+            tuple(
+                Query(
+                    f"fusion_datastore_{what}{{{HERE}}}",
+                    f"{_OF_DATASTORE} {what.replace('_', ' ')}",
+                )
+                for what in ("snapshots", "memory_images", "clones")
+            ),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+_GUESTS = PanelRow(
+    "Disk load of guests",
+    (
+        Lines(
+            "Operations wanted and served",
+            "Reads and writes per second that guests want of each array, and that it serves. Where "
+            "it serves less, boots take longer.",
+            tuple(
+                Query(
+                    f"sum by (array) (fusion_datastore_guest_{what}_iops{{{HERE}}})",
+                    f"{{{{array}}}} {what}",
+                )
+                for what in ("wanted", "served")
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Operations by datastore",
+            "Reads and writes that guests get. Linked clones read the datastore of their image.",
+            (
+                Query(
+                    f"fusion_datastore_guest_served_iops{{{HERE}}}", f"{_OF_DATASTORE} {{{{kind}}}}"
+                ),
+            ),
+            Unit.PER_SECOND,
+            stacked=True,
+        ),
+        Lines(
+            "Waiting time",
+            "Mean time that an operation waits for a channel (emulated seconds).",
+            (Query(f"fusion_array_guest_wait_seconds{{{HERE}}}", "{{array}}"),),
+            Unit.SECONDS,
+        ),
+        Lines(
+            "Busiest volumes",
+            "Operations per second that the ten busiest volumes get, within their limits.",
+            (
+                Query(
+                    f"topk(10, fusion_vm_volume_served_iops{{{HERE}}})",
+                    "{{vm_name}} volume {{volume}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Corrections",
+            "Attachments, sizes, limits and loads that the VRM restored on hosts in five minutes.",
+            (Query(f"increase(fusion_vrm_volume_corrections_total{{{HERE}}}[5m])", "{{aspect}}"),),
+            Unit.NUMBER,
+        ),
+        Bars(
+            "VMs that wait most for their disk",
+            "Share of the operations that a guest wants and does not get, of the ten highest.",
+            (
+                Query(
+                    f"topk(10, 1 - fusion_vm_disk_served_iops{{{HERE}}}"
+                    f" / (fusion_vm_disk_wanted_iops{{{HERE}}} > 0))",
+                    "{{vm_name}}",
+                ),
+            ),
+            Unit.RATIO,
+            thresholds=FULLNESS,
+            most=1.0,
+        ),
+    ),
+)
+
+_SERVICE = PanelRow(
+    "Service",
+    (
+        Lines(
+            "Operations",
+            "Requested operations of arrays, by kind.",
+            (
+                Query(
+                    "sum by (array, kind)"
+                    f" (rate(fusion_array_operations_total{{{HERE}}}[$__rate_interval])) > 0",
+                    "{{array}} {{kind}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Busy channels",
+            "Share of an array's channels that serve a read or write at the instant of the scrape, "
+            "with those that guests use on average.",
+            (Query(f"fusion_array_utilisation_ratio{{{HERE}}}", "{{array}}"),),
+            Unit.RATIO,
+            most=1.0,
+        ),
+        Lines(
+            "Time per read or write",
+            "Mean time that they wait for a channel, and that they occupy it (emulated seconds).",
+            tuple(
+                Query(
+                    f"rate(fusion_array_{what}_seconds_sum{{{HERE}}}[$__rate_interval])"
+                    f" / rate(fusion_array_{what}_seconds_count{{{HERE}}}[$__rate_interval])",
+                    f"{{{{array}}}} {what}",
+                )
+                for what in ("wait", "service")
+            ),
+            Unit.SECONDS,
+        ),
+        Lines(
+            "Channels",
+            "Reads and writes that each array can serve at once.",
+            (Query(f"fusion_array_channels{{{HERE}}}", "{{array}}"),),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+_LEASES = PanelRow(
+    "Leases and fencing",
+    (
+        Lines(
+            "Renewals of leases",
+            "Renewals that agents' processes requested of arrays, by outcome. They are refused to "
+            "hosts whose VMs were given to others.",
+            (
+                Query(
+                    "sum by (array, outcome)"
+                    f" (rate(fusion_agent_renewals_total{{{HERE}}}[$__rate_interval]))",
+                    "{{array}} {{outcome}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+        ),
+        Lines(
+            "Refused by arrays",
+            "Writes, opens, renewals and hand-overs that arrays refused since they started, "
+            "because their epoch is barred: each would have been a second instance of a VM.",
+            (Query(f"fusion_array_refused_total{{{HERE}}}", "{{array}}"),),
+            Unit.NUMBER,
+        ),
+        Lines(
+            "Reservation conflicts",
+            "Writes, reads and commands that reservations of shared volumes excluded since the "
+            "arrays started: each was an I/O error for a guest.",
+            (Query(f"fusion_array_reservation_conflicts_total{{{HERE}}}", "{{array}}"),),
+            Unit.NUMBER,
+        ),
+    ),
+)
+
+STORAGE = Dashboard(
+    "storage",
+    "Storage",
+    "Space on datastores, disk load of guests, speed of arrays, leases and fencing.",
+    (DATACENTER,),
+    (_SPACE, _GUESTS, _SERVICE, _LEASES),
+    FAULTS,
+)

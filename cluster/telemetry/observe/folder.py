@@ -1,0 +1,68 @@
+"""Folder with all files for Prometheus and Grafana:
+
+prometheus.yml                              scrapes the datacenter, where it runs
+rules/alerts.yaml, rules/recordings.yaml    rule files of Prometheus
+dashboards/*.json                           dashboards, for Grafana or its sidecar
+grafana/provisioning/                       data source and dashboards, for the start of Grafana
+grafana/grafana.ini                         replaces the Grafana settings of the machine
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster.telemetry.metrics.discovery import SCRAPE_S
+from cluster.telemetry.observe.dashboards import ALL
+from cluster.telemetry.observe.grafana import (
+    CONFIGURATION,
+    dashboard_json,
+    dashboards_yaml,
+    datasource_yaml,
+)
+from cluster.telemetry.observe.places import (
+    DASHBOARDS,
+    GRAFANA_INI,
+    PROMETHEUS_YML,
+    PROVISIONING,
+    RULES,
+)
+from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
+from cluster.telemetry.observe.timing import Timing
+from fusion.spec import Datacenter
+
+#: Default address of Prometheus.
+DEFAULT_PROMETHEUS_URL = "http://127.0.0.1:9090"
+
+
+def write(
+    folder: Path,
+    datacenter: Datacenter,
+    prometheus_url: str = DEFAULT_PROMETHEUS_URL,
+    configuration: str | None = None,
+    scrape_s: float = SCRAPE_S,
+) -> list[Path]:
+    """Write all files, and return them.
+
+    ``configuration`` is that of Prometheus, where there is one, and ``scrape_s`` its scrape
+    interval.
+    """
+    timing = Timing.of(datacenter, scrape_s)
+    dashboards = folder.absolute() / DASHBOARDS
+    contents = {
+        f"{RULES}/alerts.yaml": alerts_yaml(datacenter.name, timing),
+        f"{RULES}/recordings.yaml": recordings_yaml(datacenter.name, timing),
+        f"{PROVISIONING}/datasources/fusion.yaml": datasource_yaml(prometheus_url, timing),
+        f"{PROVISIONING}/dashboards/fusion.yaml": dashboards_yaml(dashboards),
+        GRAFANA_INI: CONFIGURATION,
+    }
+    for dashboard in ALL:
+        contents[f"{DASHBOARDS}/{dashboard.name}.json"] = dashboard_json(dashboard, timing)
+    if configuration is not None:
+        contents[PROMETHEUS_YML] = configuration
+    return [_written(folder / name, text) for name, text in contents.items()]
+
+
+def _written(file: Path, text: str) -> Path:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text, encoding="utf-8")
+    return file

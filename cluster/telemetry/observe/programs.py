@@ -1,0 +1,155 @@
+"""Detection of Prometheus and Grafana on a machine, with commands to start or install them."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from cluster.telemetry.observe.places import DASHBOARDS, GRAFANA_INI, PROMETHEUS_YML, PROVISIONING
+
+PROMETHEUS = "prometheus"
+GRAFANA = "grafana"
+NAMES = (PROMETHEUS, GRAFANA)
+
+HOW_TO_GET = {
+    PROMETHEUS: "install the package 'prometheus' (Debian, Ubuntu, Arch, Homebrew)",
+    GRAFANA: "install the package 'grafana' (Fedora, Arch, Homebrew; for Debian and Ubuntu it is "
+    "in the package repository of Grafana Labs)",
+}
+
+_ALSO_CALLED = {GRAFANA: ("grafana-server",)}  # before 9.4
+
+#: Folders with servers that are not in every user's path.
+_MORE_FOLDERS = ("/usr/sbin", "/usr/local/sbin", "/usr/share/grafana/bin")
+_GRAFANA_HOMES = (Path("/usr/share/grafana"), Path("/usr/local/share/grafana"))
+
+#: Folders named in wrappers of packages, with the program in them or in their ``bin``.
+_PACKAGED = (*_GRAFANA_HOMES, Path("/usr/libexec/grafana"))
+
+#: Folder to which some packages move Grafana's plugins, including the Prometheus data source.
+_MOVED_PLUGINS = Path("/var/lib/grafana/plugins-bundled")
+
+#: More than the size of any wrapper; the program itself is thousands of times as large.
+_SCRIPT_BYTES = 65536
+
+
+@dataclass(frozen=True, slots=True)
+class Program:
+    """A program to start; it serves ``port`` at ``address``, unless that is 0."""
+
+    name: str
+    command: tuple[str, ...]
+    port: int = 0
+    environment: Mapping[str, str] = field(default_factory=dict)
+    address: str = "127.0.0.1"
+
+    @property
+    def url(self) -> str:
+        return _url(self.port) if self.port else ""
+
+
+def programs(folder: Path, ports: Mapping[str, int]) -> list[Program]:
+    """Return those of Prometheus and Grafana that are installed, with commands to start them.
+
+    They use the files that ``cluster.telemetry.observe.folder`` wrote into ``folder``, and store
+    data there.
+    """
+    found = (_prometheus(folder, ports[PROMETHEUS]), _grafana(folder, ports[GRAFANA]))
+    return [program for program in found if program is not None]
+
+
+def is_here(name: str) -> bool:
+    """Return whether ``name``, Prometheus or Grafana, is installed."""
+    return _server(name) is not None
+
+
+def prometheus_url(ports: Mapping[str, int]) -> str:
+    """Return the address of Prometheus."""
+    return _url(ports[PROMETHEUS])
+
+
+def _url(port: int) -> str:
+    return f"http://127.0.0.1:{port}"
+
+
+def _prometheus(folder: Path, port: int) -> Program | None:
+    server = _server(PROMETHEUS)
+    if server is None:
+        return None
+    command = (
+        server,
+        f"--config.file={folder / PROMETHEUS_YML}",
+        f"--web.listen-address=127.0.0.1:{port}",
+        f"--storage.tsdb.path={folder / 'prometheus-data'}",
+    )
+    return Program(PROMETHEUS, command, port)
+
+
+def _grafana(folder: Path, port: int) -> Program | None:
+    found = _server(GRAFANA)
+    if found is None:
+        return None
+    server = _unwrapped(Path(found))
+    command = (str(server), "server") if server.name == "grafana" else (str(server),)
+    home, own = _grafana_home(server, Path(found)), folder / "grafana"
+    settings = {
+        "GF_SERVER_HTTP_ADDR": "127.0.0.1",
+        "GF_SERVER_HTTP_PORT": str(port),
+        "GF_PATHS_DATA": str(own / "data"),
+        "GF_PATHS_LOGS": str(own / "log"),
+        "GF_PATHS_PLUGINS": str(own / "plugins"),
+        "GF_PATHS_PROVISIONING": str(folder / PROVISIONING),
+        "GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH": str(folder / DASHBOARDS / "datacenter.json"),
+        # On loopback for the local user: no login, and no connections to the internet.
+        "GF_AUTH_ANONYMOUS_ENABLED": "true",
+        "GF_AUTH_ANONYMOUS_ORG_ROLE": "Editor",
+        "GF_ANALYTICS_REPORTING_ENABLED": "false",
+        "GF_ANALYTICS_CHECK_FOR_UPDATES": "false",
+        "GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES": "false",
+        "GF_NEWS_NEWS_FEED_ENABLED": "false",
+        "GF_PLUGINS_PREINSTALL_DISABLED": "true",
+        "GF_PLUGINS_PUBLIC_KEY_RETRIEVAL_DISABLED": "true",
+    }
+    if _MOVED_PLUGINS.is_dir() and not (home / "data" / _MOVED_PLUGINS.name).is_dir():
+        settings["GF_PATHS_BUNDLED_PLUGINS"] = str(_MOVED_PLUGINS)
+    options = ("--homepath", str(home), "--config", str(folder / GRAFANA_INI))
+    return Program(GRAFANA, (*command, *options), port, settings)
+
+
+def _unwrapped(server: Path) -> Path:
+    """Return the program itself where ``server`` is a wrapper of its package.
+
+    Wrappers add the machine's configuration: ordinary users may not read it, and it may name the
+    database of the site. Old ones add it in a way that prevents any other configuration.
+    """
+    try:
+        with server.open("rb") as opened:
+            script = opened.read(_SCRIPT_BYTES)
+    except OSError:
+        return server  # executable files are not always readable
+    if not script.startswith(b"#!"):
+        return server
+    for folder in _PACKAGED:
+        for program in (folder / "bin" / server.name, folder / "bin" / GRAFANA, folder / GRAFANA):
+            if os.fsencode(folder) in script and os.access(program, os.X_OK):
+                return program
+    return server
+
+
+def _grafana_home(server: Path, found: Path) -> Path:
+    """Return the folder with the defaults and pages of ``server``.
+
+    ``found`` is the program or wrapper on the path.
+    """
+    around = [program.resolve().parent.parent for program in (server, found)]
+    homes = (*around, *(folder / "share" / "grafana" for folder in around), *_GRAFANA_HOMES)
+    return next((home for home in homes if (home / "conf" / "defaults.ini").exists()), around[0])
+
+
+def _server(name: str) -> str | None:
+    path = os.pathsep.join((os.environ.get("PATH", os.defpath), *_MORE_FOLDERS))
+    candidates = (name, *_ALSO_CALLED.get(name, ()))
+    return next((found for each in candidates if (found := shutil.which(each, path=path))), None)

@@ -1,0 +1,75 @@
+"""Complete configuration and rule files for Prometheus."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import yaml
+
+from cluster.telemetry.metrics.discovery import REFRESH_S, SCRAPE_S
+from cluster.telemetry.observe.alerts import alerts
+from cluster.telemetry.observe.places import RULES
+from cluster.telemetry.observe.recordings import recordings
+from cluster.telemetry.observe.timing import Timing
+
+
+@dataclass(frozen=True, slots=True)
+class ScrapeTls:
+    """Certificates for scrapes between machines: Prometheus and processes verify each other."""
+
+    ca_file: str
+    cert_file: str
+    key_file: str
+    server_name: str
+
+
+def prometheus_yml(datacenter: str, discovery_url: str, tls: ScrapeTls | None = None) -> str:
+    """Return a configuration that scrapes all processes of ``datacenter``."""
+    job: dict[str, Any] = {
+        "job_name": f"fusion-{datacenter}",
+        "http_sd_configs": [{"url": discovery_url, "refresh_interval": f"{REFRESH_S}s"}],
+    }
+    if tls is not None:
+        job["tls_config"] = {
+            "ca_file": tls.ca_file,
+            "cert_file": tls.cert_file,
+            "key_file": tls.key_file,
+            "server_name": tls.server_name,
+        }
+    every = f"{SCRAPE_S}s"
+    document = {
+        "global": {
+            "scrape_interval": every,
+            "scrape_timeout": every,
+            "evaluation_interval": every,
+        },
+        "rule_files": [f"{RULES}/*.yaml"],
+        "scrape_configs": [job],
+    }
+    return (
+        f"# Prometheus configuration of datacenter {datacenter}; start it with\n"
+        "#   prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090\n"
+        f"{_yaml(document)}"
+    )
+
+
+def alerts_yaml(datacenter: str, timing: Timing) -> str:
+    """Return the file of alert rules."""
+    rules = [alert.document(datacenter) for alert in alerts(datacenter, timing)]
+    return _rule_file(f"fusion-{datacenter}-alerts", rules)
+
+
+def recordings_yaml(datacenter: str, timing: Timing) -> str:
+    """Return the file of recording rules."""
+    rules = [recording.document() for recording in recordings(datacenter, timing)]
+    return _rule_file(f"fusion-{datacenter}-recordings", rules)
+
+
+def _rule_file(group: str, rules: Sequence[dict[str, object]]) -> str:
+    return _yaml({"groups": [{"name": group, "rules": rules}]})
+
+
+def _yaml(document: object) -> str:
+    return yaml.safe_dump(document, sort_keys=False, width=100, allow_unicode=True)

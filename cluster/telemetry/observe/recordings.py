@@ -1,0 +1,90 @@
+"""Recording rules: ratios for alerts and dashboards, named ``level:metric:operation``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.telemetry.observe.timing import Timing
+
+
+@dataclass(frozen=True, slots=True)
+class Recording:
+    """A series that Prometheus computes at every evaluation."""
+
+    record: str
+    expression: str
+
+    def document(self) -> dict[str, object]:
+        """Return the rule in the format of a rule file."""
+        return {"record": self.record, "expr": self.expression}
+
+
+def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
+    """Return the recording rules of ``datacenter``."""
+    of = f'datacenter="{datacenter}"'
+    window = timing.texts.window
+    by_cluster = "sum by (datacenter, cluster)"
+    by_client = "sum by (datacenter, client, vm)"
+    requests = "fusion_client_requests_total"
+    return (
+        Recording(
+            "host:fusion_cpu_utilisation:ratio",
+            f"fusion_host_cpu_used_mhz{{{of}}} / fusion_host_cpu_capacity_mhz{{{of}}}",
+        ),
+        Recording(
+            "host:fusion_memory_utilisation:ratio",
+            f"fusion_host_memory_used_bytes{{{of}}} / fusion_host_memory_bytes{{{of}}}",
+        ),
+        Recording(
+            "cluster:fusion_cpu_utilisation:ratio",
+            f"{by_cluster} (fusion_host_cpu_used_mhz{{{of}}})"
+            f" / {by_cluster} (fusion_host_cpu_capacity_mhz{{{of}}})",
+        ),
+        Recording(
+            "cluster:fusion_memory_utilisation:ratio",
+            f"{by_cluster} (fusion_host_memory_used_bytes{{{of}}})"
+            f" / {by_cluster} (fusion_host_memory_bytes{{{of}}})",
+        ),
+        Recording(
+            "datastore:fusion_space_utilisation:ratio",
+            f"fusion_datastore_allocated_bytes{{{of}}} / fusion_datastore_capacity_bytes{{{of}}}",
+        ),
+        Recording(
+            # Share of the operations that guests want and get; absent where they want none.
+            "array:fusion_guest_service:ratio",
+            f"sum by (datacenter, array) (fusion_datastore_guest_served_iops{{{of}}})"
+            f" / (sum by (datacenter, array) (fusion_datastore_guest_wanted_iops{{{of}}}) > 0)",
+        ),
+        Recording(
+            # Only of hosts in use: lost ones have an alert of their own.
+            "host:fusion_heartbeat_age:seconds",
+            "sum by (datacenter, cluster, rack, host)"
+            f" (fusion_vrm_clock_seconds{{{of}}} - on (datacenter) group_right ()"
+            f" fusion_vrm_host_last_heartbeat_seconds{{{of}}})"
+            " and on (datacenter, host)"
+            f' fusion_vrm_host_state{{{of},state=~"normal|maintenance"}}',
+        ),
+        Recording(
+            # That of the busier direction. A failed uplink has none.
+            "uplink:fusion_utilisation:ratio",
+            f"(fusion_uplink_sent_bytes_per_second{{{of}}}"
+            f" > fusion_uplink_received_bytes_per_second{{{of}}}"
+            f" or fusion_uplink_received_bytes_per_second{{{of}}})"
+            f" / (fusion_uplink_capacity_bytes_per_second{{{of}}} > 0)",
+        ),
+        Recording(
+            "host:fusion_dom0_utilisation:ratio",
+            f"fusion_host_dom0_demand_cores{{{of}}}"
+            f" / (fusion_host_dom0_capacity_cores{{{of}}} > 0)",
+        ),
+        Recording(
+            "client:fusion_availability:ratio",
+            f'{by_client} (rate({requests}{{{of},outcome="answered"}}[{window}]))'
+            f" / {by_client} (rate({requests}{{{of}}}[{window}]))",
+        ),
+        Recording(
+            # Emulated seconds per second: the divisor for rates of emulated seconds.
+            "datacenter:fusion_clock:rate",
+            f"deriv(fusion_vrm_clock_seconds{{{of}}}[{window}])",
+        ),
+    )

@@ -1,0 +1,150 @@
+"""Recorder: asks the VRM for everything that a picture shows, once for all who look at it.
+
+The same code follows a running datacenter and a simulated one: it asks through a channel, and a
+simulation answers in the same step (``cluster.simulated.runs``).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+import grpc
+import numpy as np
+import structlog
+
+from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.telemetry.state_history.camera import Camera
+from cluster.telemetry.state_history.frames import NO_HOST, Frame
+from cluster.telemetry.state_history.sections.alarms import Alarms
+from cluster.telemetry.state_history.sections.balance import Balance
+from cluster.telemetry.state_history.sections.events import Events
+from cluster.telemetry.state_history.sections.failovers import Failovers
+from cluster.telemetry.state_history.sections.moves import Moves
+from cluster.telemetry.state_history.sections.networks import Networks
+from cluster.telemetry.state_history.sections.section import MakeSection, Patch
+from cluster.telemetry.state_history.sections.services import Services
+from cluster.telemetry.state_history.sections.snapshots import Snapshots
+from cluster.telemetry.state_history.sections.storage import Storage
+from cluster.telemetry.state_history.sections.tasks import Tasks
+from cluster.telemetry.state_history.states import HostLook, VmLook
+from fusion.spec import Datacenter
+
+log = structlog.get_logger()
+
+#: Seconds until an answer of the VRM comes too late for a look.
+PATIENCE_S = 5.0
+
+#: Tables, in the order in which they are read.
+SECTIONS: Sequence[MakeSection] = (
+    Events,
+    Alarms,
+    Tasks,
+    Services,
+    Failovers,
+    Moves,
+    Balance,
+    Networks,
+    Storage,
+    Snapshots,
+)
+
+
+@dataclass(slots=True)
+class Look:
+    """A frame, and the changes of tables since the look before."""
+
+    frame: Frame
+    patch: Patch
+
+
+class Recorder:
+    """Looks at a datacenter. Without an answer, the last picture stays, and is marked."""
+
+    def __init__(
+        self,
+        channel: grpc.aio.Channel,
+        datacenter: Datacenter,
+        sections: Sequence[MakeSection] = SECTIONS,
+    ) -> None:
+        self._vrm = VrmStub(channel)
+        self._sections = [make(channel) for make in sections]
+        self._hosts = [host.name for host in datacenter.hosts]
+        self.camera = Camera(self._hosts, datacenter.heartbeat_interval_s)
+        self._last = Frame.empty(len(self._hosts))
+        self._generation = 0
+        self._began_s = -np.inf
+        #: Time in which all hosts report to a VRM that has started again.
+        self._reports_s = 3 * datacenter.heartbeat_interval_s
+
+    async def look(self, now_s: float) -> Look:
+        """Return what is to be seen at ``now_s``, the time of frames without an answer."""
+        patch = Patch()
+        try:
+            request = vrm_pb2.GetStatesRequest(names=self.camera.names)
+            states = await self._vrm.GetStates(request, timeout=PATIENCE_S)
+            frame, renamed = self.camera.take(states)
+            if renamed:
+                vms = self.camera.vms
+                patch.tables["vms"] = {str(row): list(vms[row]) for row in renamed}
+            if self._began_anew(states, frame):
+                frame = replace(self._last, time_s=states.now_s, gap=True)
+            else:
+                self._note_hosts(frame, patch)
+            await self._read_sections(states, patch)
+        except grpc.aio.AioRpcError:
+            frame = replace(self._last, time_s=max(now_s, self._last.time_s), gap=True)
+        self._last = frame
+        return Look(frame, patch)
+
+    async def _read_sections(self, states: vrm_pb2.States, patch: Patch) -> None:
+        """Read the tables. One that cannot be read now hides neither the frame nor the others."""
+        for section in self._sections:
+            try:
+                await section.read(states, patch)
+            except grpc.aio.AioRpcError as error:
+                log.info("table not read", table=type(section).__name__, reason=error.details())
+                if error.code() is grpc.StatusCode.UNAVAILABLE:
+                    return
+
+    def _note_hosts(self, frame: Frame, patch: Patch) -> None:
+        """Add hosts whose look has changed, with the number of VMs that are on there."""
+        changed = np.flatnonzero(frame.host_look != self._last.host_look)
+        if len(changed):
+            off = (VmLook.GONE, VmLook.OFF, VmLook.HIBERNATED)
+            here = frame.vm_host[~np.isin(frame.vm_look, off)]
+            vms = np.bincount(here, minlength=NO_HOST + 1)
+            patch.logs["host_looks"] = [
+                [round(frame.time_s, 2), int(row), int(frame.host_look[row]), int(vms[row])]
+                for row in changed
+            ]
+
+    def _began_anew(self, states: vrm_pb2.States, frame: Frame) -> bool:
+        """Return whether the VRM has started again, and has yet to hear from hosts in use."""
+        if states.generation != self._generation:
+            self._began_s = states.now_s if self._generation else -np.inf
+            self._generation = states.generation
+        if states.now_s - self._began_s > self._reports_s:
+            return False
+        unheard = frame.host_look == HostLook.SILENT
+        return bool((unheard & (self._last.host_look == HostLook.IN_USE)).any())
+
+
+def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
+    """Return what does not change while a datacenter runs, for the page."""
+    racks = sorted({host.rack for host in datacenter.hosts})
+    starts = datacenter.starts_at
+    return {
+        "datacenter": datacenter.name,
+        "source": source,
+        "starts": starts.hour * 3600 + starts.minute * 60 + starts.second,
+        "interval": datacenter.heartbeat_interval_s,
+        "speed": datacenter.speed,
+        "racks": racks,
+        "rack": [racks.index(host.rack) for host in datacenter.hosts],
+        "hosts": [host.name for host in datacenter.hosts],
+        "clusters": [cluster.name for cluster in datacenter.clusters],
+        "cluster": [host.cluster for host in datacenter.hosts],
+    }

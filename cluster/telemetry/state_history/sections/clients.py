@@ -1,0 +1,120 @@
+"""Clients of the VMs, and the times in which they had no answer."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import grpc
+import numpy as np
+
+from cluster.rpc.v1 import service_pb2 as pb
+from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.service_pb2_grpc import GatewayStub
+from cluster.telemetry.state_history.sections.section import Channel, Patch
+from fusion.arrays import grown
+
+#: Seconds until an answer of the gateway comes too late for a look.
+PATIENCE_S = 1.0
+#: Looks that are left out after a gateway did not answer, so that it delays no picture.
+PAUSE = 10
+#: Requests before the first look that are read at most.
+MOST_ATTEMPTS = 200_000
+
+
+class Clients:
+    """The tables ``clients``, with the VM of each, and ``gaps``: client, beginning and end.
+
+    A gap lasts from an answer to the next one, if that is later than the interval and the time
+    limit of the client allow. Its row comes once it is that long, and again when it ends.
+    """
+
+    def __init__(self, gateway: Channel) -> None:
+        self._gateway = GatewayStub(gateway)
+        self._position = -1  # not known
+        self._patience_s = np.zeros(0)  # of each client
+        self._since_s = np.zeros(0)  # last answer, or the first request; not a number: none yet
+        self._tried_s = np.zeros(0)  # end of the last request
+        self._gap = np.zeros(0, np.int64)  # number of the gap that lasts; 0: there is none
+        self._gaps = 0
+        self._pause = 0
+
+    async def read(self, _: vrm_pb2.States, patch: Patch) -> None:
+        if self._pause:
+            self._pause -= 1
+            return
+        try:
+            if self._position < 0:
+                end = pb.ReadAttemptsRequest(after=1 << 62)
+                there = await self._gateway.ReadAttempts(end, timeout=PATIENCE_S)
+                self._position = max(0, there.position - MOST_ATTEMPTS)
+            request = pb.ReadAttemptsRequest(after=self._position, clients=len(self._patience_s))
+            answer = await self._gateway.ReadAttempts(request, timeout=PATIENCE_S)
+        except grpc.aio.AioRpcError as failure:
+            self._pause = PAUSE
+            if failure.code() is grpc.StatusCode.UNAVAILABLE:  # without it, nobody sends requests
+                self._since_s[self._gap == 0] = np.nan
+            return
+        self._position = answer.position
+        if answer.new_clients:
+            self._learn(answer, patch)
+        gaps: dict[str, Any] = {}
+        self._end_gaps(answer, gaps)
+        self._begin_gaps(answer.now_s, gaps)
+        if gaps:
+            patch.tables["gaps"] = gaps
+
+    def _learn(self, answer: pb.ReadAttemptsReply, patch: Patch) -> None:
+        first = len(self._patience_s)
+        patch.tables["clients"] = {
+            str(first + row): [client.vm, client.name]
+            for row, client in enumerate(answer.new_clients)
+        }
+        patience_s = [client.every_s + client.time_limit_s for client in answer.new_clients]
+        self._patience_s = np.append(self._patience_s, patience_s)
+        self._since_s = np.append(self._since_s, np.full(len(patience_s), np.nan))
+        self._tried_s = grown(self._tried_s, len(self._patience_s))
+        self._gap = grown(self._gap, len(self._patience_s))
+
+    def _end_gaps(self, answer: pb.ReadAttemptsReply, gaps: dict[str, Any]) -> None:
+        """Follow the requests that have ended."""
+        client = np.array(answer.client, np.int64)
+        if not len(client):
+            return
+        sent_s, ended_s = np.array(answer.sent_s), np.array(answer.ended_s)
+        answered = np.array(answer.answered, np.bool_)
+        first, at = np.unique(client, return_index=True)
+        new = np.isnan(self._since_s[first])
+        self._since_s[first[new]] = np.where(answered[at], ended_s[at], sent_s[at])[new]
+        np.maximum.at(self._tried_s, client, ended_s)
+        # Answers of each client in their order, so that neighbours are the ends of a gap.
+        order = np.argsort(client[answered], kind="stable")
+        who, to_s = client[answered][order], ended_s[answered][order]
+        begins = np.append(True, who[1:] != who[:-1])[: len(who)]
+        from_s = np.where(begins, self._since_s[who], np.append(0.0, to_s)[: len(who)])
+        for row in np.flatnonzero(to_s - from_s > self._patience_s[who]):
+            self._put(int(who[row]), float(from_s[row]), float(to_s[row]), gaps)
+        self._gap[who] = 0
+        self._since_s[who] = to_s  # the last one of each client stays
+
+    def _begin_gaps(self, now_s: float, gaps: dict[str, Any]) -> None:
+        """Begin gaps of clients that still try, and end those of clients that ended."""
+        late = now_s - self._since_s > self._patience_s
+        tries = now_s - self._tried_s <= 2.0 * self._patience_s
+        for who in np.flatnonzero(late & tries & (self._gap == 0)):
+            self._put(int(who), float(self._since_s[who]), None, gaps)
+        for who in np.flatnonzero((self._gap > 0) & ~tries):
+            self._put(int(who), float(self._since_s[who]), float(self._tried_s[who]), gaps)
+            self._since_s[who], self._gap[who] = np.nan, 0
+
+    def _put(self, client: int, from_s: float, to_s: float | None, gaps: dict[str, Any]) -> None:
+        number = int(self._gap[client])
+        if not number:
+            self._gaps += 1
+            number = self._gap[client] = self._gaps
+        if to_s is not None:
+            self._gap[client] = 0
+        gaps[str(number)] = {
+            "client": client,
+            "began": round(from_s, 2),
+            "ended": None if to_s is None else round(to_s, 2),
+        }

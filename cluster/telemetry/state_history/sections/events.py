@@ -1,0 +1,41 @@
+"""Events of the VRM, as it writes them."""
+
+from __future__ import annotations
+
+import re
+
+from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.telemetry.state_history.sections.section import Channel, Patch, word
+
+#: Events that are read at first.
+MOST = 500
+
+
+class Events:
+    """The log ``events``: instant, severity, kind, what it is about, and its text."""
+
+    def __init__(self, channel: Channel) -> None:
+        self._vrm = VrmStub(channel)
+        self._last = 0
+
+    async def read(self, states: pb.States, patch: Patch) -> None:
+        if states.events <= self._last:
+            return
+        request = pb.WatchEventsRequest(after=self._last, last=0 if self._last else MOST)
+        rows = []
+        async for event in self._vrm.WatchEvents(request):
+            self._last = event.number
+            severity = word(pb.Severity, event.severity, "SEVERITY_")
+            about = _name(event) or event.host or event.cluster
+            rows.append([round(event.time_s, 3), severity, event.kind, about, event.message])
+        patch.logs["events"] = rows
+
+
+def _name(event: pb.Event) -> str:
+    """Return the name of the VM, datastore or service of ``event``, which only its message has."""
+    if not event.vm:
+        found = re.match(r"(?:datastore|array|service) (\S+) ", event.message)
+        return found[1] if found else ""
+    found = re.search(rf"(\S+) \({event.vm}\)|{event.vm} \(([^)]+)\)", event.message)
+    return (found[1] or found[2]) if found else event.vm

@@ -1,0 +1,78 @@
+"""Migrations, with the size and duration of each round."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cluster.rpc.v1 import common_pb2
+from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.telemetry.state_history.sections.followed import Followed
+from cluster.telemetry.state_history.sections.section import Channel, Patch, instants, word
+
+#: Seconds after which the progress within a round is sent again; pages continue it meanwhile.
+REFRESH_S = 5.0
+
+
+class Moves:
+    """The table ``moves``."""
+
+    def __init__(self, channel: Channel) -> None:
+        self._vrm = VrmStub(channel)
+        self._seen = (-1, -1)
+        self._followed = Followed()
+
+    async def read(self, states: pb.States, patch: Patch) -> None:
+        seen = states.generation, states.task_changes
+        if seen == self._seen and not self._followed.under_way:
+            return
+        answer = await self._vrm.ListMigrations(pb.ListMigrationsQuery(after=self._followed.after))
+        self._seen = seen
+        rows = {each.number: self._row(each, states.now_s) for each in answer.migrations}
+        if changed := self._followed.changed(rows):
+            patch.tables["moves"] = changed
+
+    def _row(self, move: pb.MigrationRecord, now_s: float) -> dict[str, Any]:
+        progress, forecast = move.progress, move.forecast
+        row = {
+            "vm_name": move.vm_name,
+            "source": move.source,
+            "destination": move.destination,
+            "outcome": move.outcome,
+            "task": move.task,
+            "evacuates": move.evacuates,
+            "compression": word(common_pb2.Compression, move.settings.compression, "COMPRESSION_"),
+            "forecast": {
+                "duration_s": round(forecast.duration_s, 1),
+                "rounds": forecast.rounds,
+                "raw_bytes": forecast.raw_bytes,
+                "wire_bytes": forecast.wire_bytes,
+                "downtime_s": round(forecast.downtime_s, 3),
+                "converges": forecast.converges,
+            },
+            **instants(move, "queued", "started", "ended"),
+            "pause": round(progress.downtime_s, 3) if progress.downtime_s > 0 else None,
+            "rounds": _rounds(move),
+        }
+        now = {
+            "time": round(now_s, 1),
+            "left": progress.remaining_bytes,
+            "rate": round(progress.rate_bytes_s),
+            "throttle": round(progress.throttle_share, 2),
+            "ends": round(now_s + progress.left_s, 1) if progress.left_s >= 0 else None,
+        }
+        before = self._followed.row(move.number)
+        if before and row.items() <= before.items() and now_s < before["now"]["time"] + REFRESH_S:
+            now = before["now"]
+        return row | {"now": now}
+
+
+def _rounds(move: pb.MigrationRecord) -> list[list[float]]:
+    """Return the beginning of each round, bytes to copy, and bytes sent if it is over."""
+    rounds = [
+        [round(move.started_s + each.began_s, 2), each.due_bytes, each.wire_bytes]
+        for each in move.progress.rounds
+    ]
+    if rounds and move.ended_s < 0:
+        rounds[-1][2] = 0  # changes all the time
+    return rounds

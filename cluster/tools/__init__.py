@@ -1,0 +1,1 @@
+"""Programs that work on a datacenter, or on its runs."""

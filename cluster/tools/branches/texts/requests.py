@@ -1,0 +1,83 @@
+"""Requests of operators: ``migrate db-01``, ``power_off cna-03``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from cluster.rpc.operator_requests import order_of
+from cluster.rpc.v1 import vrm_pb2
+from cluster.simulated.runs.changes import SentRequest
+from cluster.tools.branches.texts.scene import Scene
+from fusion.chaos.experiment.spec import HOST_ACTIONS, MIGRATE, VM_ACTIONS
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.errors import InvalidInput, NotFound
+
+#: Requests about VMs: those of experiments, and others.
+OF_VMS = (*VM_ACTIONS, "stop", "reboot", "pause", "resume", "delete")
+OF_HOSTS = HOST_ACTIONS
+
+#: Requests after which ``force`` leaves the guest no time.
+_FORCIBLE = ("stop", "reboot")
+
+#: Other words for the same.
+SYNONYMS = {
+    "leave_maintenance": "exit_maintenance",
+    "move": MIGRATE,
+    "shutdown": "stop",
+    "shut_down": "stop",
+}
+
+
+def requests(action: str, words: Sequence[str], scene: Scene) -> Iterator[SentRequest]:
+    """Yield a request for each VM or host that ``words`` match.
+
+    Raises ``InvalidInput`` and ``NotFound``.
+    """
+    role = PartyRole.HOST if action in OF_HOSTS else PartyRole.VM
+    rest = [word for word in words if word.lower() not in ("force", "--force")]
+    force = len(rest) < len(words)
+    if force and action not in _FORCIBLE:
+        raise InvalidInput(f"{action} has no force; only {' and '.join(_FORCIBLE)} have")
+    destination = ""
+    if action == MIGRATE:
+        rest, destination = _with_destination(rest, scene)
+    if not rest:
+        example = next(iter(scene.parties.all_of((role,))), "NAME")
+        what = "a host" if role is PartyRole.HOST else "a VM"
+        raise InvalidInput(f"{action} needs {what}; write for example {action} {example}")
+    for number, target in enumerate(scene.matches(rest, (role,)), start=1):
+        request_id = f"branch-{scene.at_s:g}-{scene.changes}-{number}"
+        method, message = order_of(action, target, request_id, force=force)
+        if isinstance(message, vrm_pb2.MigrateVmOrder):
+            message.host = destination
+        yield SentRequest(scene.at_s, f"/fusion.v1.Vrm/{method}", message)
+
+
+def _with_destination(words: list[str], scene: Scene) -> tuple[list[str], str]:
+    """Return the VMs of a migration, and its destination: ``db-01 cna-02``, ``db-* to cna-02``."""
+    hosts = (PartyRole.HOST,)
+    lowered = [word.lower() for word in words]
+    if "to" in lowered:
+        place = lowered.index("to")
+        words, written = words[:place], words[place + 1 :]
+        if len(written) != 1:
+            raise InvalidInput("migrate … to needs one host; leave 'to' out to have one chosen")
+    elif len(words) > 1 and scene.spelled(words[-1], hosts) in scene.parties.all_of(hosts):
+        words, written = words[:-1], words[-1:]
+    else:
+        _check_last(words, scene)
+        return words, ""
+    found = scene.matches(written, hosts)
+    if len(found) > 1:
+        raise InvalidInput(f"{written[0]!r} matches {len(found)} hosts; write one of them")
+    return words, found[0]
+
+
+def _check_last(words: Sequence[str], scene: Scene) -> None:
+    """Raise ``NotFound`` if the last of several words could be a misspelt host or VM."""
+    if len(words) > 1:
+        either = (PartyRole.VM, PartyRole.HOST)
+        try:
+            scene.matches(words[-1:], (PartyRole.VM,))
+        except NotFound:
+            scene.matches(words[-1:], either)

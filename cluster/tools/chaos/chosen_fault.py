@@ -1,0 +1,47 @@
+"""Faults that people choose by names or patterns, in a command or on a page."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from fusion.chaos.experiment.links import check_links
+from fusion.chaos.experiment.selection import NO_SWITCH, Parties, candidates
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import ENDS, FaultKind
+from fusion.chaos.faults.parameters import LinkFault, Parameters
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import Refused
+
+
+def chosen_fault(
+    kind: FaultKind,
+    targets: Sequence[str],
+    lasts_s: float,
+    parameters: Parameters,
+    parties: Parties,
+) -> Fault:
+    """Return a fault of those of ``parties`` that ``targets`` match, which has yet to begin.
+
+    Raises ``NotFound`` and ``Refused`` if this datacenter cannot have it.
+    """
+    check_switch(kind, parties)
+    affected = candidates(Selector(names=tuple(targets)), kind.spec.targets, parties)
+    if isinstance(parameters, LinkFault):
+        peers = _peers(parameters.peers, affected, parties)
+        parameters = replace(parameters, peers=peers)
+        check_links(affected, peers, parameters.planes, parties)
+    return Fault(kind, 0.0, lasts_s if kind.spec.has_duration else 0.0, affected, parameters)
+
+
+def check_switch(kind: FaultKind, parties: Parties) -> None:
+    """Raise ``Refused`` if ``kind`` needs a distributed switch, and there is none."""
+    if kind.spec.of_network and not parties.switched:
+        raise Refused(NO_SWITCH.format(kind=kind))
+
+
+def _peers(wanted: Sequence[str], affected: Sequence[str], parties: Parties) -> tuple[str, ...]:
+    """Return the other ends of links; by default all parties that are not ``affected``."""
+    if wanted:
+        return candidates(Selector(names=tuple(wanted)), ENDS, parties)
+    return tuple(name for name in parties.all_of(ENDS) if name not in affected)

@@ -1,0 +1,86 @@
+"""Gauges of clients: share of answered requests, and latency, since the last measurement."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+import numpy as np
+
+from cluster.tools.chaos.measurements import ClientRequests
+from fusion.arrays import Bools, Floats, Ints, percentiles
+from fusion.availability.services.clients import own_clients
+from fusion.spec import ClientSpec
+
+
+class ClientGauges:
+    """Calculates the gauges of all clients ``[C]``, and of those of each class of VMs.
+
+    A client that has no answer since its last request failed, or since its next one is overdue,
+    counts as one unanswered request. The last values stay until the next request is due.
+    """
+
+    def __init__(self, clients: Sequence[ClientSpec], classes: Mapping[str, Ints]) -> None:
+        counted = {"": range(len(clients)), **classes}
+        self._rows_of = {
+            pattern: _own_rows(clients, [*map(int, rows)]) for pattern, rows in counted.items()
+        }
+        self._every_s: Floats = np.array([each.every_s for each in clients])
+        self._usual_s: Floats = np.array([each.every_s + each.time_limit_s for each in clients])
+        self._ended_s: Floats = np.full(len(clients), np.nan)  # of the last request
+        self._answered: Bools = np.zeros(len(clients), np.bool_)  # the last request
+        self._last: dict[str, float] = {}
+
+    def remember(self, requests: ClientRequests) -> None:
+        """Take ``requests`` that ended before the first measurement as the last ones of their
+        clients, so that a client without answers is known from the beginning.
+        """
+        self._ended_s[requests.client] = requests.ended_s
+        self._answered[requests.client] = requests.answered
+
+    def unanswered(self, now_s: float) -> Bools:
+        """Return the clients whose last request failed, or whose next one is overdue."""
+        return ~self._answered | ~(now_s - self._ended_s <= self._usual_s)
+
+    def forget(self) -> None:
+        """Forget the last values: the gateway does not respond."""
+        self._last = {}
+
+    def measure(self, requests: ClientRequests, now_s: float) -> Iterator[tuple[str, float]]:
+        """Yield the gauges at ``now_s`` on the gateway's clock, from the ``requests`` that ended
+        since the last measurement.
+        """
+        ended = np.zeros(len(self._ended_s), np.bool_)
+        ended[requests.client] = True
+        self._ended_s[requests.client] = requests.ended_s  # the last one of each counts
+        self._answered[requests.client] = requests.answered
+        known = ~np.isnan(self._ended_s)
+        overdue = known & (now_s - self._ended_s > self._usual_s)
+        silent = ~ended & known & (~self._answered | overdue)
+        due = known & (now_s - self._ended_s > self._every_s)
+        for pattern, rows in self._rows_of.items():
+            every = len(rows) == len(self._every_s)
+            ours = requests if every else requests.rows(np.isin(requests.client, rows))
+            suffix = f"@{pattern}" if pattern else ""
+            if len(ours.client) or due[rows].any():
+                self._last.pop(f"answered_share{suffix}", None)
+                self._last.pop(f"latency_p95_s{suffix}", None)
+            yield from self._gauges(suffix, ours, int(np.count_nonzero(silent[rows])))
+
+    def _gauges(
+        self, suffix: str, requests: ClientRequests, silent: int
+    ) -> Iterator[tuple[str, float]]:
+        share, latency = f"answered_share{suffix}", f"latency_p95_s{suffix}"
+        answered = int(np.count_nonzero(requests.answered))
+        if len(requests.client) + silent:
+            self._last[share] = answered / (len(requests.client) + silent)
+        if answered:
+            [self._last[latency]] = percentiles(requests.latency_s, (95,))
+        for key in (share, latency):
+            if key in self._last:
+                yield key, self._last[key]
+
+
+def _own_rows(clients: Sequence[ClientSpec], rows: Sequence[int]) -> Ints:
+    """Return the rows of the clients that count for a figure of all ``rows``."""
+    own = {each.name for each in own_clients([clients[row] for row in rows])}
+    return np.array([row for row in rows if clients[row].name in own], dtype=np.int64)

@@ -1,0 +1,67 @@
+"""Targets of the faults of an experiment, as far as its seed decides them before the run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.tools.chaos.faults import all_planned_faults, target_generator
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.contradictions import excludes
+from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
+from fusion.chaos.experiment.spec import PlannedFault
+from fusion.errors import NotFound
+
+
+@dataclass(frozen=True, slots=True)
+class ExpectedTargets:
+    """A fault with its candidates and, if they are decided, its targets. The host of a VM, for
+    example, is only known during the run.
+    """
+
+    fault: PlannedFault
+    candidates: tuple[str, ...]  # empty if they are yet to be created
+    targets: tuple[str, ...]
+
+    @property
+    def count(self) -> int:
+        """Number of targets."""
+        return size_of(self.fault.targets, len(self.candidates)) if self.candidates else 0
+
+    @property
+    def radius(self) -> tuple[str, ...]:
+        return self.targets or self.candidates
+
+    def bars(self, fault: PlannedFault) -> bool:
+        """Return whether the targets of this fault cannot suffer the later ``fault`` as well."""
+        return fault.at_s < self.fault.at_s + self.fault.lasts_s and excludes(
+            self.fault.kind, fault.kind
+        )
+
+
+def expected_targets(loaded: Loaded) -> list[ExpectedTargets]:
+    """Return the expected targets of all faults, in the order of their beginning."""
+    parties, earlier = Parties.of(loaded.datacenter), list[ExpectedTargets]()
+    planned = all_planned_faults(loaded.experiment, loaded.datacenter)
+    for fault in sorted(planned, key=lambda fault: fault.at_s):
+        try:
+            found = candidates(fault.targets, fault.kind.spec.targets, parties)
+        except NotFound:  # VMs that are created during the run
+            found = ()
+        before = [each for each in earlier if each.bars(fault)]
+        targets = _drawn(fault, before, parties, loaded.experiment.seed) if found else ()
+        earlier.append(ExpectedTargets(fault, found, targets))
+    return earlier
+
+
+def _drawn(
+    fault: PlannedFault, before: list[ExpectedTargets], parties: Parties, seed: int
+) -> tuple[str, ...]:
+    """Return the targets that the seed draws; empty if the run influences them."""
+    if fault.targets.host_of or not all(each.targets for each in before):
+        return ()
+    barred = frozenset(name for each in before for name in each.targets)
+    rng = target_generator(fault, seed)
+    try:
+        return select(fault.targets, fault.kind.spec.targets, parties, {}, rng, barred=barred)
+    except NotFound:  # all candidates suffer another fault by then
+        return ()

@@ -1,0 +1,65 @@
+"""Parameters of faults that operators start, by a command or on a page."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import PLANES, Key, Parameters, key_of
+from fusion.chaos.faults.validation import find_problem
+from fusion.errors import InvalidInput
+
+#: Parameters of faults of links that are no numbers.
+OF_LINKS = ("peers", "direction", "planes")
+
+
+def parameters(
+    kind: FaultKind, given: Mapping[str, Any], named: Callable[[str], str]
+) -> Parameters:
+    """Return the parameters of ``kind`` from ``given`` values, by key; ``None``: left out.
+
+    Messages call a key what ``named`` returns.
+
+    Raises ``InvalidInput`` where they do not fit, or the fault would have no effect.
+    """
+    spec, keys = kind.spec, {key.name: key for key in kind.spec.keys}
+    known = [*(OF_LINKS if spec.of_links else ()), *keys]
+    values: dict[str, Any] = {}
+    for name, value in given.items():
+        if value is None:
+            continue
+        if name not in known:
+            remedy = f"it takes {', '.join(map(named, known))}" if known else "leave it out"
+            raise InvalidInput(f"{kind} has no {named(name)}; {remedy}")
+        if name in keys:
+            values[keys[name].field] = _parsed(keys[name], value, named)
+        else:
+            values[name] = value
+    for plane in values.get("planes", ()):
+        if plane not in PLANES:
+            raise InvalidInput(
+                f"{named('planes')}: {plane!r} is no plane; there are {', '.join(PLANES)}"
+            )
+    if spec.parameters is None:
+        return None
+    for key in spec.keys:
+        if key.default is None and key.field not in values:
+            option = named(key.name)
+            raise InvalidInput(f"{kind}: write {option}, for example {option} {key.example}")
+    found = spec.parameters(**values)
+    problem = find_problem(found)
+    if problem is not None:
+        alone = len(problem.fields) == 1
+        place = f"{named(key_of(problem.fields[0]))}: " if alone else ""
+        raise InvalidInput(
+            f"{place}{problem.sentence(kind, lambda key, value: f'{named(key)} {value}')}"
+        )
+    return found
+
+
+def _parsed(key: Key, value: object, named: Callable[[str], str]) -> float:
+    try:
+        return key.quantity.parse(value)
+    except InvalidInput as mistake:
+        raise InvalidInput(f"{named(key.name)}: {mistake}") from None

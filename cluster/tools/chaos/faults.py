@@ -1,0 +1,236 @@
+"""Faults of one run: their targets, their effects, and their end."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+import numpy as np
+
+from cluster.tools.chaos.file.contradictions import excludes
+from cluster.tools.chaos.injector import Health, Injector
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.evidence import ObservedFault
+from fusion.chaos.experiment.selection import Parties, select
+from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
+from fusion.chaos.faults.drawing import draw
+from fusion.chaos.faults.kinds import ENDS, FaultSort
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.plan import random_plan
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Function that returns the time since the beginning of the run.
+Elapsed = Callable[[], float]
+
+
+def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
+    """Return the faults of ``experiment``, with random ones from its seed if it wants them."""
+    if not experiment.random_faults:
+        return experiment.faults
+    plan = datacenter.faults or random_plan()
+    drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
+    return (*experiment.faults, *(_planned(fault, k) for k, fault in enumerate(drawn, start=1)))
+
+
+def target_generator(planned: PlannedFault, seed: int) -> np.random.Generator:
+    """Return the generator that draws the targets of ``planned``."""
+    return generator(seed, "experiment", planned.name)
+
+
+def _planned(fault: Fault, number: int) -> PlannedFault:
+    parameters, peers = fault.parameters, None
+    if isinstance(parameters, LinkFault):
+        peers = Selector(names=parameters.peers)
+        parameters = replace(parameters, peers=())
+    return PlannedFault(
+        name=f"random-{number}",
+        kind=fault.kind,
+        at_s=fault.at_s,
+        lasts_s=fault.lasts_s if fault.kind.spec.has_duration else 0.0,
+        targets=Selector(names=fault.targets),
+        peers=peers,
+        parameters=parameters,
+    )
+
+
+@dataclass(slots=True)
+class _Episode:
+    """A fault of the run; ``handle`` is set while it is active."""
+
+    planned: PlannedFault
+    targets: tuple[str, ...]
+    peers: tuple[str, ...]
+    began_s: float
+    begun: asyncio.Event
+    handle: str = ""
+    ended_s: float | None = None
+    health: Health | None = None
+    struck: set[str] = field(default_factory=set)
+    unhealed: str = ""
+    vms: tuple[str, ...] = ()
+
+    @property
+    def missed(self) -> tuple[str, ...]:
+        """The targets at which no effect was ever measured."""
+        return tuple(target for target in self.targets if target not in self.struck)
+
+    @property
+    def unseen(self) -> str:
+        """The reason why no effect was measured at some targets; empty if there was one at all."""
+        complete = self.struck and not self.missed
+        return "" if complete or self.health is None else self.health.detail
+
+    @property
+    def passed(self) -> bool:
+        """Return whether a fault without a duration struck all its targets. One of VMs waits until
+        their guests work.
+        """
+        kind = self.planned.kind
+        return not kind.spec.has_duration and not (
+            kind.spec.sort is FaultSort.GUEST and self.missed
+        )
+
+
+class RunFaults:
+    """Starts and ends faults through ``injector``, and records their effects."""
+
+    def __init__(self, experiment: Experiment, datacenter: Datacenter, injector: Injector) -> None:
+        self._seed = experiment.seed
+        self._parties = Parties.of(datacenter)
+        self._injector = injector
+        self._episodes: dict[str, _Episode] = {}
+
+    @property
+    def any_struck(self) -> bool:
+        return bool(self._episodes)
+
+    async def start(
+        self, planned: PlannedFault, host_of: Mapping[str, str], now_s: Elapsed
+    ) -> None:
+        """Start ``planned`` on the targets that it selects. Without a target it is recorded as not
+        observed.
+        """
+        episode = _Episode(planned, (), (), now_s(), asyncio.Event())
+        self._episodes[planned.name] = episode
+        try:
+            fault = self._with_targets(planned, host_of)
+            episode.targets = fault.targets
+            hosts = {self._parties.host_of.get(target, target) for target in fault.targets}
+            there = (vm for vm, host in host_of.items() if host in hosts)
+            episode.vms = tuple(vm for vm in there if vm not in self._parties.guest_clusters)
+            if isinstance(fault.parameters, LinkFault):
+                episode.peers = fault.parameters.peers
+            episode.handle = await self._injector.inject(fault)
+            await self._examine(episode)
+        except FusionError as refusal:
+            episode.health = Health(False, str(refusal))
+            episode.ended_s = now_s()
+        finally:
+            episode.begun.set()
+        if episode.passed:
+            await self.heal(planned, now_s)
+
+    async def heal(self, planned: PlannedFault, now_s: Elapsed) -> None:
+        """End ``planned`` after it has begun. A failure is recorded."""
+        episode = self._episodes.get(planned.name)
+        if episode is None:
+            return
+        await episode.begun.wait()
+        if episode.ended_s is not None:
+            return
+        await self._examine(episode)
+        episode.ended_s = now_s()
+        handle, episode.handle = episode.handle, ""
+        try:
+            await self._injector.heal(handle)
+        except FusionError as failure:
+            episode.unhealed = str(failure)
+
+    async def heal_all(self, now_s: Elapsed) -> None:
+        """End all active faults."""
+        under_way = [each for each in self._episodes.values() if each.handle]
+        await asyncio.gather(*(self.heal(each.planned, now_s) for each in under_way))
+
+    async def examine(self, now_s: Elapsed) -> None:
+        """Update the effects of active faults, and end those that have struck all their targets."""
+        for episode in list(self._episodes.values()):
+            if episode.handle:
+                await self._examine(episode)
+                if episode.passed:
+                    await self.heal(episode.planned, now_s)
+
+    def health(self) -> dict[str, Health]:
+        """Return the health of active faults by name, as of the last update."""
+        return {
+            name: episode.health
+            for name, episode in self._episodes.items()
+            if episode.handle and episode.health is not None
+        }
+
+    def struck(self) -> tuple[ObservedFault, ...]:
+        """Return all faults that occurred, in the order of their beginning."""
+        return tuple(
+            ObservedFault(
+                name=name,
+                kind=each.planned.kind.value,
+                targets=each.targets,
+                peers=each.peers,
+                began_s=each.began_s,
+                ended_s=each.began_s if each.ended_s is None else each.ended_s,
+                observed=bool(each.struck),
+                unhealed=each.unhealed,
+                vms=each.vms,
+                unseen=each.unseen,
+                missed=each.missed,
+            )
+            for name, each in self._episodes.items()
+        )
+
+    async def _examine(self, episode: _Episode) -> None:
+        if not episode.handle:
+            return
+        try:
+            episode.health = await self._injector.health(episode.handle)
+        except FusionError as failure:
+            episode.health = Health(False, str(failure))
+        if episode.health.acting:
+            episode.struck.update(set(episode.targets) - set(episode.health.missed))
+
+    def _with_targets(self, planned: PlannedFault, host_of: Mapping[str, str]) -> Fault:
+        """Return ``planned`` with targets that are drawn from the seed now.
+
+        Raises ``NotFound`` if it matches none.
+        """
+        rng = target_generator(planned, self._seed)
+        roles = planned.kind.spec.targets
+        barred = self._barred(planned)
+        targets = select(planned.targets, roles, self._parties, host_of, rng, barred=barred)
+        parameters = planned.parameters
+        if isinstance(parameters, LinkFault):
+            parameters = replace(parameters, peers=self._peers(planned, targets, host_of, rng))
+        return Fault(planned.kind, planned.at_s, planned.lasts_s, targets, parameters)
+
+    def _peers(
+        self,
+        planned: PlannedFault,
+        targets: Sequence[str],
+        host_of: Mapping[str, str],
+        rng: np.random.Generator,
+    ) -> tuple[str, ...]:
+        """Return the other ends of links; by default all parties but the targets."""
+        if planned.peers is None:
+            everybody = self._parties.all_of(ENDS)
+            return tuple(name for name in everybody if name not in targets)
+        return select(planned.peers, ENDS, self._parties, host_of, rng)
+
+    def _barred(self, planned: PlannedFault) -> frozenset[str]:
+        """Return the targets of active faults that exclude ``planned``."""
+        return frozenset(
+            target
+            for episode in self._episodes.values()
+            if episode.handle and excludes(episode.planned.kind, planned.kind)
+            for target in episode.targets
+        )

@@ -1,0 +1,329 @@
+"""Checks an experiment against its datacenter before it starts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fnmatch import fnmatchcase
+
+from cluster.files.datacenter.expansion.plan import Mistakes
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.tools.chaos.file.contradictions import check_contradictions
+from fusion.availability.alarms import ALARMS
+from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
+from fusion.chaos.experiment.links import check_links
+from fusion.chaos.experiment.selection import NO_SWITCH, Parties, candidates, size_of
+from fusion.chaos.experiment.spec import (
+    DATASTORE_ACTIONS,
+    GROUP_ACTIONS,
+    HIBERNATE,
+    MOVE_VOLUME,
+    START,
+    WAKE,
+    Comparison,
+    Condition,
+    Experiment,
+    PlannedFault,
+    Selector,
+    When,
+)
+from fusion.chaos.faults.kinds import ENDS, PartyRole
+from fusion.chaos.faults.parameters import LinkFault, key_of
+from fusion.chaos.faults.validation import find_problem
+from fusion.errors import NotFound
+from fusion.spec import Datacenter
+from fusion.units import format_duration
+
+#: Limit of the measurements of a run, so that the report stays readable.
+MOST_LOOKS = 20_000
+
+#: Figures that need clients, migrations, or faults of hosts.
+OF_CLIENTS = (
+    *("answered_share", "latency_p95_s", "longest_gap_s", "availability"),
+    *("lost_entries", "lost_durable_entries", "rpo_s", "errors"),
+)
+OF_TRAFFIC = (
+    *("traffic_answered_share", "traffic_latency_p95_s"),
+    *("traffic_availability", "traffic_errors", "traffic_longest_gap_s"),
+)
+OF_SERVICES = (
+    *("service_up_share", "service_lost_s", "service_longest_outage_s", "service_degraded_s"),
+)
+OF_RECOVERIES = ("site_rto_s", "site_overrun_s", "starts_out_of_order")
+OF_MIGRATIONS = ("migrations_moved", "migration_downtime_s")
+OF_BALANCING = ("moves", "returns")
+OF_FAILOVERS = ("rto_s", "detection_s")
+
+
+def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) -> None:
+    """Add to ``mistakes`` every reason why ``experiment`` cannot be run or judged."""
+    parties = Parties.of(datacenter)
+    _check_times(experiment, mistakes)
+    for index, fault in enumerate(experiment.faults):
+        _check_fault(fault, f"faults[{index}]", experiment, parties, mistakes)
+    _check_names(experiment, mistakes)
+    for index, order in enumerate(experiment.orders):
+        place = f"orders[{index}].{order.action}"
+        _check_selector(order.targets, (order.role,), place, parties, mistakes)
+        known = {device.name for array in datacenter.arrays for device in array.devices}
+        for name in (name for name in order.devices if name not in known):
+            sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
+            mistakes.add(f"orders[{index}].device", sentence)
+        for name in (name for name in order.to if name not in parties.array_of):
+            there = ", ".join(parties.array_of) or "none"
+            mistakes.add(
+                f"orders[{index}].to", f"there is no datastore {name!r}; there are: {there}"
+            )
+        if order.at_s >= experiment.duration_s:
+            mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
+    check_contradictions(experiment.faults, parties, mistakes)
+    _Conditions(experiment, datacenter, mistakes).check()
+
+
+def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
+    if experiment.look_s > experiment.duration_s:
+        mistakes.add("look", "longer than the duration; write less, for example 1s")
+    elif experiment.duration_s / experiment.look_s > MOST_LOOKS:
+        least = format_duration(experiment.duration_s / MOST_LOOKS)
+        mistakes.add("look", f"too many measurements for this duration; write at least {least}")
+    if not (experiment.hypotheses or experiment.expectations):
+        mistakes.add("hypotheses", "missing; write hypotheses or expectations")
+    if not (experiment.faults or experiment.random_faults or experiment.orders):
+        mistakes.add("faults", "missing; write faults, orders, or random_faults: true")
+
+
+def _check_fault(
+    fault: PlannedFault, place: str, experiment: Experiment, parties: Parties, mistakes: Mistakes
+) -> None:
+    roles = fault.kind.spec.targets
+    if fault.kind.spec.of_network and not parties.switched:
+        mistakes.add(f"{place}.kind", NO_SWITCH.format(kind=fault.kind))
+        return
+    _check_selector(fault.targets, roles, f"{place}.targets", parties, mistakes)
+    if fault.peers is not None:
+        _check_selector(fault.peers, roles, f"{place}.peers", parties, mistakes)
+    _check_parameters(fault, place, mistakes)
+    _check_links(fault, place, parties, mistakes)
+    _check_time(fault, place, experiment.duration_s, mistakes)
+
+
+def _check_links(fault: PlannedFault, place: str, parties: Parties, mistakes: Mistakes) -> None:
+    if not isinstance(fault.parameters, LinkFault):
+        return
+    try:
+        targets = candidates(fault.targets, ENDS, parties)
+        peers = candidates(fault.peers, ENDS, parties) if fault.peers else parties.all_of(ENDS)
+    except NotFound:  # reported by the check of the selector
+        return
+    try:
+        check_links(targets, peers, fault.parameters.planes, parties)
+    except NotFound as problem:
+        mistakes.add(place, f"{fault.kind} has no effect: {problem}")
+
+
+def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mistakes) -> None:
+    if fault.at_s >= duration_s:
+        mistakes.add(f"{place}.at", "after the end; write less, or a longer duration")
+        return
+    if not fault.kind.spec.has_duration:
+        if fault.lasts_s:
+            mistakes.add(f"{place}.lasts", f"{fault.kind} has no duration; leave the key out")
+    elif not fault.lasts_s:
+        mistakes.add(f"{place}.lasts", "missing; write how long, for example 30s")
+    elif fault.at_s + fault.lasts_s >= duration_s:
+        ends = format_duration(fault.at_s + fault.lasts_s)
+        mistakes.add(
+            f"{place}.lasts",
+            f"ends at {ends}, but faults must end before the experiment does; "
+            "write less, or a longer duration",
+        )
+
+
+def _check_parameters(fault: PlannedFault, place: str, mistakes: Mistakes) -> None:
+    problem = find_problem(fault.parameters)
+    if problem is None:
+        return
+    alone = len(problem.fields) == 1
+    key = f".{key_of(problem.fields[0])}" if alone else ""
+    sentence = problem.sentence(fault.kind, lambda key, value: f"{key}: {value}")
+    mistakes.add(f"{place}{key}", sentence)
+
+
+def _check_selector(
+    selector: Selector, roles: Sequence[PartyRole], place: str, parties: Parties, mistakes: Mistakes
+) -> None:
+    if selector.role and selector.role not in roles:
+        mistakes.add(
+            f"{place}.role", f"no {selector.role} can be struck by it; write {' or '.join(roles)}"
+        )
+        return
+    if selector.count and selector.share:
+        mistakes.add(f"{place}.share", "given beside count; keep one of the two")
+    if selector == Selector():
+        mistakes.add(place, "empty; write for example {role: host, count: 1}")
+        return
+    try:
+        found = candidates(selector, roles, parties)
+    except NotFound as problem:
+        mistakes.add(place, str(problem))
+        return
+    wanted = size_of(selector, len(found))
+    if wanted > len(found):
+        mistakes.add(f"{place}.count", f"{wanted} of {len(found)}; write at most {len(found)}")
+
+
+def _check_names(experiment: Experiment, mistakes: Mistakes) -> None:
+    seen: set[str] = set()
+    for index, fault in enumerate(experiment.faults):
+        if fault.name in seen:
+            mistakes.add(f"faults[{index}].name", f"{fault.name} is used twice; change one")
+        seen.add(fault.name)
+
+
+class _Conditions:
+    """Checks whether conditions can be evaluated."""
+
+    def __init__(self, experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) -> None:
+        self._experiment = experiment
+        self._hosts = len(datacenter.hosts)
+        self._vms = [planned.spec.name for planned in datacenter.vms]
+        self._guest_clusters = [each.name for each in datacenter.guest_clusters]
+        self._asked = [client.vm for client in datacenter.clients]
+        self._senders = [request.sender for request in datacenter.traffic.requests]
+        self._services = [service.name for service in datacenter.services]
+        self._arrays = bool(datacenter.arrays)
+        self._planned = any(cluster.planned for cluster in datacenter.clusters)
+        self._migrates = self._planned or any(
+            order.action
+            not in (START, HIBERNATE, WAKE, MOVE_VOLUME, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
+            for order in experiment.orders
+        )
+        self._copied = bool(datacenter.site_groups)
+        self._fails_over = any(order.action in GROUP_ACTIONS for order in experiment.orders)
+        self._metered = all(host.power_watts for host in datacenter.hosts)
+        self._mistakes = mistakes
+
+    def check(self) -> None:
+        experiment = self._experiment
+        for index, hypothesis in enumerate(experiment.hypotheses):
+            place = f"hypotheses[{index}]"
+            self._check(hypothesis.condition, f"{place}.that", FigureKind.GAUGE)
+            if hypothesis.when is When.ON_CHAOS and not self._looks_at_faults():
+                self._mistakes.add(
+                    f"{place}.when",
+                    "no measurement falls within a fault; write continuous, or a smaller look",
+                )
+        for index, condition in enumerate(experiment.aborts):
+            self._check(condition, f"aborts[{index}]", FigureKind.GAUGE)
+        for index, condition in enumerate(experiment.expectations):
+            self._check(condition, f"expectations[{index}]", FigureKind.OUTCOME)
+        for index, condition in enumerate(experiment.live_expectations):
+            self._check(condition, f"live_expectations[{index}]", FigureKind.OUTCOME)
+
+    def _check(self, condition: Condition, place: str, kind: FigureKind) -> None:
+        for problem in (
+            self._of_kind(condition, kind),
+            self._of_pattern(condition),
+            self._measurable(condition),
+            self._attainable(condition),
+        ):
+            if problem:
+                self._mistakes.add(place, f"{condition.figure}{problem}")
+                return
+
+    def _of_kind(self, condition: Condition, kind: FigureKind) -> str:
+        if FIGURES[condition.figure].kind is kind:
+            return ""
+        fit = ", ".join(figure.name for figure in FIGURES.values() if figure.kind is kind)
+        if kind is FigureKind.GAUGE:
+            return f" has a value at the end only; write it as an expectation, or one of {fit}"
+        return f" is measured at instants; write it as a hypothesis, or one of {fit}"
+
+    def _of_pattern(self, condition: Condition) -> str:
+        pattern = condition.pattern
+        if not pattern:
+            return ""
+        match FIGURES[condition.figure].by:
+            case None:
+                return f" has no value per VM; leave 'of {pattern}' out"
+            case FigureScope.VM if condition.figure in OF_CLIENTS and any(
+                fnmatchcase(name, pattern) for name in self._guest_clusters
+            ):
+                return ""
+            case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
+                return f" of {pattern}: no VM of the datacenter is called so"
+            case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
+                hint = did_you_mean(pattern, list(ALARMS), "there are")
+                return f" of {pattern}: no alarm is called so; {hint}"
+            case FigureScope.SERVICE if self._services and not any(
+                fnmatchcase(name, pattern) for name in self._services
+            ):
+                hint = did_you_mean(pattern, self._services, "there is")
+                return f" of {pattern}: no service is called so; {hint}"
+        return ""
+
+    def _measurable(self, condition: Condition) -> str:
+        """Return the reason why ``condition`` can never be evaluated; empty if it can."""
+        figure, pattern = condition.figure, condition.pattern or "*"
+        if figure in OF_CLIENTS and not any(fnmatchcase(vm, pattern) for vm in self._asked):
+            return f" is measured by clients, and no VM of {pattern} has any; add clients"
+        if figure in OF_TRAFFIC and not any(fnmatchcase(vm, pattern) for vm in self._senders):
+            return f" needs requests between VMs, and no VM of {pattern} sends any; add traffic"
+        if figure in OF_SERVICES and not self._services:
+            return " is of services, and the datacenter has none; add services"
+        if figure in OF_MIGRATIONS and not self._migrates:
+            return " needs migrations, and there are none; add orders"
+        if figure in OF_RECOVERIES and not self._fails_over:
+            return " needs a failover to another site, and there is none; add an order fail_over"
+        if figure == "copy_age_s" and not self._copied:
+            return " is of copies at another site, and there are none; add site_groups"
+        if figure in OF_BALANCING and not self._planned:
+            return " is of balancing, and no cluster has it; add drs to one"
+        if figure == "energy_kwh" and not self._metered:
+            return " needs the power of all hosts; add power to them"
+        if figure in OF_FAILOVERS and not self._loses_hosts():
+            return " needs failovers, and no fault strikes a host or its links; leave it out"
+        if figure == "alarm_s" and not self._faults():
+            return " needs a fault, and there is none; leave it out"
+        if figure == "datastore_used_share" and not self._arrays:
+            return " is of datastores, and there are no arrays; add storage"
+        return ""
+
+    def _attainable(self, condition: Condition) -> str:
+        """Return the reason why ``condition`` can never hold; empty if it can."""
+        comparison, bound = condition.comparison, condition.bound
+        if comparison is Comparison.BELOW and bound <= 0:
+            return " is never below 0; write = 0"
+        share = FIGURES[condition.figure].unit == "share"
+        if comparison is Comparison.ABOVE and share and bound >= 1:
+            return " is never above 100 %; write = 100%"
+        match condition.figure:
+            case "hosts_normal" | "hosts_faulty" | "hosts_on":
+                most, of = self._hosts, "hosts"
+            case "vms_running" | "vms_waiting" | "vms_hibernated":
+                pattern = condition.pattern or "*"
+                most, of = sum(fnmatchcase(vm, pattern) for vm in self._vms), "VMs"
+            case _:
+                return ""
+        if comparison is Comparison.ABOVE and bound == most:
+            return f" is never above {most}: there are {most} {of}; write = {most}"
+        if comparison in (Comparison.AT_MOST, Comparison.BELOW) or bound <= most:
+            return ""
+        return f" never reaches {bound:g}: there are {most} {of}; write at most {most}"
+
+    def _looks_at_faults(self) -> bool:
+        """Return whether at least one measurement is sure to fall within a fault. A measurement at
+        the beginning of a fault precedes it, one at its end is within.
+        """
+        look_s = self._experiment.look_s
+        return self._experiment.random_faults or any(
+            (fault.at_s + fault.lasts_s) // look_s > fault.at_s // look_s
+            for fault in self._experiment.faults
+        )
+
+    def _faults(self) -> bool:
+        return bool(self._experiment.faults) or self._experiment.random_faults
+
+    def _loses_hosts(self) -> bool:
+        return self._experiment.random_faults or any(
+            PartyRole.HOST in fault.kind.spec.targets for fault in self._experiment.faults
+        )

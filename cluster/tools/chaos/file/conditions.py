@@ -1,0 +1,93 @@
+"""Parses conditions: ``rto_s < 30s``, ``availability of web-* ≥ 99.5 %``."""
+
+from __future__ import annotations
+
+import re
+
+from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
+from fusion.chaos.experiment.figures import FIGURES, Figure
+from fusion.chaos.experiment.spec import Comparison, Condition
+from fusion.errors import InvalidInput
+from fusion.units import decimal_comma, parse_duration, parse_percent, parse_share
+
+_COMPARISONS = {
+    **{comparison.value: comparison for comparison in Comparison},
+    "≥": Comparison.AT_LEAST,
+    "=>": Comparison.AT_LEAST,
+    "≤": Comparison.AT_MOST,
+    "=<": Comparison.AT_MOST,
+    "=": Comparison.EQUAL,
+}
+_CONDITION = re.compile(
+    r"\s*(?P<figure>\w+)(?:\s+of\s+(?P<pattern>[^\s<>=≤≥]+))?"
+    r"\s*(?P<comparison>[<>=≤≥]{1,2})\s*(?P<bound>[^\s<>=≤≥].*?)\s*"
+)
+_COUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]{0,15})?)\s*([A-Za-z]*)")
+
+
+#: Usual names of figures, which look like those of others.
+_USUAL = {
+    **dict.fromkeys(("downtime", "outage", "gap"), "longest_gap_s"),
+    **dict.fromkeys(("uptime", "sla"), "availability"),
+    **dict.fromkeys(("rto", "recovery_time"), "rto_s"),
+    "rpo": "rpo_s",
+    "latency": "latency_p95_s",
+}
+
+
+def parse_condition(value: object) -> Condition:
+    """Return the condition in ``value``. Raises ``InvalidInput``."""
+    parts = _CONDITION.fullmatch(value) if isinstance(value, str) else None
+    if parts is None or parts["comparison"] not in _COMPARISONS:
+        raise InvalidInput(
+            f"{shown(value)} is no condition; write a figure, one of >= > <= < =, and a bound, "
+            "for example vms_running_share >= 95%"
+        )
+    figure = FIGURES.get(parts["figure"])
+    if figure is None:
+        meant = _USUAL.get(parts["figure"].lower())
+        hint = f"did you mean {meant}?" if meant else ""
+        hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
+        raise InvalidInput(f"{parts['figure']} is no figure; {hint}")
+    comparison = _COMPARISONS[parts["comparison"]]
+    return Condition(
+        figure.name, comparison, _bound(parts["bound"], figure), parts["pattern"] or ""
+    )
+
+
+def _bound(written: str, figure: Figure) -> float:
+    """Return a bound in the unit of its figure; the unit may be omitted."""
+    try:
+        match figure.unit:
+            case "s":
+                return parse_duration(written)
+            case "share":
+                return _share(written)
+            case unit:
+                return _count(written, unit)
+    except InvalidInput:
+        example = {"s": "30s", "share": "95%"}.get(figure.unit, "3")
+        raise InvalidInput(
+            decimal_comma(written)
+            or f"{written!r} cannot bound {figure.name}; write for example {example}"
+        ) from None
+
+
+def _share(written: str) -> float:
+    """Return a share of 1; a number above 1 without a unit is in per cent."""
+    try:
+        return parse_share(written)
+    except InvalidInput:
+        percent = parse_percent(written)
+        if not 1 < percent <= 100:
+            raise
+        return parse_share(f"{written}%")
+
+
+def _count(written: str, unit: str) -> float:
+    """Return a number, with an optional noun: ``3 hosts``, ``1 VM``."""
+    found = _COUNT.fullmatch(written)
+    noun = unit.lower()
+    if found is None or found[2].lower() not in ("", noun, noun.removesuffix("s")):
+        raise InvalidInput(written)
+    return float(found[1])

@@ -1,0 +1,226 @@
+"""Converts the entries of an experiment file into an experiment."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from cluster.files.datacenter.expansion.plan import Mistakes
+from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
+from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
+from fusion.chaos.experiment.formatting import format_condition
+from fusion.chaos.experiment.spec import (
+    DATASTORE_ACTIONS,
+    EVACUATE,
+    EXPAND,
+    GROUP_ACTIONS,
+    HOST_ACTIONS,
+    MOVE_VOLUME,
+    VM_ACTIONS,
+    Condition,
+    Experiment,
+    ExperimentStep,
+    Hypothesis,
+    PlannedFault,
+    Selector,
+)
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
+from fusion.errors import InvalidInput
+
+
+def expand(
+    file: ExperimentFile, scenario: str, sources: dict[str, str], mistakes: Mistakes
+) -> Experiment:
+    """Return the experiment of ``file``. Entries with ``mistakes`` have stand-ins, so that the
+    others keep their places.
+    """
+    faults = [
+        _fault(entry, index, mistakes) or _stand_in(index)
+        for index, entry in enumerate(file.faults)
+    ]
+    return Experiment(
+        name=file.experiment,
+        question=file.question,
+        scenario=scenario,
+        duration_s=file.duration,
+        faults=tuple(faults),
+        hypotheses=tuple(
+            Hypothesis(entry.name or _name_of(entry.that), entry.that, entry.when, entry.tolerance)
+            for entry in file.hypotheses
+        ),
+        aborts=tuple(file.aborts),
+        expectations=tuple(file.expectations),
+        orders=tuple(
+            _order(entry, index, mistakes)
+            or ExperimentStep(0.0, VM_ACTIONS[0], vms=Selector(role="vm", count=1))
+            for index, entry in enumerate(file.orders)
+        ),
+        settle_s=file.settle,
+        look_s=file.look,
+        seed=file.seed,
+        random_faults=file.random_faults,
+        sources=sources,
+        live_expectations=tuple(file.live_expectations),
+    )
+
+
+def _stand_in(index: int) -> PlannedFault:
+    """Return a fault that no check refuses."""
+    return PlannedFault(
+        name=f"stand-in-{index}",
+        kind=FaultKind.HOST_HANG,
+        at_s=0.0,
+        lasts_s=1e-3,
+        targets=Selector(role="host", count=1),
+        peers=None,
+        parameters=None,
+    )
+
+
+def selector(entry: SelectorEntry) -> Selector:
+    return Selector(
+        names=tuple(entry.names or ()),
+        rack=entry.rack or "",
+        role=entry.role or "",
+        host_of=entry.host_of or "",
+        count=entry.count or 0,
+        share=entry.share or 0.0,
+    )
+
+
+def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep | None:
+    known = (*VM_ACTIONS, MOVE_VOLUME, *HOST_ACTIONS, *GROUP_ACTIONS, *DATASTORE_ACTIONS)
+    wanted = {
+        action: selector(selected)
+        for action in known
+        if (selected := getattr(entry, action)) is not None
+    }
+    if len(wanted) != 1:
+        found = (
+            f"{' and '.join(wanted)} are separate requests" if wanted else "nothing is requested"
+        )
+        actions = f"{', '.join(known[:-1])} or {known[-1]}"
+        mistakes.add(f"orders[{index}]", f"{found}; write one of {actions}")
+        return None
+    ((action, selected_parties),) = wanted.items()
+    if bool(entry.device) + bool(entry.size) != (action == EXPAND):
+        sentence = "write either device or size, for example device: lun-2 or size: 3TiB"
+        mistakes.add(
+            f"orders[{index}]", sentence if action == EXPAND else "only expand has a device or size"
+        )
+        return None
+    to = tuple(entry.to or ())
+    if sentence := _misplaced_target(action, to, entry.volume):
+        mistakes.add(f"orders[{index}]", sentence)
+        return None
+    if action == MOVE_VOLUME:
+        volume, may_fail = entry.volume or 0, entry.may_fail
+        return ExperimentStep(
+            entry.at, action, vms=selected_parties, to=to, volume=volume, may_fail=may_fail
+        )
+    if action in DATASTORE_ACTIONS:
+        return ExperimentStep(
+            entry.at,
+            action,
+            datastores=selected_parties,
+            devices=tuple(entry.device or ()),
+            size_bytes=entry.size or 0,
+            to=to,
+            may_fail=entry.may_fail,
+        )
+    if action in VM_ACTIONS:
+        return ExperimentStep(entry.at, action, vms=selected_parties, may_fail=entry.may_fail)
+    if action in GROUP_ACTIONS:
+        return ExperimentStep(entry.at, action, groups=selected_parties, may_fail=entry.may_fail)
+    return ExperimentStep(entry.at, action, hosts=selected_parties, may_fail=entry.may_fail)
+
+
+def _misplaced_target(action: str, to: tuple[str, ...], volume: int | None) -> str:
+    """Return the mistake in the keys of an order that belong to moves of volumes, if any."""
+    if action == MOVE_VOLUME:
+        return "" if len(to) == 1 else "write one datastore, for example to: silver"
+    if volume is not None:
+        return "only move_volume has a volume"
+    return "only move_volume and evacuate have 'to'" if to and action != EVACUATE else ""
+
+
+def _name_of(condition: Condition) -> str:
+    words = format_condition(condition)
+    return f"{words[:1].upper()}{words[1:]}"
+
+
+def _fault(entry: FaultEntry, index: int, mistakes: Mistakes) -> PlannedFault | None:
+    place = f"faults[{index}]"
+    if entry.kind not in list(FaultKind):
+        hint = did_you_mean(entry.kind, [kind.value for kind in FaultKind], "there are")
+        mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is no fault; {hint}")
+        return None
+    kind = FaultKind(entry.kind)
+    targets = _targets(kind, entry.targets)
+    if targets is None:
+        example = f"{{role: {kind.spec.targets[0]}, count: 1}}"
+        mistakes.add(f"{place}.targets", f"missing; write for example targets: {example}")
+        return None
+    return PlannedFault(
+        name=entry.name or f"{kind}-{index + 1}",
+        kind=kind,
+        at_s=entry.at,
+        lasts_s=entry.lasts,
+        targets=targets,
+        peers=selector(entry.peers) if entry.peers is not None else None,
+        parameters=_parameters(kind, entry, place, mistakes),
+    )
+
+
+def _targets(kind: FaultKind, entry: SelectorEntry | None) -> Selector | None:
+    """Return the selector of ``entry``. Without one, it is the only party that ``kind`` can strike,
+    if there is just one.
+    """
+    if entry is not None:
+        return selector(entry)
+    role = kind.spec.only_target
+    return None if role is None else Selector(role=role)
+
+
+def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistakes) -> Parameters:
+    spec, written = kind.spec, entry.others
+    readers: dict[str, tuple[str, Callable[[object], Any]]] = {
+        key.name: (key.field, key.quantity.parse) for key in spec.keys
+    }
+    if spec.of_links:
+        readers = {"direction": ("direction", _direction), "planes": ("planes", _planes), **readers}
+    elif entry.peers is not None:
+        mistakes.add(f"{place}.peers", f"{kind} is no fault of links; leave peers out")
+    given: dict[str, Any] = {}
+    for key, value in written.items():
+        if key not in readers:
+            hint = did_you_mean(key, [*FaultEntry.key_names(), *readers], f"possible for {kind}")
+            mistakes.add(f"{place}.{key}", f"unknown key; {hint}")
+            continue
+        field, parse = readers[key]
+        try:
+            given[field] = parse(value)
+        except InvalidInput as mistake:
+            mistakes.add(f"{place}.{key}", str(mistake))
+    missing = [key for key in spec.keys if key.default is None and key.field not in given]
+    for each in missing:
+        if each.name not in written:  # an invalid value has its own mistake
+            example = f"write for example {each.name}: {each.example}"
+            mistakes.add(f"{place}.{each.name}", f"missing; {kind} needs it: {example}")
+    return None if missing or spec.parameters is None else spec.parameters(**given)
+
+
+def _direction(written: object) -> Direction:
+    if written not in list(Direction):
+        raise InvalidInput(f"{shown(written)} is no direction; possible: {', '.join(Direction)}")
+    return Direction(str(written))
+
+
+def _planes(written: object) -> tuple[str, ...]:
+    planes = written if isinstance(written, list) else [written]
+    for plane in planes:
+        if plane not in PLANES:
+            hint = did_you_mean(str(plane), PLANES)
+            raise InvalidInput(f"{shown(plane)} is no plane; {hint}")
+    return tuple(planes)

@@ -1,0 +1,223 @@
+"""Loads an experiment file or a packaged experiment, with its datacenter."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import dataclass, field, replace
+from importlib import resources
+from importlib.resources.abc import Traversable
+from pathlib import Path
+from typing import Any
+
+from cluster.files import datacenter as datacenter_file
+from cluster.files.datacenter.expansion.plan import Mistakes
+from cluster.files.datacenter.loader import MAX_FILE_BYTES, scenarios
+from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
+from cluster.files.datacenter.reading.text import read_text
+from cluster.files.datacenter.schema.mistakes import (
+    DatacenterFileError,
+    did_you_mean,
+    sentences,
+)
+from cluster.files.datacenter.schema.readers import Unreadable
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.tools.chaos.file.checks import check
+from cluster.tools.chaos.file.expansion import expand
+from cluster.tools.chaos.file.mistakes import EXAMPLES, ExperimentFileError
+from cluster.tools.chaos.file.schema import ExperimentFile
+from cluster.tools.chaos.file.stand_ins import with_stand_ins
+from fusion.chaos.experiment.spec import Experiment
+from fusion.errors import InvalidInput
+from fusion.spec import Datacenter
+
+#: Keys that datacenter files do not have.
+_OWN_KEYS = ExperimentFile.key_names() - DatacenterFile.key_names()
+
+
+@dataclass(frozen=True, slots=True)
+class Loaded:
+    """An experiment and its datacenter, in which the experiment has ``replaced`` values.
+
+    ``source`` is the name that the operator gave, and ``options`` are those of the command line
+    that changed the datacenter. ``datasets`` is the folder with its traces, if not beside its file.
+    The seed of the datacenter decides its properties, that of the experiment the course of a run.
+    """
+
+    source: str
+    experiment: Experiment
+    datacenter: Datacenter
+    replaced: dict[str, Any] = field(default_factory=dict)
+    options: tuple[str, ...] = ()
+    datasets: Path | None = None
+
+    def with_seed(self, seed: int) -> Loaded:
+        """Return the experiment under another seed, in the same datacenter."""
+        return replace(self, experiment=replace(self.experiment, seed=seed))
+
+
+def experiments() -> list[str]:
+    """Return the names of the packaged experiments, sorted."""
+    names = [Path(entry.name) for entry in _folder().iterdir()]
+    return sorted(name.stem for name in names if name.suffix == ".yaml")
+
+
+def is_experiment(source: str) -> bool:
+    """Return whether ``source`` is a packaged experiment, or a file with keys that only experiments
+    have. Its content is not checked.
+    """
+    if source in experiments():
+        return True
+    if not Path(source).is_file():
+        return False
+    try:
+        tree, _ = document.parse(_read(source)[0], source)
+    except DatacenterFileError:  # reported when the file is loaded
+        return False
+    return isinstance(tree, dict) and _has_own_keys(tree)
+
+
+def load(source: str, *, seed: int | None = None, datasets: Path | None = None) -> Loaded:
+    """Return the experiment in a file, or the packaged one of that name, under ``seed`` if given.
+
+    Raises ``DatacenterFileError`` with all mistakes in the file and in its datacenter, before
+    anything starts.
+    """
+    text, folder = _read(source)
+    mistakes = Mistakes()
+    file = _validate(text, source, mistakes)
+    if datasets is None and file.datasets is not None:
+        datasets = (folder or Path()) / file.datasets
+    try:
+        datacenter_source = _datacenter_of(file, folder)
+        datacenter = _datacenter(file, datacenter_source, datasets)
+    except ExperimentFileError as error:
+        expand(file, "", {}, mistakes)
+        raise ExperimentFileError([*mistakes.sentences, *error.mistakes]) from None
+    sources = {Path(source).name: _sha256(text)}
+    if Path(datacenter_source).is_file():
+        written = read_text(Path(datacenter_source), MAX_FILE_BYTES)
+        sources[Path(datacenter_source).name] = _sha256(written)
+    experiment = expand(file, datacenter_source, sources, mistakes)
+    before = len(mistakes.sentences)
+    check(experiment, datacenter, mistakes)
+    if before:  # stand-ins decide which measurements fall within faults
+        mistakes.sentences = [
+            *mistakes.sentences[:before],
+            *(each for each in mistakes.sentences[before:] if ".when: " not in each),
+        ]
+    if mistakes.sentences:
+        raise ExperimentFileError(mistakes.sentences)
+    loaded = Loaded(
+        source,
+        experiment,
+        replace(datacenter, seed=experiment.seed),
+        file.replaced(),
+        datasets=datasets,
+    )
+    return loaded if seed is None else loaded.with_seed(seed)
+
+
+def _datacenter(file: ExperimentFile, source: str, datasets: Path | None) -> Datacenter:
+    """Return the datacenter as the experiment changes it. Mistakes in the rest of it name its own
+    file.
+    """
+    replaced = file.replaced()
+    try:
+        return datacenter_file.load(source, datasets=datasets, replaced=replaced)
+    except DatacenterFileError as error:
+        raise ExperimentFileError(
+            each if each.startswith((*replaced, source)) else f"{source}: {each}"
+            for each in error.mistakes
+        ) from None
+
+
+def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
+    """Return the packaged scenario, or the path of the datacenter file beside this one."""
+    if (file.scenario is None) == (file.datacenter is None):
+        what = "missing" if file.scenario is None else "given beside datacenter"
+        raise ExperimentFileError(
+            [f"scenario: {what}; write a packaged scenario, or datacenter and the path of a file"]
+        )
+    if file.datacenter is not None:
+        path = (folder or Path()) / file.datacenter
+        if not path.is_file():
+            raise ExperimentFileError(
+                [f"datacenter: {path} is no file; write its path from the folder of this one"]
+            )
+        return str(path)
+    if file.scenario not in scenarios():
+        hint = did_you_mean(str(file.scenario), scenarios(), "there is")
+        raise ExperimentFileError(
+            [
+                f"scenario: {file.scenario!r} is no packaged scenario; {hint} "
+                "(a file is named by datacenter)"
+            ]
+        )
+    return str(file.scenario)
+
+
+def _has_own_keys(tree: dict[Any, Any]) -> bool:
+    """Return whether ``tree`` has keys of experiments only, or faults in a list as they have."""
+    return not _OWN_KEYS.isdisjoint(tree) or isinstance(tree.get("faults"), list)
+
+
+def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
+    """Return the experiment in ``text``, with stand-ins for what was added to ``found``."""
+    if not text.strip():
+        raise ExperimentFileError([f"{source} is empty; write for example experiment: first"])
+    tree, mistakes = document.parse(text, source)
+    if isinstance(tree, dict) and "hosts" in tree and not _has_own_keys(tree):
+        raise ExperimentFileError(
+            [f"{source} is a datacenter file; an experiment names it by datacenter: {source}"]
+        )
+    if isinstance(tree, dict):
+        tree = {"experiment": Path(source).stem, **tree}
+    found.sentences += mistakes
+    try:
+        return ExperimentFile.read(tree)
+    except Unreadable as error:
+        found.sentences += sentences(error.flaws, tree, EXAMPLES)
+        repaired = with_stand_ins(tree, [each.path for each in error.flaws])
+    try:
+        return ExperimentFile.read(repaired)
+    except Unreadable:
+        raise ExperimentFileError(found.sentences) from None
+
+
+def _read(source: str) -> tuple[str, Path | None]:
+    """Return the text of ``source``, and its folder if it is a file."""
+    path = Path(source)
+    try:
+        if path.is_file() or "/" in source or path.suffix in SUFFIXES:
+            return read_text(path, MAX_FILE_BYTES), path.parent
+    except InvalidInput as error:
+        raise ExperimentFileError([f"{source} {error}"]) from None
+    except OSError as error:
+        hint = hint_for_missing(source, experiments(), error)
+        raise ExperimentFileError([f"{source} cannot be read: {error.strerror}{hint}"]) from error
+    if source in scenarios() and source not in experiments():
+        raise ExperimentFileError(
+            [
+                f"{source} is a datacenter; name an experiment of 'fusion chaos list', or draw "
+                f"faults for it with 'fusion chaos random {source} --for 10m --every 30s'"
+            ]
+        )
+    if source not in experiments():
+        file = with_ending(source)
+        hint = f"did you mean {file}?" if file else did_you_mean(source, experiments(), "there are")
+        raise ExperimentFileError(
+            [
+                f"{source!r} is neither a file nor a packaged experiment; {hint} (a file ends in "
+                ".yaml)"
+            ]
+        )
+    return (_folder() / f"{source}.yaml").read_text(encoding="utf-8"), None
+
+
+def _folder() -> Traversable:
+    return resources.files("cluster.tools.chaos.experiments")
+
+
+def _sha256(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()

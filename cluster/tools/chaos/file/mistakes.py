@@ -1,0 +1,23 @@
+"""Mistakes in an experiment file, each a sentence that starts with its place."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from cluster.files.datacenter.schema.mistakes import EXAMPLES as OF_DATACENTERS
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+
+#: Examples of values by key, where experiments have others than datacenter files.
+EXAMPLES: Mapping[str, str] = {
+    **{key: example for key, example in OF_DATACENTERS.items() if key != "faults.*"},
+    "faults": "[{kind: host_crash, at: 10s, lasts: 60s, targets: cna-01}]",
+    "hypotheses": "[vms_running_share >= 100%]",
+    "expectations": "[lost_durable_entries == 0]",
+    "live_expectations": "[longest_gap_s <= 300ms]",
+    "aborts": "[vms_running_share < 50%]",
+    "orders": "[{at: 10s, migrate: web-01}]",
+}
+
+
+class ExperimentFileError(DatacenterFileError):
+    """An invalid experiment file; ``str`` gives one mistake per line."""

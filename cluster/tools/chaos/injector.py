@@ -1,0 +1,60 @@
+"""Interface for injecting faults, common to the live and the simulated world."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from typing import Protocol
+
+from fusion.chaos.faults.schedule import Fault
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """Health of a fault. ``acting``: an effect is measured; ``detail`` describes it, or the reason
+    why there is none. ``missed`` are the targets without an effect so far.
+    """
+
+    acting: bool
+    detail: str = ""
+    missed: tuple[str, ...] = ()
+
+
+def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:
+    """Return the health of ``fault``, which has ``struck`` some of its targets; ``why`` is the
+    reason for the others.
+    """
+    missed = tuple(target for target in fault.targets if target not in struck)
+    if len(missed) == len(fault.targets):
+        return Health(False, f"{', '.join(missed)} {why}", missed)
+    hit = ", ".join(target for target in fault.targets if target in struck)
+    but = f", but {', '.join(missed)} {why}" if missed else ""
+    return Health(True, f"{fault.kind} of {hit}{but}", missed)
+
+
+#: Reason why a fault has no effect on a VM.
+NO_WORKING_GUEST = "has no guest that works"
+
+
+class Injector(Protocol):
+    """Starts and ends faults. Of the times of a fault only ``lasts_s`` is used: parties that can
+    end it themselves do so soon after, if it is not healed.
+    """
+
+    async def inject(self, fault: Fault) -> str:
+        """Start ``fault`` on its targets, and return its name.
+
+        Raises ``FusionError`` if that is impossible; then it leaves no effect.
+        """
+        ...
+
+    async def heal(self, name: str) -> None:
+        """End the fault called ``name``; return when it has ended.
+
+        Raises ``FusionError`` with the reason of a failure.
+        """
+        ...
+
+    async def health(self, name: str) -> Health:
+        """Return the health of the active fault called ``name``."""
+        ...

@@ -1,0 +1,175 @@
+"""Runs an experiment in a running datacenter: first the control, then the faults."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from dataclasses import replace
+
+from cluster.live.launch.raised_alerts import raised_alerts
+from cluster.live.network.addresses import AddressBook
+from cluster.live.network.clock import LiveClock
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run.run_state import RunState
+from cluster.simulated.runs import provenance
+from cluster.telemetry.observe.programs import PROMETHEUS
+from cluster.tools.chaos.blast_radius import blast_radius
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.injector import Injector
+from cluster.tools.chaos.live.clients import (
+    ClientChoice,
+    added_clients,
+    choose_clients,
+    needs_own_gateway,
+)
+from cluster.tools.chaos.live.site_checks import violations_of_sites
+from cluster.tools.chaos.retries import PATIENCE_S
+from cluster.tools.chaos.runner import (
+    READY_S,
+    ExperimentProgress,
+    RunContext,
+    measure,
+    settle,
+    wait_for_random_phase,
+)
+from fusion.availability.second_site import sites_of
+from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
+from fusion.chaos.experiment.spec import Experiment
+from fusion.chaos.experiment.verdict import judge
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+NOT_DONE = "It could not be carried out"
+
+
+def difference(loaded: Loaded, running: Datacenter) -> str:
+    """Return the part in which ``running`` differs from the datacenter of an experiment; empty if
+    the experiment can run there, where missing clients can be added.
+    """
+    wanted = loaded.datacenter
+    same_clients = not wanted.clients or wanted.clients == running.clients
+    fixed_clients = not running.clients or needs_own_gateway(loaded.experiment)
+    for what, ours, theirs in (
+        ("hosts", wanted.hosts, running.hosts),
+        ("VMs", [vm.spec.name for vm in wanted.vms], [vm.spec.name for vm in running.vms]),
+        ("arrays", wanted.arrays, running.arrays),
+        ("networks", wanted.network, running.network),
+        ("traffic", wanted.traffic, running.traffic),
+        ("sites", sites_of(wanted), sites_of(running)),
+        ("groups", wanted.site_groups, running.site_groups),
+        ("clients", True, same_clients or not fixed_clients),
+    ):
+        if ours != theirs:
+            return what
+    return ""
+
+
+async def carry_out(
+    loaded: Loaded,
+    run: RunState,
+    injector: Injector,
+    *,
+    control: Run | None = None,
+    choice: ClientChoice | None = None,
+    watcher: Callable[[ExperimentProgress], None],
+    interrupted: Callable[[], bool],
+) -> Evidence:
+    """Return the evidence of ``loaded``, run in the datacenter of ``run``.
+
+    ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter.
+    """
+    loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
+    network = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
+    choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
+    try:
+        async with added_clients(choice, network, _longest_s(loaded.experiment)) as rows:
+            context = RunContext(
+                datacenter=replace(loaded.datacenter, clients=choice.clients),
+                clock=LiveClock(run.launched_at, run.speed),
+                network=network,
+                injector=injector,
+                watcher=watcher,
+                interrupted=interrupted,
+                client_rows=rows,
+            )
+            then = loaded
+            if not loaded.experiment.has_faults:
+                control = NO_CONTROL
+            if control is None:
+                control = await _run_once(loaded, context, disturbed=False)
+                # The datacenter settled before the control; only the effects of the control must
+                # have ended.
+                then = _settled(loaded)
+            disturbed = control
+            if not control.aborted:
+                disturbed = await _run_once(then, context, disturbed=True)
+                disturbed = replace(disturbed, alerts=await _alerts(run, disturbed))
+    finally:
+        await network.close()
+    experiment = loaded.experiment
+    command = ["fusion", "chaos", "run", loaded.source, "--world", "live"]
+    if run.speed != loaded.datacenter.speed:
+        command += ["--speed", f"{run.speed:g}"]
+    if run.cabling is not None:
+        command.append("--netns")
+    return Evidence(
+        experiment=experiment,
+        world=World.LIVE,
+        seed=experiment.seed,
+        control=control,
+        run=disturbed,
+        verdict=judge(experiment, control, disturbed),
+        blast=blast_radius(loaded, disturbed),
+        command=shlex.join([*command, "--seed", str(experiment.seed)]),
+        versions=provenance.current_origin().versions,
+    )
+
+
+def _longest_s(experiment: Experiment) -> float:
+    """Return a time after which both runs have ended in any case."""
+    return 2 * (READY_S + experiment.settle_s + experiment.duration_s + PATIENCE_S * 10)
+
+
+async def _alerts(state: RunState, run: Run) -> tuple[ObservedAlert, ...] | None:
+    """Return the alerts during ``run``; None if the datacenter has no Prometheus."""
+    url = state.observers.get(PROMETHEUS)
+    if url is None or not run.looks:
+        return None
+    began_at = state.launched_at + run.began_s / state.speed
+    ended_at = began_at + run.looks[-1].at_s / state.speed
+    try:
+        found = await raised_alerts(url, state.datacenter, began_at, ended_at)
+    except FusionError:
+        return None
+
+    def at_s(instant: float) -> float:
+        return (instant - began_at) * state.speed
+
+    return tuple(
+        ObservedAlert(
+            each.name,
+            each.severity,
+            each.of,
+            at_s(each.active_at),
+            None if each.firing_at is None else at_s(each.firing_at),
+        )
+        for each in found
+    )
+
+
+def _settled(loaded: Loaded) -> Loaded:
+    return replace(loaded, experiment=replace(loaded.experiment, settle_s=0.0))
+
+
+async def _run_once(loaded: Loaded, context: RunContext, *, disturbed: bool) -> Run:
+    """Run the time of an experiment once. Failures and violations are recorded in the evidence."""
+    try:
+        await settle(loaded.experiment, context)
+        await wait_for_random_phase(loaded.experiment, context)
+        run = await measure(loaded.experiment, context, disturbed=disturbed)
+        found = await violations_of_sites(context.datacenter, context.network, context.clock)
+    except FusionError as problem:
+        why = "It was interrupted." if context.interrupted() else f"{NOT_DONE}: {problem}."
+        return Run((), {}, aborted=why)
+    outcomes = {**run.outcomes, "violations": float(len(found))}
+    return replace(run, outcomes=outcomes, violations=found)

@@ -1,0 +1,191 @@
+"""Injects faults into a running datacenter. Each is recorded from before its beginning until its
+end.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+
+from cluster.live.network.clock import LiveClock
+from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_watch import POLL_S
+from cluster.live.run.healed_faults import HealedFaults
+from cluster.live.run.process_table import myself
+from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.runtime.network import Network
+from cluster.tools.chaos.injector import Health
+from cluster.tools.chaos.live.machines import (
+    FaultHandler,
+    LiveHangs,
+    LiveHostCrashes,
+    LiveRoleCrashes,
+)
+from cluster.tools.chaos.live.network_faults import UplinkFaultHandler
+from cluster.tools.chaos.live.nodes import NodeLosses
+from cluster.tools.chaos.live.pair_nodes import PairNodeLosses
+from cluster.tools.chaos.live.process_faults import (
+    ACKNOWLEDGED_S,
+    GuestFaultHandler,
+    HostFaultHandler,
+    LinkFaultHandler,
+    RoleFaultHandler,
+)
+from cluster.tools.chaos.live.process_lookup import ProcessLookup
+from cluster.tools.chaos.live.reboots import Reboots
+from cluster.tools.chaos.live.site_faults import SiteFaults
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, NotFound
+
+#: Additional wall time after which a party ends a fault itself if it was not healed.
+GRACE_S = 5.0
+
+
+@dataclass(frozen=True, slots=True)
+class HealResult:
+    """Result of healing a fault; ``failure`` is the reason of a failure, or empty."""
+
+    written: WrittenFault
+    failure: str = ""
+
+
+class LiveInjector:
+    """``cluster.tools.chaos.injector.Injector`` for the processes of a running datacenter.
+
+    Its faults belong to this process, unless it is ``ownerless``: when this process is gone,
+    ``heal_left`` of another one ends them.
+    """
+
+    def __init__(self, run: RunState, network: Network, *, ownerless: bool = False) -> None:
+        self._speed = run.speed
+        self._book = FaultBook.of(run)
+        self._healed = HealedFaults(Path(run.folder))
+        self._owner: RecordedProcess | None = None if ownerless else myself("fusion chaos")
+        self._clock = LiveClock(run.launched_at, speed=1.0)
+        self._vrm_clock = LiveClock(run.launched_at, run.speed)
+        lookup = ProcessLookup(run.file, self._clock)
+        self._sorts: dict[FaultSort, FaultHandler] = {
+            FaultSort.LINK: LinkFaultHandler(lookup, self._book),
+            FaultSort.HOST: HostFaultHandler(lookup, self._book),
+            FaultSort.GUEST: GuestFaultHandler(lookup, self._book),
+            FaultSort.DATASTORE: RoleFaultHandler(
+                lookup,
+                self._book,
+                pending="no array has the datastore {targets}; 'fusion status' shows what runs",
+                missed="is on no array that answers",
+            ),
+            FaultSort.SITE: SiteFaults(run, partial(LiveInjector, ownerless=ownerless)),
+            FaultSort.UPLINK: UplinkFaultHandler(lookup, self._book),
+            FaultSort.PORT: RoleFaultHandler(
+                lookup,
+                self._book,
+                pending="the VRM has not changed its settings",
+                missed="is no VM with ports",
+            ),
+        }
+        crashes, hangs = LiveRoleCrashes(lookup, self._book), LiveHangs(lookup)
+        losses = PairNodeLosses(lookup, self._book, network)
+        blackouts = LiveHostCrashes(lookup, self._book, network)
+        self._processes: dict[FaultKind, FaultHandler] = {
+            FaultKind.HOST_CRASH: blackouts,
+            FaultKind.HOST_HANG: hangs,
+            FaultKind.POWER_OFF: blackouts,
+            FaultKind.REBOOT: Reboots(network, self._book),
+            FaultKind.NODE_LOSS: NodeLosses(lookup, network),
+            FaultKind.VRM_CRASH: crashes,
+            FaultKind.VRM_HANG: hangs,
+            FaultKind.ARRAY_CRASH: crashes,
+            FaultKind.ARRAY_HANG: hangs,
+            FaultKind.GATEWAY_CRASH: crashes,
+            FaultKind.GATEWAY_HANG: hangs,
+            FaultKind.VRM_NODE_CRASH: crashes,
+            FaultKind.VRM_NODE_HANG: hangs,
+            FaultKind.VRM_NODE_LOSS: losses,
+            FaultKind.ARRAY_NODE_CRASH: crashes,
+            FaultKind.ARRAY_NODE_HANG: hangs,
+            FaultKind.ARRAY_NODE_LOSS: losses,
+        }
+
+    def offers(self, kind: FaultKind) -> bool:
+        """Return whether the live world has this kind of fault."""
+        return kind.spec.sort in self._sorts or kind in self._processes
+
+    async def inject(self, fault: Fault, request: str = "") -> str:
+        handler = self._handler(fault.kind)
+        lasts_s = fault.lasts_s / self._speed + GRACE_S if fault.lasts_s else 0.0
+        victims = handler.victims(fault)
+        dated = replace(fault, at_s=self._vrm_clock.now())
+        written = self._book.write(dated, self._owner, victims, lasts_s, request)
+        try:
+            await handler.begin(written)
+        except BaseException:
+            await self.heal(written.name)
+            raise
+        return written.name
+
+    async def heal(self, name: str) -> None:
+        """End the fault called ``name``. One that another process has ended is ignored."""
+        try:
+            written = self._book.fault(name)
+        except NotFound:
+            return
+        until_s = self._vrm_clock.now()
+        try:
+            await self._handler(written.fault.kind).end(written, self._others(written))
+        except TimeoutError as error:
+            raise FusionError(f"{written.fault} cannot be undone: it takes too long") from error
+        self._healed.keep(name, written.fault, until_s, self._book.struck(name))
+        self._book.remove(name)
+
+    async def health(self, name: str) -> Health:
+        try:
+            written = self._book.fault(name)
+        except NotFound:
+            return Health(False, "it was healed by another command")
+        return await self._handler(written.fault.kind).health(written)
+
+    async def first_health(self, name: str) -> Health:
+        """Return the health of a new fault. One of VMs may wait for guests to work: then return
+        when it has struck all, or after ``ACKNOWLEDGED_S`` of wall time.
+        """
+        until_s = self._clock.now() + ACKNOWLEDGED_S
+        while True:
+            health = await self.health(name)
+            waits = (
+                bool(health.missed)
+                and self._book.fault(name).fault.kind.spec.sort is FaultSort.GUEST
+            )
+            if not waits or self._clock.now() > until_s:
+                return health
+            await self._clock.sleep(POLL_S)
+
+    def under_way(self) -> list[WrittenFault]:
+        """Return all active faults of the datacenter, of all owners."""
+        return self._book.faults()
+
+    async def heal_left(self) -> list[HealResult]:
+        """End the faults whose owners are gone."""
+        return [await self.try_to_heal(each) for each in self._book.faults() if each.left_behind]
+
+    async def try_to_heal(self, written: WrittenFault) -> HealResult:
+        """End ``written``; a failure is part of the result."""
+        try:
+            await self.heal(written.name)
+        except FusionError as failure:
+            return HealResult(written, str(failure))
+        return HealResult(written)
+
+    def _others(self, written: WrittenFault) -> list[WrittenFault]:
+        """Return the other faults of the same handler, including those whose owners are gone."""
+        handler = self._handler(written.fault.kind)
+        return [
+            other
+            for other in self._book.faults()
+            if other.name != written.name and self._handler(other.fault.kind) is handler
+        ]
+
+    def _handler(self, kind: FaultKind) -> FaultHandler:
+        handler = self._sorts.get(kind.spec.sort)
+        return self._processes[kind] if handler is None else handler

@@ -1,0 +1,248 @@
+"""Crashes and hangs of processes in the live world."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+from collections.abc import Sequence
+from typing import Protocol
+
+import grpc
+
+from cluster.live.actors.power import LivePower
+from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.process_table import alive, send, stopped
+from cluster.live.run.run_state import RecordedProcess
+from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc
+from cluster.runtime.network import Network
+from cluster.tools.chaos.injector import Health
+from cluster.tools.chaos.live.process_lookup import ProcessLookup
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import Refused
+
+#: Wall time until the launcher has detected a killed process, and until Ray has restarted one.
+GONE_S = 15.0
+BACK_S = 60.0
+
+#: Wall time limit of a request to an agent.
+ANSWER_S = 2.0
+
+
+class FaultHandler(Protocol):
+    """Starts and ends faults of some kinds. Effects that ``others``, which are active as well,
+    share with an ending fault remain.
+    """
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        """Return the processes that ``fault`` would strike. Raises ``FusionError``."""
+        ...
+
+    async def begin(self, written: WrittenFault) -> None: ...
+
+    async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None: ...
+
+    async def health(self, written: WrittenFault) -> Health: ...
+
+
+class LiveHostCrashes:
+    """Crashes of hosts: the process of a host is killed with SIGKILL.
+
+    The launcher switches off a host that shares its process with others, or whose process is on
+    another machine; so it does for ``power_off``. At the end the hosts are switched on again, in
+    place of an operator, except for those that had no power before.
+    """
+
+    def __init__(self, lookup: ProcessLookup, book: FaultBook, network: Network) -> None:
+        self._lookup = lookup
+        self._book = book
+        self._network = network
+        self._power = LivePower(network)
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        if fault.kind is FaultKind.POWER_OFF:
+            return ()
+        found = (self._own_process(host) for host in fault.targets)
+        return tuple(process for process in found if process is not None)
+
+    async def begin(self, written: WrittenFault) -> None:
+        for host in await self._without_power(written):
+            self._book.mark_unpowered(written.name, host)
+        for process in written.victims:
+            send(process, signal.SIGKILL)
+        killed = {process.what for process in written.victims}
+        for host in written.fault.targets:
+            if host not in killed:
+                await self._power.off(host)
+        await self._until_noticed(written)
+
+    async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
+        still = {host for other in others for host in other.fault.targets}
+        still |= self._book.unpowered(written.name)
+        await self._until_noticed(written)
+        hosts = [host for host in written.fault.targets if host not in still]
+        async with self._lookup.clock.timeout(BACK_S):
+            await asyncio.gather(*(self._power.on(host) for host in hosts))
+
+    async def health(self, written: WrittenFault) -> Health:
+        hosts = written.fault.targets
+        on = await asyncio.gather(*(is_on(self._network, host) for host in hosts))
+        serving = [host for host, is_on in zip(hosts, on, strict=True) if is_on]
+        if len(serving) == len(hosts):
+            why = f"{', '.join(serving)} still serves"
+            return Health(False, why, tuple(serving))
+        off = [host for host in hosts if host not in serving]
+        before = [host for host in off if host in self._book.unpowered(written.name)]
+        if len(before) == len(hosts):
+            return Health(False, f"{', '.join(before)} had no power before", tuple(before))
+        return Health(True, f"{', '.join(off)} without power", (*serving, *before))
+
+    async def _without_power(self, written: WrittenFault) -> list[str]:
+        """Return the targets that are off, unless another fault took their power."""
+        struck = {
+            host
+            for other in self._book.faults()
+            if other.name != written.name and other.fault.kind.spec.stops_vms
+            for host in other.fault.targets
+        }
+        hosts = [host for host in written.fault.targets if host not in struck]
+        off = await asyncio.gather(*(self._is_off(host) for host in hosts))
+        return [host for host, is_off in zip(hosts, off, strict=True) if is_off]
+
+    async def _is_off(self, host: str) -> bool:
+        """Return whether ``host`` surely has no power: one that does not answer may hang."""
+        if await is_on(self._network, host):
+            return False
+        process, run = self._lookup.process(host), self._lookup.run
+        return not stopped(process) if process is not None else not run.ray_address
+
+    def _own_process(self, host: str) -> RecordedProcess | None:
+        """Return the living process of ``host``, unless it has other hosts."""
+        alone = self._lookup.sharing(host) == {host}
+        return self._lookup.process(host) if alone else None
+
+    async def _until_noticed(self, written: WrittenFault) -> None:
+        """Wait until the launcher has detected the crash: it cannot switch the hosts on before."""
+        names = ", ".join(written.fault.targets)
+
+        def noticed() -> bool:
+            return not set(written.victims) & set(self._lookup.run.processes)
+
+        await self._lookup.until(
+            noticed, GONE_S, f"the launcher has not detected the loss of {names}"
+        )
+
+
+class LiveHangs:
+    """Hangs: processes are stopped with SIGSTOP, and continue after SIGCONT with everything queued.
+
+    Hosts of one process hang together.
+    """
+
+    def __init__(self, lookup: ProcessLookup) -> None:
+        self._lookup = lookup
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        found: dict[RecordedProcess, None] = {}
+        for target in fault.targets:
+            process = self._lookup.process(target)
+            if process is None:
+                raise Refused(f"{target} has no living process on this machine that could hang")
+            found[process] = None
+        return tuple(found)
+
+    async def begin(self, written: WrittenFault) -> None:
+        for process in written.victims:
+            send(process, signal.SIGSTOP)
+        names = ", ".join(written.fault.targets)
+        await self._lookup.until(
+            lambda: all(map(_silent, written.victims)), GONE_S, f"{names} still runs"
+        )
+
+    async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
+        still = {process for other in others for process in other.victims}
+        for process in written.victims:
+            if process not in still:
+                send(process, signal.SIGCONT)
+
+    async def health(self, written: WrittenFault) -> Health:
+        hung, targets = [each for each in written.victims if stopped(each)], written.fault.targets
+        still = {process.what for process in hung}
+        missed = tuple(each for each in targets if not still & self._sharing(each))
+        if not hung:
+            return Health(False, f"nothing of {', '.join(targets)} stands still", missed)
+        return Health(True, self._shared(written, hung), missed)
+
+    def _shared(self, written: WrittenFault, hung: Sequence[RecordedProcess]) -> str:
+        """Return a text with the hung processes, and the other parties that share them."""
+        text = f"{', '.join(process.what for process in hung)} stands still"
+        sharing = {name for each in written.fault.targets for name in self._sharing(each)}
+        besides = sharing - {*written.fault.targets, *(process.what for process in hung)}
+        return f"{text}, and with it {', '.join(sorted(besides))}" if besides else text
+
+    def _sharing(self, target: str) -> frozenset[str]:
+        return self._lookup.sharing(target)
+
+
+class LiveRoleCrashes:
+    """Crashes of the VRM, an array or the gateway: the process is killed with SIGKILL.
+
+    Ray restarts it immediately, and it does not serve until the fault has ended.
+    """
+
+    def __init__(self, lookup: ProcessLookup, book: FaultBook) -> None:
+        self._lookup = lookup
+        self._book = book
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        found = [(target, self._lookup.process(target)) for target in fault.targets]
+        for target, process in found:
+            if process is None:
+                where = " on this machine" if self._lookup.run.supervisor else ""
+                raise Refused(f"{target} has no living process{where} that could be killed")
+        return tuple(process for _, process in found if process is not None)
+
+    async def begin(self, written: WrittenFault) -> None:
+        for process in written.victims:
+            send(process, signal.SIGKILL)
+        names = ", ".join(written.fault.targets)
+        await self._lookup.until(
+            lambda: not any(map(alive, written.victims)), GONE_S, f"{names} lives"
+        )
+
+    async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
+        still = {target for other in others for target in other.fault.targets}
+        self._book.end(written)
+        targets = [target for target in written.fault.targets if target not in still]
+
+        def back() -> bool:
+            now = [self._lookup.process(target) for target in targets]
+            return all(each is not None and each not in written.victims for each in now)
+
+        await self._lookup.until(back, BACK_S, f"{', '.join(targets)} is not back")
+
+    async def health(self, written: WrittenFault) -> Health:
+        targets = written.fault.targets
+        names = ", ".join(targets)
+        if any(map(alive, written.victims)):
+            return Health(False, f"{names} lives", targets)
+        # A standby that has taken over is not the node that was killed.
+        killed = dict(zip(targets, (victim.what for victim in written.victims), strict=False))
+        back = tuple(each for each in targets if self._lookup.process(killed.get(each, each)))
+        if len(back) == len(targets):
+            return Health(False, f"{names} is back before its time", back)
+        return Health(True, f"{names} is dead", back)
+
+
+async def is_on(network: Network, host: str) -> bool:
+    """Return whether an agent reports that ``host`` has power."""
+    stub = agent_pb2_grpc.AgentStub(network.channel(host))
+    try:
+        reply = await stub.ListHosts(agent_pb2.ListHostsRequest(), timeout=ANSWER_S)
+    except grpc.aio.AioRpcError:
+        return False
+    return any(each.name == host and each.incarnation for each in reply.hosts)
+
+
+def _silent(process: RecordedProcess) -> bool:
+    return stopped(process) or not alive(process)

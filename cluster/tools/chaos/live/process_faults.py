@@ -1,0 +1,165 @@
+"""Faults that processes apply to themselves, as they are recorded in the fault book."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from cluster.live.run.cabling import CABLES
+from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.process_table import stopped
+from cluster.live.run.run_state import RecordedProcess
+from cluster.tools.chaos.injector import NO_WORKING_GUEST, Health, health_of
+from cluster.tools.chaos.live.process_lookup import ProcessLookup
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import Refused
+
+#: Wall time until all affected processes that do not hang have applied a fault.
+ACKNOWLEDGED_S = 15.0
+
+#: Limit of the peers that a message names.
+MOST_PEERS = 3
+
+
+class RecordedFaultHandler:
+    """Base of faults that processes apply to themselves while they are recorded.
+
+    They begin when they are recorded, and end when the record is deleted, when their time is over,
+    or when their owner is gone.
+    """
+
+    def __init__(self, lookup: ProcessLookup, book: FaultBook) -> None:
+        self._lookup = lookup
+        self._book = book
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        """Return none: the fault strikes no process directly."""
+        return ()
+
+    async def begin(self, written: WrittenFault) -> None:
+        """Wait until all processes that the fault concerns have applied it."""
+        pending = self._pending(written.fault)
+        await self._lookup.until(lambda: self._is_applied(written), ACKNOWLEDGED_S, pending)
+
+    async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
+        """Do nothing: deleting the record ends the fault."""
+
+    def _pending(self, fault: Fault) -> str:
+        return f"not all processes have applied the {_shown(fault)}"
+
+    def _is_applied(self, written: WrittenFault) -> bool:
+        names = self._parties(written.fault)
+        return awake_processes(self._lookup, names) <= self._book.applied_by(written.name)
+
+    def _parties(self, fault: Fault) -> Sequence[str]:
+        """Return the parties that apply ``fault``."""
+        return fault.targets
+
+
+class LinkFaultHandler(RecordedFaultHandler):
+    """Faults of the links between two groups of parties, applied in the channels of both sides.
+
+    If all of the links are one cable, the launcher disconnects that. Parties of one process share
+    its links.
+    """
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        if not any(map(self._lookup.process, self._parties(fault))):
+            raise Refused(f"{_shown(fault)}: none of them has a living process on this machine")
+        return ()
+
+    async def health(self, written: WrittenFault) -> Health:
+        applied = self._book.applied_by(written.name)
+        if CABLES in applied:
+            names = ", ".join(sorted(self._isolated(written.fault)))
+            return Health(True, f"{written.fault.kind}: the cable of {names} is pulled out")
+        if not applied:
+            return Health(False, "no process has applied it")
+        return Health(True, _shown(written.fault))
+
+    def _is_applied(self, written: WrittenFault) -> bool:
+        if self._isolated(written.fault):
+            return CABLES in self._book.applied_by(written.name)
+        return super()._is_applied(written)
+
+    def _parties(self, fault: Fault) -> Sequence[str]:
+        """Return both ends; the launcher, which suffers no faults, answers as arbiter."""
+        assert isinstance(fault.parameters, LinkFault)
+        return [*fault.targets, *fault.parameters.peers]
+
+    def _isolated(self, fault: Fault) -> frozenset[str]:
+        """Return the parties behind the cable that ``fault`` disconnects; empty without cables."""
+        cabling = self._lookup.run.cabling
+        return frozenset() if cabling is None else cabling.isolated_by(fault)
+
+
+class HostFaultHandler(RecordedFaultHandler):
+    """Faults of hosts that stay up, applied by their agents."""
+
+    def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        for host in fault.targets:
+            if self._lookup.process(host) is None:
+                raise Refused(f"{host} has no living process on this machine to strike")
+        return ()
+
+    async def health(self, written: WrittenFault) -> Health:
+        applied, targets = self._book.applied_by(written.name), written.fault.targets
+        missed = tuple(each for each in targets if not applied & self._lookup.sharing(each))
+        if len(missed) == len(targets):
+            return Health(False, f"{', '.join(targets)} is not under it", missed)
+        return Health(True, _shown(written.fault), missed)
+
+
+class GuestFaultHandler(RecordedFaultHandler):
+    """Faults of guests, applied by the agents that have the VMs, once the guests work."""
+
+    async def begin(self, written: WrittenFault) -> None:
+        """Do nothing: agents that have the VMs, now or later, apply the recorded fault."""
+
+    async def health(self, written: WrittenFault) -> Health:
+        health = health_of(written.fault, self._book.struck(written.name), NO_WORKING_GUEST)
+        applied = ", ".join(sorted(self._book.applied_by(written.name)))
+        where = f" on {applied}" if applied and health.acting and not health.missed else ""
+        return replace(health, detail=f"{health.detail}{where}")
+
+
+class RoleFaultHandler(RecordedFaultHandler):
+    """Faults that a single party applies: an array or the VRM.
+
+    ``pending`` is the message if none does, with the ``{targets}``, and ``missed`` the clause about
+    a target that the fault does not reach.
+    """
+
+    def __init__(
+        self, lookup: ProcessLookup, book: FaultBook, *, pending: str, missed: str
+    ) -> None:
+        super().__init__(lookup, book)
+        self._message = pending
+        self._missed = missed
+
+    async def health(self, written: WrittenFault) -> Health:
+        return health_of(written.fault, self._book.struck(written.name), self._missed)
+
+    def _pending(self, fault: Fault) -> str:
+        return self._message.format(targets=", ".join(fault.targets))
+
+    def _is_applied(self, written: WrittenFault) -> bool:
+        return bool(self._book.applied_by(written.name))
+
+
+def awake_processes(lookup: ProcessLookup, names: Sequence[str]) -> frozenset[str]:
+    """Return the living processes of ``names`` that do not hang."""
+    found = map(lookup.process, names)
+    awake = (process for process in found if process is not None and not stopped(process))
+    return frozenset(process.what for process in awake)
+
+
+def _shown(fault: Fault) -> str:
+    """Return the text of ``fault``; many peers are shown as their number."""
+    what, parameters = f"{fault.kind} of {', '.join(fault.targets)}", fault.parameters
+    if not isinstance(parameters, LinkFault):
+        return f"{what} {parameters}"
+    if len(parameters.peers) > MOST_PEERS:
+        parameters = replace(parameters, peers=(f"{len(parameters.peers)} others",))
+    return f"{what} {LinkFault.__str__(parameters)}"

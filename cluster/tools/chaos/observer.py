@@ -1,0 +1,312 @@
+"""Observes a datacenter during a run, through the gRPC interfaces that every client can use."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Sequence
+from typing import TypeVar
+
+import grpc
+
+from cluster.rpc.v1 import (
+    balancing_pb2,
+    balancing_pb2_grpc,
+    pairs_pb2,
+    pairs_pb2_grpc,
+    service_pb2,
+    service_pb2_grpc,
+    vrm_pb2,
+    vrm_pb2_grpc,
+)
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import GATEWAY, VRM
+from cluster.tools.chaos.client_gauges import ClientGauges
+from cluster.tools.chaos.fault_tolerance import protection_of
+from cluster.tools.chaos.host_loads import HostLoads
+from cluster.tools.chaos.measurements import (
+    ClientRequests,
+    VmSample,
+    datastore_gauges,
+    host_samples,
+    matching_rows,
+    vm_samples,
+    vrm_gauges,
+)
+from cluster.tools.chaos.second_site import SecondSiteObserver, SiteLook
+from cluster.tools.chaos.service_gauges import ServiceGauges
+from cluster.tools.chaos.spans import Spans
+from cluster.tools.chaos.vm_traffic import Pairs, VmTraffic
+from fusion.chaos.experiment.evidence import Measurement, Span, TrafficResult
+from fusion.spec import ClientSpec, Datacenter
+
+#: Time limit of the requests of a measurement, as a share of the interval.
+LOOK_SHARE = 0.8
+
+#: Time limit of requests that are made once.
+ONCE_S = 60.0
+
+#: Number of requests per client, before a run, that show which clients have answers.
+EARLIER = 20
+
+#: Position after the end of every list.
+END = 1 << 62
+
+R = TypeVar("R")
+
+
+class Observer:
+    """Measures all gauges, and keeps the data that the evidence needs at the end of a run.
+
+    Instants count from ``begin`` by each party's own clock; those of two parties are never
+    compared.
+    """
+
+    def __init__(
+        self,
+        clock: Clock,
+        network: Network,
+        datacenter: Datacenter,
+        classes: Sequence[str],
+        look_s: float,
+        *,
+        services: Sequence[str] = (),
+        client_rows: Sequence[int] | None = None,
+    ) -> None:
+        self.datacenter = datacenter
+        self.clients: tuple[ClientSpec, ...] = datacenter.clients
+        self.spans = Spans()
+        self.loads = HostLoads(datacenter)
+        self.requests: list[ClientRequests] = []
+        self.wanted = frozenset(vm.spec.name for vm in datacenter.vms if vm.lasting)
+        #: Guest clusters with such a member; their clients name them in place of a VM.
+        self.serving = frozenset(
+            each.name for each in datacenter.guest_clusters if self.wanted & set(each.vms)
+        )
+        self._clock = clock
+        self._vrm = vrm_pb2_grpc.VrmStub(network.channel(VRM))
+        self._balancing = balancing_pb2_grpc.BalancingStub(network.channel(VRM))
+        self._fault_tolerance = pairs_pb2_grpc.FaultToleranceStub(network.channel(VRM))
+        requests = datacenter.traffic.requests
+        #: Requests between VMs, if there are any.
+        self.traffic = (
+            VmTraffic(network, requests, classes, datacenter.heartbeat_interval_s)
+            if requests
+            else None
+        )
+        #: Observer of both sites, if there are two.
+        self.sites = SecondSiteObserver(network, datacenter) if datacenter.second_site else None
+        # Without clients there is no gateway.
+        self._gateway = _gateway(network) if datacenter.clients else None
+        self._arrays = bool(datacenter.arrays)
+        self._classes = tuple(classes)
+        vms = [client.vm for client in self.clients]
+        self._client_gauges = ClientGauges(
+            self.clients, {pattern: matching_rows(pattern, vms) for pattern in classes}
+        )
+        self._services = (
+            ServiceGauges(datacenter, self.clients, services) if datacenter.services else None
+        )
+        self._look_s, self._limit_s = look_s, LOOK_SHARE * look_s
+        rows = range(len(self.clients)) if client_rows is None else client_rows
+        self._index_of = {row: index for index, row in enumerate(rows)}  # of clients, by number
+        self._measured = False
+        self._answered: dict[int, bool] = {}  # by client: whether its last request was answered
+        self._vms: Sequence[VmSample] = ()
+        self.vrm_zero_s = self.gateway_zero_s = 0.0  # beginning of the run, by their clocks
+        self.zero_s = 0.0
+        self._position = 0
+        self._last_event = self._last_failover = self._last_migration = 0
+
+    # --- the course of a run
+
+    async def begin(self) -> None:
+        """Start to count instants and records.
+
+        The first measurement covers requests from before the run, like any other measurement; they
+        count for no other figure.
+        """
+        if self.traffic is not None:
+            await self.traffic.warm_up(ONCE_S)
+            await self._clock.sleep(self.traffic.warm_up_s)
+        if self._gateway is not None:
+            request = service_pb2.ReadAttemptsRequest(after=END)
+            reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
+            self._position = reply.position
+            earlier = max(0, reply.position - EARLIER * len(self.clients))
+            request = service_pb2.ReadAttemptsRequest(after=earlier)
+            reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
+            self._client_gauges.remember(self._ours(reply))
+            await self._clock.sleep(self._look_s)
+            request = service_pb2.ReadAttemptsRequest(after=END)
+            reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
+            self.gateway_zero_s = reply.now_s
+        if self.traffic is not None:
+            await self.traffic.begin(ONCE_S)
+        self.zero_s = self._clock.now()
+        states = await self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=ONCE_S)
+        self.vrm_zero_s = states.now_s
+        if self.sites is not None:
+            await self.sites.begin(ONCE_S)
+        self._last_failover = max((each.number for each in await self.failovers()), default=0)
+        self._last_migration = max((each.number for each in await self.migrations()), default=0)
+        async for event in self._vrm.WatchEvents(
+            vrm_pb2.WatchEventsRequest(last=1), timeout=ONCE_S
+        ):
+            self._last_event = event.number
+
+    @property
+    def host_of(self) -> dict[str, str]:
+        """The host of each VM at the last measurement, by name."""
+        return {vm.name: vm.host for vm in self._vms if vm.host}
+
+    def existing_vms(self, lasts_s: float) -> frozenset[str]:
+        """Return the VMs that exist during a run of ``lasts_s``, whether or not they should run."""
+        return frozenset(
+            vm.spec.name
+            for vm in self.datacenter.vms
+            if vm.created_s < self.vrm_zero_s + lasts_s and vm.deleted_s > self.vrm_zero_s
+        )
+
+    def now_s(self) -> float:
+        return self._clock.now() - self.zero_s
+
+    async def measure(self) -> Measurement:
+        """Measure all gauges. Those of parties that do not respond in time are missing."""
+        at_s = self.now_s()
+        sites = self.sites and asyncio.ensure_future(self.sites.measure(self._limit_s))
+        states, datastores, attempts, pairs = await asyncio.gather(
+            self._try(self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=self._limit_s)),
+            self._datastores(),
+            self._attempts(),
+            self._pairs(),
+        )
+        values = {"vrm_up": float(states is not None)}
+        elsewhere = await sites if sites else SiteLook()
+        values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
+        requests = self._requests_of(attempts)
+        if states is not None:
+            hosts, vms = host_samples(states), elsewhere.with_first(vm_samples(states))
+            self.spans.record(hosts, [vm for vm in vms if vm.name in self.wanted], at_s)
+            self._vms = vms
+            values.update(vrm_gauges(hosts, vms, self.wanted, self._classes, self._vms_answered()))
+        if datastores is not None:
+            values.update(datastore_gauges(datastores.datastores))
+        if attempts is not None and requests is not None:
+            if self._measured:
+                self.requests.append(requests)
+            values.update(self._client_gauges.measure(requests, attempts.now_s))
+        if pairs is not None and self.traffic is not None:
+            values.update(self.traffic.gauges(pairs, at_s))
+        if attempts is not None and self._services is not None:
+            unanswered = self._client_gauges.unanswered(attempts.now_s)
+            sent = self.traffic.unanswered(at_s) if pairs is not None and self.traffic else None
+            values.update(self._services.measure(at_s, unanswered, sent))
+        if states is not None:
+            values.update(self.loads.measure(hosts, at_s))
+        self._measured = True
+        return Measurement(at_s, values)
+
+    def _requests_of(self, attempts: service_pb2.ReadAttemptsReply | None) -> ClientRequests | None:
+        """Record the requests since the last measurement, if the gateway responded."""
+        if attempts is None:
+            self._answered.clear()  # they may be outdated by now
+            self._client_gauges.forget()
+            return None
+        self._position = attempts.position
+        requests = self._ours(attempts)
+        pairs = zip(requests.client.tolist(), requests.answered.tolist(), strict=True)
+        self._answered.update(pairs)
+        return requests
+
+    def _ours(self, attempts: service_pb2.ReadAttemptsReply) -> ClientRequests:
+        """Return the requests of the clients of this run."""
+        # Reading repeated fields one by one is slow; [:] copies them to lists.
+        index_of = self._index_of.get
+        requests = ClientRequests.of(
+            [index_of(number, -1) for number in attempts.client[:]],
+            attempts.sent_s[:],
+            attempts.ended_s[:],
+            attempts.answered[:],
+        )
+        if requests.client.min(initial=0) < 0:  # those of others do not count
+            requests = requests.rows(requests.client >= 0)
+        return requests
+
+    def _vms_answered(self) -> dict[str, bool]:
+        """Return whether the last request to each VM was answered, by any of its clients."""
+        answered: dict[str, bool] = {}
+        for client, last in self._answered.items():
+            vm = self.clients[client].vm
+            answered[vm] = answered.get(vm, False) or last
+        return answered
+
+    async def _datastores(self) -> vrm_pb2.ListDatastoresAnswer | None:
+        if not self._arrays:
+            return None
+        request = vrm_pb2.ListDatastoresQuery()
+        return await self._try(self._vrm.ListDatastores(request, timeout=self._limit_s))
+
+    async def _attempts(self) -> service_pb2.ReadAttemptsReply | None:
+        if self._gateway is None:
+            return None
+        request = service_pb2.ReadAttemptsRequest(after=self._position)
+        return await self._try(self._gateway.ReadAttempts(request, timeout=self._limit_s))
+
+    async def _pairs(self) -> Pairs | None:
+        return None if self.traffic is None else await self._try(self.traffic.read(self._limit_s))
+
+    # --- what is asked once, at the end
+
+    async def failovers(self) -> list[vrm_pb2.Failover]:
+        """Return the failovers since the beginning. Raises ``AioRpcError``."""
+        request = vrm_pb2.ListFailoversQuery(after=self._last_failover)
+        return list((await self._vrm.ListFailovers(request, timeout=ONCE_S)).failovers)
+
+    async def migrations(self) -> list[vrm_pb2.MigrationRecord]:
+        """Return the migrations since the beginning. Raises ``AioRpcError``."""
+        request = vrm_pb2.ListMigrationsQuery(after=self._last_migration)
+        return list((await self._vrm.ListMigrations(request, timeout=ONCE_S)).migrations)
+
+    async def recommendations(self) -> list[balancing_pb2.Recommendation]:
+        """Return those that were applied since the beginning. Raises ``AioRpcError``."""
+        request = balancing_pb2.ListRecommendationsRequest()
+        answer = await self._balancing.ListRecommendations(request, timeout=ONCE_S)
+        return [each for each in answer.recommendations if each.applied_s >= self.vrm_zero_s]
+
+    async def protection(self, lasts_s: float) -> tuple[Span, ...]:
+        """Return when VMs with fault tolerance had a standby. Raises ``AioRpcError``."""
+        if all(vm.spec.fault_tolerance is None for vm in self.datacenter.vms):
+            return ()
+        answer = await self._fault_tolerance.ListPairs(pairs_pb2.ListPairsQuery(), timeout=ONCE_S)
+        return protection_of(answer.pairs, self.vrm_zero_s, lasts_s)
+
+    async def events(self) -> list[vrm_pb2.Event]:
+        """Return the platform's events since the beginning. Raises ``AioRpcError``."""
+        request = vrm_pb2.WatchEventsRequest(after=self._last_event)
+        return [event async for event in self._vrm.WatchEvents(request, timeout=ONCE_S)]
+
+    async def traffic_results(self, lasts_s: float) -> tuple[TrafficResult, ...]:
+        """Return the results of requests between VMs. Raises ``AioRpcError``."""
+        if self.traffic is None:
+            return ()
+        pairs = await self.traffic.read(ONCE_S)
+        return self.traffic.results(pairs, self.vrm_zero_s, lasts_s, self.existing_vms(lasts_s))
+
+    async def read_back(self) -> list[service_pb2.ReadClientsReply.Client]:
+        """Have all ledgers compared with the acknowledged entries. Raises ``AioRpcError``."""
+        if self._gateway is None:
+            return []
+        request = service_pb2.ReadClientsRequest(verify=True)
+        return list((await self._gateway.ReadClients(request, timeout=ONCE_S)).clients)
+
+    async def _try(self, call: Awaitable[R]) -> R | None:
+        """Return the response to ``call``; ``None`` if it failed."""
+        try:
+            return await call
+        except grpc.aio.AioRpcError:
+            return None
+
+
+def _gateway(network: Network) -> service_pb2_grpc.GatewayStub:
+    return service_pb2_grpc.GatewayStub(network.channel(GATEWAY, Plane.SERVICE))

@@ -1,0 +1,162 @@
+"""Outcomes of a run, and the records of failovers, migrations and events behind them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+
+from cluster.rpc.pauses import paused_s
+from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.balancing_pb2 import Recommendation
+from fusion.availability.alarms import is_alarm
+from fusion.availability.services.clients import own_clients
+from fusion.chaos.experiment.evidence import (
+    EVACUATION,
+    REQUEST,
+    UNDER_WAY,
+    ClientResult,
+    ObservedEvent,
+    ObservedFailover,
+    ObservedMigration,
+)
+
+RUNNING = "running"
+MOVED = "moved"
+
+#: Limit of the events in the evidence. Those of severity info are dropped first.
+MOST_EVENTS = 2_000
+
+_SEVERITIES = {
+    vrm_pb2.SEVERITY_INFO: "info",
+    vrm_pb2.SEVERITY_WARNING: "warning",
+    vrm_pb2.SEVERITY_ERROR: "error",
+}
+
+
+def failover_outcomes(failovers: Sequence[vrm_pb2.Failover]) -> Iterator[tuple[str, float]]:
+    """Yield the outcomes of failovers; without any, times are left out."""
+    ran = [each for each in failovers if each.outcome == RUNNING]
+    if ran:
+        yield "rto_s", max(each.running_s - began_s(each) for each in ran)
+    if failovers:
+        yield "detection_s", max(each.detected_s - began_s(each) for each in failovers)
+    yield "failovers", float(len(ran))
+    # A failover ends without a restart only where none was wanted: HA is off, or it was stopped.
+    yield "given_up", float(sum(each.outcome == UNDER_WAY for each in failovers))
+
+
+def migration_outcomes(
+    migrations: Sequence[vrm_pb2.MigrationRecord],
+) -> Iterator[tuple[str, float]]:
+    """Yield the outcomes of migrations; the longest pause only if each was measured."""
+    moved = [each for each in migrations if each.outcome == MOVED]
+    yield "migrations_moved", float(len(moved))
+    pauses_s = [paused_s(each.progress) for each in moved]
+    known_s = [pause_s for pause_s in pauses_s if pause_s is not None]
+    if moved and len(known_s) == len(moved):
+        yield "migration_downtime_s", max(known_s)
+
+
+def client_outcomes(clients: Sequence[ClientResult], pattern: str) -> Iterator[tuple[str, float]]:
+    """Yield the results of clients of VMs that match ``pattern`` (empty: all).
+
+    There are none if requests to some VMs that should run are missing, and only losses if those to
+    others are. If they are missing for a time, for example while the gateway is down, there is no
+    availability. Losses are left out unless all ledgers were read, and if there was nothing to
+    lose.
+    """
+    ours = own_clients([each for each in clients if fnmatchcase(each.vm, pattern or "*")])
+    suffix = f"@{pattern}" if pattern else ""
+    requests = sum(client.requests for client in ours)
+    answered = sum(client.answered for client in ours)
+    silent = [client for client in ours if client.exists and not client.requests]
+    if not requests or any(client.expected for client in silent):
+        return
+    gaps_s = [client.longest_gap_s for client in ours if client.longest_gap_s is not None]
+    if not silent:
+        yield f"longest_gap_s{suffix}", max(gaps_s)
+    if not silent and all(client.complete for client in ours if client.expected):
+        yield f"availability{suffix}", answered / requests
+        yield f"errors{suffix}", float(requests - answered)
+    with_entries = [client for client in ours if client.acknowledged]
+    with_durable_ones = [client for client in with_entries if client.durable]
+    for figure, together, of_each in (
+        ("lost_entries", sum, [client.lost for client in with_entries]),
+        ("lost_durable_entries", sum, [client.lost_durable for client in with_durable_ones]),
+        ("rpo_s", max, [client.lost_reach_s for client in with_entries]),
+    ):
+        known = [one for one in of_each if one is not None]
+        if known and len(known) == len(of_each):
+            yield f"{figure}{suffix}", float(together(known))
+
+
+def alarms(events: Sequence[vrm_pb2.Event], pattern: str = "") -> int:
+    """Return the number of alarms of ``pattern``."""
+    return sum(is_alarm(_SEVERITIES[event.severity], event.kind, pattern) for event in events)
+
+
+def began_s(failover: vrm_pb2.Failover) -> float:
+    """Return the last sign of life before the VM was lost, by the VRM's clock."""
+    return failover.last_seen_s if failover.last_seen_s >= 0 else failover.detected_s
+
+
+def failover_of(failover: vrm_pb2.Failover, zero_s: float) -> ObservedFailover:
+    """Return the phases that a failover has completed."""
+    reached_s, phases = began_s(failover), []
+    for phase, at_s in (
+        ("detect", failover.detected_s),
+        ("fence", failover.fenced_s),
+        ("queue", failover.queued_s),
+        ("place", failover.started_s),
+        ("boot", failover.running_s),
+    ):
+        if at_s >= 0:
+            phases.append((phase, at_s - reached_s))
+            reached_s = at_s
+    return ObservedFailover(
+        vm=failover.vm_name,
+        from_host=failover.from_host,
+        to_host=failover.to_host,
+        cause=failover.cause,
+        began_s=began_s(failover) - zero_s,
+        phases=tuple(phases),
+        outcome=failover.outcome,
+    )
+
+
+def migration_of(
+    migration: vrm_pb2.MigrationRecord,
+    zero_s: float,
+    lasts_s: float,
+    move: Recommendation | None = None,
+) -> ObservedMigration:
+    """Return a migration; times outside the run are those of its beginning or end.
+
+    ``move`` is the recommendation of balancing that it carries out, if there is one.
+    """
+    requested = EVACUATION if migration.evacuates else REQUEST
+    began = migration.started_s if migration.started_s >= 0 else migration.queued_s
+    return ObservedMigration(
+        vm=migration.vm_name,
+        source=migration.source,
+        destination=migration.destination,
+        began_s=began - zero_s,
+        ended_s=migration.ended_s - zero_s if migration.ended_s >= 0 else lasts_s,
+        downtime_s=paused_s(migration.progress),
+        outcome=migration.outcome,
+        cause=requested if move is None else move.reason,
+        why="" if move is None else move.why,
+    )
+
+
+def events_of(events: Sequence[vrm_pb2.Event], zero_s: float) -> tuple[ObservedEvent, ...]:
+    """Return the events of a run, up to ``MOST_EVENTS``."""
+    kept = set(range(len(events)))
+    if len(events) > MOST_EVENTS:
+        by_weight = sorted(kept, key=lambda k: (-events[k].severity, k))
+        kept = set(by_weight[:MOST_EVENTS])
+    return tuple(
+        ObservedEvent(event.time_s - zero_s, _SEVERITIES[event.severity], event.kind, event.message)
+        for k, event in enumerate(events)
+        if k in kept
+    )

@@ -1,0 +1,160 @@
+"""Random experiments, written as files that can be repeated."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+import numpy as np
+
+from cluster.tools.chaos.file.contradictions import common_target, overlap
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.spec import PlannedFault, Selector
+from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind, PartyRole
+from fusion.chaos.faults.parameters import Parameters
+from fusion.spec import Datacenter
+
+#: Durations of faults: log-normal, within these bounds.
+MEDIAN_S, SIGMA, LEAST_S, MOST_S = 15.0, 0.7, 3.0, 60.0
+
+#: Time without faults at the end of an experiment, so that the datacenter can recover.
+REST_S, REST_SHARE = 120.0, 0.3
+
+#: Number of draws for a fault that contradicts earlier ones; after that it is left out.
+TRIES = 10
+
+#: Kinds that are drawn, with equal probability. Their order decides the draws of a seed, so new
+#: kinds follow the older ones.
+_FIRST = (
+    *(FaultKind.HOST_CRASH, FaultKind.HOST_HANG, FaultKind.VRM_CRASH, FaultKind.ARRAY_CRASH),
+    *(FaultKind.GUEST_CRASH, FaultKind.REBOOT, FaultKind.PARTITION, FaultKind.SLOW_LINK),
+    *(FaultKind.LOSSY_LINK, FaultKind.LOAD_BURST, FaultKind.BANDWIDTH, FaultKind.FLAPPING),
+    *(FaultKind.FULL_DATASTORE, FaultKind.GUEST_MEMORY_HOG, FaultKind.SLOW_HOST),
+    *(FaultKind.CLOCK_OFFSET, FaultKind.ARRAY_HANG),
+)
+KINDS = tuple(dict.fromkeys((*_FIRST, *PLANNED_KINDS)))
+
+
+@dataclass(frozen=True, slots=True)
+class RandomExperiment:
+    """Parameters of a random experiment: a fault every ``every_s`` on average, for ``for_s``."""
+
+    source: str  # a scenario, or the path of a datacenter file
+    is_file: bool
+    for_s: float
+    every_s: float
+    seed: int
+
+
+def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[str, Any]:
+    """Return an experiment file with random faults in ``datacenter``, as a tree for YAML."""
+    started = replace(datacenter, vms=tuple(vm for vm in datacenter.vms if vm.at_launch))
+    faults = draw_faults(wish, Parties.of(started))
+    protected = {cluster.name for cluster in datacenter.clusters if cluster.ha}
+    come_back = all(vm.spec.ha and vm.spec.cluster in protected for vm in datacenter.vms)
+    all_run = {"name": "all VMs run", "that": "vms_running_share >= 100%"}
+    expectations = ["violations == 0"]
+    if datacenter.clients:
+        expectations.append("lost_durable_entries == 0")
+    return {
+        "experiment": f"random-{wish.seed}",
+        "question": f"Do my services survive the faults of seed {wish.seed}?",
+        "datacenter" if wish.is_file else "scenario": wish.source,
+        "seed": wish.seed,
+        "settle": "10s",
+        "duration": f"{wish.for_s:g}s",
+        "look": f"{max(1.0, wish.for_s / 1000):g}s",
+        "faults": [_entry(fault) for fault in faults],
+        "hypotheses": [
+            {**all_run, "when": "edge" if come_back else "start"},
+            {"name": "no host is faulty", "that": "hosts_faulty == 0", "when": "edge"},
+        ],
+        "expectations": expectations,
+    }
+
+
+def draw_faults(wish: RandomExperiment, parties: Parties) -> list[PlannedFault]:
+    """Return faults at exponentially distributed intervals that do not contradict each other."""
+    rng = generator(wish.seed, "random experiment")
+    until_s = wish.for_s - min(REST_S, REST_SHARE * wish.for_s)
+    kinds = [
+        kind
+        for kind in KINDS
+        if parties.all_of(kind.spec.targets) and (parties.switched or not kind.spec.of_network)
+    ]
+    faults: list[PlannedFault] = []
+    at_s = float(rng.exponential(wish.every_s))
+    while at_s < until_s:
+        for _ in range(TRIES):
+            fault = _one(len(faults) + 1, kinds, parties, rng)
+            lasts_s = min(fault.lasts_s, until_s - at_s + 1)
+            fault = replace(fault, at_s=round(at_s, 1), lasts_s=round(lasts_s, 1))
+            if not _contradicts(fault, faults, parties):
+                faults.append(fault)
+                break
+        at_s += float(rng.exponential(wish.every_s))
+    return faults
+
+
+def _one(
+    number: int, kinds: Sequence[FaultKind], parties: Parties, rng: np.random.Generator
+) -> PlannedFault:
+    """Return a random fault; its beginning is set by the caller."""
+    kind = kinds[int(rng.integers(len(kinds)))]
+    lasts_s = float(np.clip(rng.lognormal(np.log(MEDIAN_S), SIGMA), LEAST_S, MOST_S))
+    of_links = kind.spec.of_links
+    ends = (
+        (PartyRole.HOST, PartyRole.VRM_NODE, PartyRole.ARRAY_NODE)
+        if of_links
+        else kind.spec.targets
+    )
+    struck = parties.all_of(ends)
+    target = struck[int(rng.integers(len(struck)))]
+    others: tuple[PartyRole, ...] = (PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM)
+    if target in parties.all_of((PartyRole.VRM_NODE,)):
+        others = (PartyRole.VRM_NODE, PartyRole.ARBITER)
+    peers = [name for name in parties.all_of(others) if name != target]
+    if target in parties.other_node:
+        peers = [parties.other_node[target], *parties.all_of((PartyRole.ARBITER,))]
+    peer = peers[int(rng.integers(len(peers)))]
+    return PlannedFault(
+        name=f"{kind}-{number}",
+        kind=kind,
+        at_s=0.0,
+        lasts_s=lasts_s if kind.spec.has_duration else 0.0,
+        targets=Selector(names=(target,)),
+        peers=Selector(names=(peer,)) if of_links else None,
+        parameters=_parameters(kind),
+    )
+
+
+def _parameters(kind: FaultKind) -> Parameters:
+    """Return the parameters of the example in the table of kinds."""
+    spec = kind.spec
+    if spec.parameters is None:
+        return None
+    written = {key.field: key for key in spec.keys if key.name in spec.example}
+    values: dict[str, Any] = {
+        field: key.quantity.parse(spec.example[key.name]) for field, key in written.items()
+    }
+    return spec.parameters(**values)
+
+
+def _contradicts(fault: PlannedFault, others: Sequence[PlannedFault], parties: Parties) -> bool:
+    return any(overlap(fault, other) and common_target(other, fault, parties) for other in others)
+
+
+def _entry(fault: PlannedFault) -> dict[str, Any]:
+    entry: dict[str, Any] = {
+        "name": fault.name,
+        "kind": fault.kind.value,
+        "at": f"{fault.at_s:g}s",
+        "targets": list(fault.targets.names),
+    }
+    if fault.lasts_s:
+        entry["lasts"] = f"{fault.lasts_s:g}s"
+    if fault.peers is not None:
+        entry["peers"] = list(fault.peers.names)
+    return {**entry, **fault.kind.spec.example}

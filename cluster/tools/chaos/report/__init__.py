@@ -1,0 +1,43 @@
+"""Reports of experiments: HTML pages, JSON, and JUnit XML for CI."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+
+from cluster.files.output_files import reported, write_text
+from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
+from cluster.tools.chaos.report.document import to_json
+from cluster.tools.chaos.report.junit import junit
+from cluster.tools.chaos.report.many import many_json, many_page
+from cluster.tools.chaos.report.page import page
+from fusion.chaos.experiment.evidence import Evidence
+
+__all__ = ["ReportedCampaign", "Trials", "junit", "many_json", "to_json", "write", "write_many"]
+
+
+def write(evidence: Evidence, directory: Path, run: str = "") -> Path:
+    """Write ``report.html`` and ``report.json`` to ``directory``; return the path of the page.
+
+    It links to ``run``, the address of a page that shows the run. Raises ``Unwritten``.
+    """
+    return _written(page(evidence, run), to_json(evidence), directory)
+
+
+def write_many(campaign: ReportedCampaign, directory: Path, runs: str = "") -> Path:
+    """Write the same files for experiments under many seeds.
+
+    The page has ``runs``, the command that shows them.
+    """
+    return _written(many_page(campaign, runs), many_json(campaign), directory)
+
+
+def _written(markup: str, document: Mapping[str, object], directory: Path) -> Path:
+    with reported(directory):
+        directory.mkdir(parents=True, exist_ok=True)
+    text = json.dumps(document, ensure_ascii=False, allow_nan=False)
+    write_text(directory / "report.json", text + "\n")
+    path = directory / "report.html"
+    write_text(path, markup)
+    return path

@@ -1,0 +1,111 @@
+"""Report of one or more experiments under many seeds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import asdict
+from typing import Any
+
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
+from cluster.tools.chaos.report.document import plain
+from cluster.tools.chaos.report.findings import badge
+from cluster.tools.chaos.report.overview import charts, overview
+from fusion.chaos.experiment.evidence import Judgement
+from fusion.chaos.experiment.formatting import FigureKey, format_count
+from fusion.chaos.experiment.statistics import Interval
+
+FORMAT = "fusion-chaos-seeds/1"
+
+
+_PERCENTILES = {0: "#Least", 1: "#p1", 50: "#p50", 99: "#p99", 100: "#Most"}
+
+
+def many_page(campaign: ReportedCampaign, runs: str = "") -> Markup:
+    """Return the page of ``campaign``; equal input results in equal bytes.
+
+    ``runs`` is the command that shows the runs.
+    """
+    trials = campaign.trials
+    names = " or ".join(dict.fromkeys(each.name for each in trials))
+    alone = len(trials) == 1
+    question = trials[0].question if alone else f"What differs: {names}?"
+    kicker = f"Chaos experiment{'' if alone else 's'} under {campaign.seeds}"
+    return document(
+        question,
+        element("header", element("p", kicker, class_="kicker"), element("h1", question)),
+        _interrupted(campaign) if campaign.interrupted else None,
+        section("Results", overview(campaign)),
+        charts(trials),
+        section("In detail", [_differences(campaign), _table(trials)]),
+        section("To see the runs", element("pre", element("code", runs), tabindex="0"))
+        if runs
+        else None,
+        section("To repeat it", provenance(campaign.command, campaign.versions or {})),
+    )
+
+
+def _interrupted(campaign: ReportedCampaign) -> Markup:
+    sentence = f"It was interrupted after {campaign.seeds.removesuffix(', interrupted')}."
+    return element(
+        "div",
+        badge(Judgement.ABORTED, "Interrupted"),
+        element("p", sentence),
+        class_=f"verdict {Judgement.ABORTED}",
+        role="status",
+    )
+
+
+def many_json(campaign: ReportedCampaign) -> dict[str, Any]:
+    """Return ``campaign`` as a JSON document (docs/chaos-report.md)."""
+    document: dict[str, Any] = plain({"format": FORMAT, **asdict(campaign)})
+    return document
+
+
+def _differences(campaign: ReportedCampaign) -> Markup | None:
+    differences = campaign.differences
+    if not differences:
+        return None
+    rows: list[Cells] = [
+        (
+            (key := FigureKey.parsed(each.key)).title,
+            f"{each.other} less {each.base}",
+            str(len(each.seeds)),
+            key.shown_difference(each.mean),
+            interval_words(key.shown_difference, each.interval),
+            "yes" if each.significant else "no",
+        )
+        for each in differences
+    ]
+    headings = ("Figure", "Difference", "#Seeds", "#Mean", "#Interval", "Significant")
+    return folded_table(
+        "Differences, seed by seed", format_count(len(rows), "difference"), headings, rows
+    )
+
+
+def _table(trials: Sequence[Trials]) -> Markup | None:
+    rows: list[Cells] = []
+    keys = dict.fromkeys(each.key for trial in trials for each in trial.distributions)
+    for key in keys:
+        shown = FigureKey.parsed(key).shown
+        rows += [
+            (
+                FigureKey.parsed(key).title,
+                trial.name,
+                str(len(each.seeds)),
+                shown(each.mean),
+                interval_words(shown, each.interval),
+                *(shown(each.percentile(percent)) for percent in _PERCENTILES),
+            )
+            for trial in trials
+            for each in trial.distributions
+            if each.key == key
+        ]
+    headings = ("Figure", "Experiment", "#Seeds", "#Mean", "#Interval", *_PERCENTILES.values())
+    return folded_table("All figures", format_count(len(keys), "figure"), headings, rows)
+
+
+def interval_words(shown: Callable[[float], str], interval: Interval) -> str:
+    return f"{shown(interval.low)} to {shown(interval.high)}"

@@ -1,0 +1,67 @@
+"""Report of one experiment, as a page without external resources."""
+
+from __future__ import annotations
+
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.page import document, provenance, section
+from cluster.tools.chaos.report.blast import blast_radius
+from cluster.tools.chaos.report.findings import findings, measures, summary, verdict, warnings
+from cluster.tools.chaos.report.phases import stacked
+from cluster.tools.chaos.report.site_recoveries import site_recoveries
+from cluster.tools.chaos.report.tables import tables
+from cluster.tools.chaos.report.timeline import axis_of, timeline
+from fusion.chaos.experiment.evidence import Evidence
+from fusion.chaos.experiment.formatting import JUDGEMENTS, format_count, format_seconds
+
+
+def page(evidence: Evidence, shown: str = "") -> Markup:
+    """Return the report of ``evidence``; equal evidence results in equal bytes.
+
+    ``shown`` is the address of a page that shows the run.
+    """
+    experiment, run = evidence.experiment, evidence.run
+    title = f"{JUDGEMENTS[evidence.verdict.judgement]}: {experiment.question}"
+    recovered = format_count(len(run.recoveries), "VM")
+    return document(
+        title,
+        verdict(evidence),
+        warnings(evidence),
+        measures(evidence),
+        _link(shown),
+        section("Findings", findings(evidence), summary(evidence))
+        if evidence.verdict.findings
+        else None,
+        section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
+        section("Recovery of each VM", stacked(run.recoveries), recovered)
+        if run.recoveries
+        else None,
+        section("Recovery at another site", site_recoveries(run)) if run.site_recoveries else None,
+        section("Blast radius", blast_radius(evidence.blast)),
+        section("In detail", tables(evidence)),
+        section("To repeat it", provenance(evidence.command, _facts(evidence))),
+    )
+
+
+def _link(address: str) -> Markup | None:
+    text = "See the datacenter second by second"
+    return element("p", element("a", text, href=address)) if address else None
+
+
+def _ended(evidence: Evidence) -> str:
+    looks, lasts_s = evidence.run.looks, evidence.experiment.duration_s
+    if not evidence.run.aborted or not looks:
+        return ""
+    ended, planned = format_seconds(looks[-1].at_s), format_seconds(lasts_s)
+    return f"ended after {ended} of {planned}; the rest is grey"
+
+
+def _facts(evidence: Evidence) -> dict[str, str]:
+    digest = {"Digest of the trace": evidence.digest} if evidence.digest else {}
+    sources = evidence.experiment.sources.items()
+    return {
+        "Seed": str(evidence.seed),
+        "World": str(evidence.world),
+        **digest,
+        **evidence.versions,
+        **{f"SHA-256 of {name}": sha for name, sha in sources},
+    }

@@ -1,0 +1,80 @@
+"""Services in reports: when each was down or degraded, and because of which group."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.files.reports.charts.elements import Markup
+from cluster.files.reports.charts.lanes import Bar, Row, key_entry
+from fusion.availability.services.outages import Step
+from fusion.chaos.experiment.evidence import ServiceResult
+from fusion.chaos.experiment.formatting import format_count, format_seconds, format_share
+
+_DOWN, _PARTLY, _DEGRADED = "broken", "doubtful", "wanted"
+_EXPLAINED = {
+    _DOWN: "nobody has an answer",
+    _PARTLY: "some users have none",
+    _DEGRADED: "degraded",
+}
+
+#: Limit of the periods that a sentence lists.
+MOST_PERIODS = 3
+
+
+def service_rows(results: Sequence[ServiceResult]) -> list[Row]:
+    """Return a row for each service that was ever down or degraded."""
+    return [
+        Row(each.name, _bars(each), format_seconds(each.lost_s))
+        for each in results
+        if each.outages or each.degraded
+    ]
+
+
+def other_services(results: Sequence[ServiceResult]) -> str:
+    """Return a sentence about the services that were never down or degraded."""
+    quiet = sum(not (each.outages or each.degraded or each.unknown) for each in results)
+    return f"{format_count(quiet, 'other')} answered all the time" if quiet else ""
+
+
+def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
+    """Return the key to the colours that occur."""
+    found = {bar.style for row in service_rows(results) for bar in row.bars}
+    return [key_entry(style, words) for style, words in _EXPLAINED.items() if style in found]
+
+
+def periods(result: ServiceResult) -> str:
+    """Return all periods in words, with the group that was missing in each."""
+    down = [f"{_when(step)}{_whom(step)} ({step.reason})" for step in result.outages]
+    degraded = [f"{_when(step)} ({step.reason})" for step in result.degraded]
+    parts = [_listed(down)] if down else []
+    return "; ".join([*parts, f"degraded {_listed(degraded)}"] if degraded else parts)
+
+
+def _bars(result: ServiceResult) -> list[Bar]:
+    """Return the periods of a service. Those in which it was down cover others."""
+    bars = []
+    for step in result.degraded:
+        what = f"{result.name} degraded without {step.reason}, {_when(step)}"
+        covered = any(
+            down.from_s < step.to_s and down.to_s > step.from_s for down in result.outages
+        )
+        words = "" if covered else step.reason
+        bars.append(Bar(step.from_s, step.to_s, _DEGRADED, what, words))
+    for step in result.outages:
+        what = f"{result.name} down{_whom(step)} because of {step.reason}, {_when(step)}"
+        style = _PARTLY if step.share else _DOWN
+        bars.append(Bar(step.from_s, step.to_s, style, what, step.reason))
+    return bars
+
+
+def _when(step: Step) -> str:
+    return f"from {format_seconds(step.from_s)} to {format_seconds(step.to_s)}"
+
+
+def _whom(step: Step) -> str:
+    return f" for {format_share(1.0 - step.share)} of the users" if step.share else ""
+
+
+def _listed(several: Sequence[str]) -> str:
+    more = len(several) - MOST_PERIODS
+    return ", ".join([*several[:MOST_PERIODS], *([f"and {more} more times"] if more > 0 else [])])

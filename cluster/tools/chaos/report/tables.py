@@ -1,0 +1,232 @@
+"""Tables with all data of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.chaos.report.phases import lasting_s
+from cluster.tools.chaos.report.service_lanes import periods
+from fusion.chaos.experiment.evidence import Evidence, Run
+from fusion.chaos.experiment.formatting import (
+    NOTHING,
+    FigureKey,
+    format_count,
+    format_seconds,
+    format_share,
+)
+
+_FOLDED = 12
+
+
+def tables(evidence: Evidence) -> list[Markup]:
+    """Return a table of every kind of data that the run has."""
+    run = evidence.run
+    made = [
+        _table("Faults", "fault", _FAULTS, _faults(run)),
+        _table("Outcomes", "figure", _OUTCOMES, _outcomes(evidence)),
+        _table("Services", "service", _SERVICES, _services(run)),
+        _table("Clients", "client", _CLIENTS, _clients(run)),
+        _table("Requests between VMs", "pair", _TRAFFIC, _traffic(run)),
+        _table("Failovers", "failover", _FAILOVERS, _failovers(run)),
+        _table("Migrations", "migration", _MIGRATIONS, _migrations(run)),
+        _table("Moves by balancing", "move", _MOVES, _moves(run)),
+        _table("Hosts switched by power management", "request", _SWITCHES, _switches(run)),
+        _table("Alerts of Prometheus", "alert", _ALERTS, _alerts(run)),
+        _table("Event trail", "event", _EVENTS, _events(run)),
+    ]
+    return [each for each in made if each is not None]
+
+
+# A heading that begins with # is that of a numeric column.
+_FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Ended", "Observed", "Undone")
+_OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
+_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "When, and without what")
+_CLIENTS = ("Client", "VM", "#Requests", "#Answered", "#Longest gap", "#Lost", "#Lost, durable")
+_TRAFFIC = ("Traffic", "From", "To", "#Requests", "#Answered", "#Longest gap")
+_FAILOVERS = ("VM", "From", "To", "Cause", "#Began", "#Took", "Phases", "Outcome")
+_MIGRATIONS = ("VM", "From", "To", "#Began", "#Took", "#Paused", "Cause", "Outcome")
+_MOVES = (
+    *("VM", "From", "To", "#Began", "Reason", "#Load of source", "#Load of destination"),
+    *("#Deviation", "#Gain", "#Cost", "Outcome"),
+)
+_SWITCHES = ("Host", "Action", "#Began", "#Took", "Reason", "#Load of cluster", "Outcome")
+_ALERTS = ("Alert", "Of", "Severity", "#Active", "#Fired")
+_EVENTS = ("#At", "Severity", "Kind", "What happened")
+
+
+def _faults(run: Run) -> list[Cells]:
+    return [
+        (
+            fault.name,
+            fault.kind.replace("_", " "),
+            ", ".join(fault.targets),
+            ", ".join(fault.peers) or NOTHING,
+            format_seconds(fault.began_s),
+            format_seconds(fault.ended_s),
+            "yes" if fault.observed else "no",
+            f"no: {fault.unhealed}" if fault.unhealed else "yes",
+        )
+        for fault in run.faults
+    ]
+
+
+def _outcomes(evidence: Evidence) -> list[Cells]:
+    run, control = evidence.run.outcomes, evidence.control.outcomes
+    keys = [FigureKey.parsed(key) for key in run]
+    return [
+        (key.title, key.shown(run[str(key)]), key.shown(control.get(str(key))), key.meaning)
+        for key in keys
+    ]
+
+
+def _services(run: Run) -> list[Cells]:
+    return [
+        (
+            each.name,
+            *(
+                NOTHING if each.unknown else format_seconds(value_s)
+                for value_s in (each.lost_s, each.longest_outage_s, each.degraded_s)
+            ),
+            each.unknown or periods(each) or NOTHING,
+        )
+        for each in run.services
+    ]
+
+
+def _clients(run: Run) -> list[Cells]:
+    return [
+        (
+            client.name,
+            client.vm,
+            f"{client.requests:,}",
+            format_share(client.answered / client.requests) if client.requests else NOTHING,
+            "-" if client.longest_gap_s is None else format_seconds(client.longest_gap_s),
+            _count(client.lost),
+            _count(client.lost_durable),
+        )
+        for client in run.clients
+    ]
+
+
+def _traffic(run: Run) -> list[Cells]:
+    return [
+        (
+            pair.traffic,
+            pair.sender,
+            pair.receiver,
+            f"{pair.requests:,}",
+            format_share(pair.answered / pair.requests) if pair.requests else NOTHING,
+            "-" if pair.longest_gap_s is None else format_seconds(pair.longest_gap_s),
+        )
+        for pair in run.traffic
+    ]
+
+
+def _count(number: int | None) -> str:
+    return NOTHING if number is None else f"{number:,}"
+
+
+def _failovers(run: Run) -> list[Cells]:
+    return [
+        (
+            recovery.vm,
+            recovery.from_host,
+            recovery.to_host or NOTHING,
+            recovery.cause,
+            format_seconds(recovery.began_s),
+            format_seconds(lasting_s(recovery)),
+            ", ".join(f"{phase} {format_seconds(lasted_s)}" for phase, lasted_s in recovery.phases),
+            recovery.outcome,
+        )
+        for recovery in run.recoveries
+    ]
+
+
+def _migrations(run: Run) -> list[Cells]:
+    return [
+        (
+            moved.vm,
+            moved.source,
+            moved.destination,
+            format_seconds(moved.began_s),
+            format_seconds(moved.ended_s - moved.began_s),
+            "-" if moved.downtime_s is None else format_seconds(moved.downtime_s),
+            moved.cause,
+            moved.outcome,
+        )
+        for moved in run.migrations
+    ]
+
+
+def _moves(run: Run) -> list[Cells]:
+    return [
+        (
+            move.vm,
+            move.host,
+            move.destination,
+            format_seconds(move.began_s),
+            element("span", move.reason, title=move.why),
+            _change(move.host_loads),
+            _change(move.destination_loads),
+            _change(move.deviations),
+            format_seconds(move.gain_s),
+            format_seconds(move.cost_s),
+            move.outcome,
+        )
+        for move in run.recommendations
+        if move.vm
+    ]
+
+
+def _switches(run: Run) -> list[Cells]:
+    return [
+        (
+            switch.host,
+            switch.action.replace("-", " "),
+            format_seconds(switch.began_s),
+            format_seconds(switch.ended_s - switch.began_s),
+            element("span", switch.reason, title=switch.why),
+            _change(switch.host_loads),
+            switch.outcome,
+        )
+        for switch in run.recommendations
+        if not switch.vm
+    ]
+
+
+def _change(shares: tuple[float, float] | None) -> str:
+    if shares is None:
+        return NOTHING
+    before, after = (f"{share * 100:.0f}" for share in shares)
+    return f"{before} → {after} %"
+
+
+def _alerts(run: Run) -> list[Cells]:
+    return [
+        (
+            alert.name,
+            alert.of,
+            alert.severity,
+            format_seconds(alert.active_s),
+            NOTHING if alert.firing_s is None else format_seconds(alert.firing_s),
+        )
+        for alert in run.alerts or ()
+    ]
+
+
+def _events(run: Run) -> list[Cells]:
+    return [
+        (
+            format_seconds(event.at_s),
+            element("span", event.severity, class_=f"severity {event.severity}"),
+            event.kind,
+            event.message,
+        )
+        for event in run.events
+    ]
+
+
+def _table(title: str, noun: str, headings: Sequence[str], rows: Sequence[Cells]) -> Markup | None:
+    return folded_table(title, format_count(len(rows), noun), headings, rows, least=_FOLDED)

@@ -1,0 +1,263 @@
+"""Timeline of a run: faults, requests, states of hosts and VMs, and results of clients."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.files.reports.charts.axis import TimeAxis, union_of
+from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.charts.lanes import (
+    Bar,
+    Row,
+    group,
+    key_entry,
+    lane,
+    marks,
+    rows_as_lanes,
+)
+from cluster.files.reports.charts.plots import background, scale, scatter
+from cluster.tools.chaos.report.fault_tolerance_lanes import (
+    key_of_protection,
+    others,
+    protection_rows,
+)
+from cluster.tools.chaos.report.gauges import gauge_lanes
+from cluster.tools.chaos.report.migration_lanes import (
+    key_of_migrations,
+    key_of_switches,
+    migration_lanes,
+    switch_rows,
+)
+from cluster.tools.chaos.report.outages import LOST, UNKNOWN, outages
+from cluster.tools.chaos.report.phases import PhaseColours, lasting_s, phase_bars
+from cluster.tools.chaos.report.service_lanes import key_of_services, other_services, service_rows
+from fusion.base.names import format_names
+from fusion.chaos.experiment.evidence import (
+    HEALTHY_STATES,
+    ClientResult,
+    Evidence,
+    ObservedFault,
+    Run,
+    Span,
+    TrafficResult,
+)
+from fusion.chaos.experiment.formatting import format_count, format_seconds
+from fusion.hosts.states import HostState
+
+#: Limit of the targets beside the bar of a fault; its tooltip has all.
+_MOST_TARGETS = 3
+
+#: Style classes of states.
+_STYLES = {
+    **dict.fromkeys(HEALTHY_STATES, "well"),
+    **dict.fromkeys(("booting", "initialising", "starting"), "coming"),
+    **dict.fromkeys(("disconnected", "isolated", "unknown", "fault-resuming"), "doubtful"),
+    **dict.fromkeys(("maintenance", "paused"), "wanted"),
+    **dict.fromkeys(("powered-off", "stopped"), "off"),
+}
+#: Explanations of states whose names are not clear.
+_EXPLAINED = {
+    LOST: "lost, and not noticed yet",
+    UNKNOWN: "unknown to the VRM",
+    "disconnected": "silent",
+}
+_OF_HOSTS = frozenset(HostState)
+_SEVERITIES = ("error", "warning", "info")
+
+
+def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
+    """Return the timeline; empty lanes are left out."""
+    run = evidence.run
+    colours = PhaseColours.of(run.recoveries)
+    hosts = [span for span in run.states if span.state in _OF_HOSTS]
+    vms = outages(run)
+    troubled, out = _troubled(hosts), _troubled(vms)
+    struck = [(fault.began_s, _until(fault.ended_s, axis)) for fault in run.faults]
+    ended_s = run.looks[-1].at_s if run.aborted and run.looks else None
+    groups = [
+        group(
+            "Faults",
+            rows_as_lanes(axis, [_fault(fault, axis) for fault in run.faults], "fault"),
+            key=[key_entry("fault", "a fault; the ground is shaded while any lasts")],
+        ),
+        group(
+            "Services",
+            rows_as_lanes(axis, service_rows(run.services), "service"),
+            other_services(run.services),
+            key_of_services(run.services),
+        ),
+        group("Hosts", rows_as_lanes(axis, troubled, "host"), _quiet(hosts), _key(hosts, troubled)),
+        group("VMs that did not run", rows_as_lanes(axis, out, "VM"), key=_key(vms, out)),
+        group(
+            "Restarts", rows_as_lanes(axis, _restarts(run, colours), "restart"), key=colours.key()
+        ),
+        group(
+            "Fault tolerance",
+            rows_as_lanes(axis, protection_rows(run.protection), "VM"),
+            others(run.protection),
+            key_of_protection(run.protection),
+        ),
+        group(
+            "Migrations",
+            migration_lanes(axis, run.migrations),
+            key=key_of_migrations(run.migrations),
+        ),
+        group(
+            "Power management",
+            rows_as_lanes(axis, switch_rows(run.recommendations), "host"),
+            key=key_of_switches(run.recommendations),
+        ),
+        group(
+            "Clients",
+            _clients(axis, run.clients),
+            key=[key_entry("gap", "no answer")] if any(each.gaps for each in run.clients) else (),
+        ),
+        group(
+            "Requests between VMs",
+            _gaps(axis, run.traffic, "pair"),
+            key=[key_entry("gap", "no answer")] if any(each.gaps for each in run.traffic) else (),
+        ),
+        group("Figures", gauge_lanes(axis, evidence), _key_of_curves()),
+        group("Events of the platform", _events(axis, run)),
+    ]
+    return element(
+        "div",
+        background(axis, union_of(struck), ended_s),
+        lane("Time since the first measurement", scale(axis), "scale"),
+        groups,
+        class_="timeline",
+        data_end=f"{axis.end_s:g}",
+    )
+
+
+def axis_of(evidence: Evidence) -> TimeAxis:
+    """Return an axis from the first measurement to the end of the experiment or of the run,
+    whichever is later.
+    """
+    last_s = max((look.at_s for look in evidence.run.looks), default=0.0)
+    return TimeAxis(max(evidence.experiment.duration_s, last_s, 1.0))
+
+
+def _until(to_s: float, axis: TimeAxis) -> float:
+    return min(to_s, axis.end_s)
+
+
+def _fault(fault: ObservedFault, axis: TimeAxis) -> Row:
+    kind = fault.kind.replace("_", " ")
+    targets = ", ".join(fault.targets)
+    lasted = format_seconds(_until(fault.ended_s, axis) - fault.began_s)
+    title = f"{fault.name}: {kind} of {targets} from {format_seconds(fault.began_s)} for {lasted}"
+    notes = [] if fault.observed else ["not observed"]
+    notes += [f"not undone: {fault.unhealed}"] if fault.unhealed else []
+    bar = Bar(fault.began_s, _until(fault.ended_s, axis), "fault", title, fault.name)
+    return Row(f"{kind}: {format_names(fault.targets, _MOST_TARGETS)}", [bar], "; ".join(notes))
+
+
+def _troubled(spans: Sequence[Span]) -> list[Row]:
+    """Return rows of all entities that were ever in an unusual state."""
+    names = dict.fromkeys(span.entity for span in spans if span.state not in HEALTHY_STATES)
+    of_name: dict[str, list[Bar]] = {name: [] for name in names}
+    for span in spans:
+        if span.entity in of_name:
+            of_name[span.entity].append(_state(span))
+    return [Row(name, bars) for name, bars in of_name.items()]
+
+
+def _key(spans: Sequence[Span], rows: Sequence[Row]) -> list[Markup]:
+    """Return the key to the colours that occur in ``rows``."""
+    names = {row.name for row in rows}
+    words: dict[str, list[str]] = {}
+    for state in dict.fromkeys(span.state for span in spans if span.entity in names):
+        words.setdefault(_style(state), []).append(_EXPLAINED.get(state, state))
+    return [key_entry(style, " or ".join(states)) for style, states in words.items()]
+
+
+def _quiet(spans: Sequence[Span]) -> str:
+    """Return a sentence about the entities without a row."""
+    quiet = len({span.entity for span in spans}) - len(_troubled(spans))
+    return f"{format_count(quiet, 'other')} as usual all the time" if quiet else ""
+
+
+def _state(span: Span) -> Bar:
+    began, ended = format_seconds(span.from_s), format_seconds(span.to_s)
+    title = f"{span.entity} {span.state} from {began} to {ended}"
+    return Bar(
+        span.from_s,
+        span.to_s,
+        _style(span.state),
+        title,
+        "" if span.state in HEALTHY_STATES else span.state,
+    )
+
+
+def _style(state: str) -> str:
+    return _STYLES.get(state, "broken")
+
+
+def _restarts(run: Run, colours: PhaseColours) -> list[Row]:
+    ordered = sorted(run.recoveries, key=lambda each: (each.began_s, lasting_s(each)))
+    return [
+        Row(recovery.vm, phase_bars(recovery, colours, recovery.began_s), recovery.to_host)
+        for recovery in ordered
+    ]
+
+
+def _clients(axis: TimeAxis, clients: Sequence[ClientResult]) -> list[Markup]:
+    lanes = _gaps(axis, clients, "client")
+    points = [point for client in clients for point in client.latencies]
+    if any(value_s > 0 for _, value_s in points):
+        label = f"Latency of {format_count(len(clients), 'client')}"
+        note = element("small", "the slowest answers; logarithmic")
+        lanes.append(lane([label, note], scatter(axis, label, points)))
+    return lanes
+
+
+def _gaps(
+    axis: TimeAxis, results: Sequence[ClientResult | TrafficResult], noun: str
+) -> list[Markup]:
+    """Return a lane for each client or pair of VMs with gaps; the longest come first."""
+    longest_s = {each.name: each.longest_gap_s or 0.0 for each in results}
+    missed = sorted((c for c in results if c.gaps), key=lambda c: (-longest_s[c.name], c.name))
+    rows = [
+        Row(
+            each.name,
+            [
+                Bar(from_s, _until(to_s, axis), "gap", _gap(each.name, from_s, to_s))
+                for from_s, to_s in each.gaps
+            ],
+            format_seconds(longest_s[each.name]),
+        )
+        for each in missed
+    ]
+    return rows_as_lanes(axis, rows, noun, "with gaps")
+
+
+def _gap(name: str, from_s: float, to_s: float) -> str:
+    lasted, began = format_seconds(to_s - from_s), format_seconds(from_s)
+    return f"{name} had no answer for {lasted}, from {began}"
+
+
+def _key_of_curves() -> Child:
+    words = {"run": "this run", "control": "without faults", "bound": "bound"}
+    return [
+        element("span", element("i", class_=f"key {style}"), text, class_="keyed")
+        for style, text in words.items()
+    ]
+
+
+def _events(axis: TimeAxis, run: Run) -> list[Markup]:
+    lanes = []
+    for severity in _SEVERITIES:
+        found = [
+            Bar(
+                event.at_s,
+                event.at_s,
+                f"event {severity}",
+                f"{format_seconds(event.at_s)} {event.message}",
+            )
+            for event in run.events
+            if event.severity == severity
+        ]
+        if found:
+            lanes.append(marks(axis, severity, found))
+    return lanes

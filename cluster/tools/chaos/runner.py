@@ -1,0 +1,254 @@
+"""Runs an experiment, by the same procedure in the live and in the simulated world."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network
+from cluster.tools.chaos.active_members import ActiveMembers
+from cluster.tools.chaos.collection import collect_run
+from cluster.tools.chaos.faults import RunFaults, all_planned_faults
+from cluster.tools.chaos.injector import Health, Injector
+from cluster.tools.chaos.observer import Observer
+from cluster.tools.chaos.orders import Orders
+from cluster.tools.chaos.retries import retry_until_answered
+from cluster.tools.chaos.timetable import Step, StepKind, timetable_of
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.classes import requested_classes, requested_services
+from fusion.chaos.experiment.evidence import Measurement, Run
+from fusion.chaos.experiment.formatting import (
+    format_condition,
+    format_count,
+    format_seconds,
+    format_share,
+)
+from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFault
+from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Time limit for a datacenter until all its VMs run.
+READY_S = 300.0
+
+#: Time that other steps of an instant wait for its measurement, which takes longer if a party does
+#: not respond.
+MEASURED_S = 0.25
+
+
+@dataclass(frozen=True, slots=True)
+class ExperimentProgress:
+    """Progress of an experiment, for display."""
+
+    phase: str  # settling, control, faults, reading back
+    at_s: float
+    of_s: float
+    look: Measurement | None = None
+    faults: dict[str, Health] = field(default_factory=dict)  # active ones
+
+
+def ignore_progress(progress: ExperimentProgress) -> None:
+    """Ignore the progress."""
+
+
+def never_interrupted() -> bool:
+    return False
+
+
+def as_planned(looks: Sequence[Measurement]) -> bool:
+    """Keep to the times of the experiment, whatever ``looks`` show."""
+    return False
+
+
+@dataclass(frozen=True, slots=True)
+class RunContext:
+    """World in which an experiment runs.
+
+    ``watcher`` receives the progress; ``interrupted`` returns whether to stop in an orderly way.
+    ``client_rows`` are the numbers of the clients at the gateway, by default those in the
+    datacenter. ``repaired`` and ``finished`` return whether the measurements so far suffice:
+    then all faults end early, or the run does, as if that had been planned.
+    """
+
+    datacenter: Datacenter
+    clock: Clock
+    network: Network
+    injector: Injector
+    watcher: Callable[[ExperimentProgress], None] = ignore_progress
+    interrupted: Callable[[], bool] = never_interrupted
+    client_rows: Sequence[int] | None = None
+    repaired: Callable[[Sequence[Measurement]], bool] = as_planned
+    finished: Callable[[Sequence[Measurement]], bool] = as_planned
+
+
+async def settle(experiment: Experiment, context: RunContext) -> None:
+    """Wait until all hosts serve and all wanted VMs run, and then for ``settle_s``.
+
+    Raises ``FusionError`` after ``READY_S``.
+    """
+    observer = _observer(experiment, context)
+    began_s = context.clock.now()
+    while _missing(look := await observer.measure(), context.datacenter):
+        waited_s = context.clock.now() - began_s
+        if context.interrupted() or waited_s > READY_S:
+            raise FusionError(
+                f"after {waited_s:.0f} s the datacenter is not ready: "
+                f"{_missing(look, context.datacenter)}; "
+                "'fusion status' shows what is missing"
+            )
+        context.watcher(ExperimentProgress("settling", waited_s, READY_S, look))
+        await context.clock.sleep(experiment.look_s)
+    await context.clock.sleep(experiment.settle_s)
+
+
+async def wait_for_random_phase(experiment: Experiment, context: RunContext) -> None:
+    """Wait for a random part of the interval between two renewals, drawn from the seed, so that
+    faults are independent of the phase of heartbeats.
+    """
+    datacenter = context.datacenter
+    between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
+    rng = generator(experiment.seed, "experiment", "phase")
+    await context.clock.sleep(float(rng.uniform(0.0, between_s)))
+
+
+def _is_up(look: Measurement) -> bool:
+    values = look.values
+    known = "vms_running" in values
+    return (
+        known and values.get("vms_running_share", 1.0) == 1.0 and values.get("hosts_faulty") == 0.0
+    )
+
+
+def _missing(look: Measurement, datacenter: Datacenter) -> str:
+    """Return a description of the hosts, VMs and copies that are not ready; empty if all are."""
+    if _is_up(look):
+        copied = "copy_age_s" in look.values or not datacenter.site_groups
+        return "" if copied else "not every group has a copy at the second site"
+    if "hosts_faulty" not in look.values:
+        return "the VRM does not answer"
+    faulty = f"{format_count(int(look.values['hosts_faulty']), 'host')} are not normal"
+    if "vms_running" not in look.values:
+        return f"the number of running VMs is unknown, and {faulty}"
+    return f"{format_share(look.values.get('vms_running_share', 1.0))} of the VMs run, and {faulty}"
+
+
+async def measure(experiment: Experiment, context: RunContext, *, disturbed: bool) -> Run:
+    """Run the time of ``experiment`` once, with its faults or as the control without.
+
+    Requests of operators are made in both. All faults are ended, however this returns; failures to
+    end one are in the evidence.
+    """
+    return await _ExperimentRun(experiment, context, disturbed).run()
+
+
+class _ExperimentRun:
+    """One run of an experiment."""
+
+    def __init__(self, experiment: Experiment, context: RunContext, disturbed: bool) -> None:
+        self._experiment = experiment
+        self._context = context
+        self._disturbed = disturbed
+        self._clock = context.clock
+        self._observer = _observer(experiment, context)
+        self._faults = RunFaults(experiment, context.datacenter, context.injector)
+        self._looks: list[Measurement] = []
+        self._measuring: asyncio.Task[None] | None = None  # the last measurement
+        self._planned = all_planned_faults(experiment, context.datacenter) if disturbed else ()
+        self._abort_reason = ""
+        self._active = ActiveMembers(experiment, context.datacenter, context.network)
+        self._orders = Orders(experiment, context.datacenter, context.network, context.clock)
+
+    async def run(self) -> Run:
+        if self._active.needed:
+            await self._active.refresh()
+        await retry_until_answered(self._observer.begin, self._clock)
+        try:
+            async with asyncio.TaskGroup() as under_way:
+                for step in timetable_of(self._experiment, self._planned):
+                    await self._clock.sleep(step.at_s - self._observer.now_s())
+                    if self._abort_reason or self._context.finished(self._looks):
+                        break
+                    if self._context.repaired(self._looks):
+                        await self._faults.heal_all(self._observer.now_s)
+                    if not await self._take(step, under_way):
+                        break
+        finally:
+            await self._faults.heal_all(self._observer.now_s)
+        self._report_progress("reading back")
+        orders = await self._orders.outcomes()
+        looks, struck = tuple(self._looks), self._faults.struck()
+        run = await collect_run(self._experiment, self._observer, self._clock, looks, struck)
+        return replace(run, aborted=self._abort_reason, orders=orders)
+
+    async def _take(self, step: Step, under_way: asyncio.TaskGroup) -> bool:
+        """Take one ``step`` of the timetable; return whether the run continues."""
+        now_s = self._observer.now_s
+        match step:
+            case Step(kind=StepKind.MEASURE):
+                if self._active.needed:
+                    under_way.create_task(self._active.refresh())
+                await self._start_measurement(under_way)
+            case Step(kind=StepKind.INJECT, fault=PlannedFault() as fault):
+                if not self._was_steady():
+                    return False
+                host_of = self._observer.host_of | self._active.hosts
+                under_way.create_task(self._faults.start(fault, host_of, now_s))
+            case Step(kind=StepKind.HEAL, fault=PlannedFault() as fault):
+                under_way.create_task(self._faults.heal(fault, now_s))
+            case Step(order=ExperimentStep() as order):
+                host_of = self._observer.host_of | self._active.hosts
+                under_way.create_task(self._orders.send(order, step.number, host_of, now_s()))
+        return not self._abort_reason
+
+    async def _start_measurement(self, under_way: asyncio.TaskGroup) -> None:
+        """Start a measurement after the previous one has ended; return when it is done, or after
+        ``MEASURED_S``.
+        """
+        if self._measuring is not None:
+            await self._measuring
+        self._measuring = under_way.create_task(self._measure())
+        with suppress(TimeoutError):
+            async with self._clock.timeout(MEASURED_S):
+                await asyncio.shield(self._measuring)
+
+    async def _measure(self) -> None:
+        look = await self._observer.measure()
+        self._looks.append(look)
+        await self._faults.examine(self._observer.now_s)
+        self._report_progress("faults" if self._disturbed else "control")
+        for condition in self._experiment.aborts if self._disturbed else ():
+            if meets_abort_condition(condition, look):
+                self._abort_reason = (
+                    f"It was aborted at {format_seconds(look.at_s)}: {format_condition(condition)}."
+                )
+        if self._context.interrupted():
+            self._abort_reason = f"It was interrupted at {format_seconds(look.at_s)}."
+
+    def _was_steady(self) -> bool:
+        """Return whether all hypotheses held before the first fault; otherwise its effect cannot be
+        judged.
+        """
+        return self._faults.any_struck or not unsteady_hypotheses(self._experiment, self._looks)
+
+    def _report_progress(self, phase: str) -> None:
+        at_s = self._observer.now_s()
+        look = self._looks[-1] if self._looks else None
+        progress = ExperimentProgress(
+            phase, at_s, self._experiment.duration_s, look, self._faults.health()
+        )
+        self._context.watcher(progress)
+
+
+def _observer(experiment: Experiment, context: RunContext) -> Observer:
+    return Observer(
+        context.clock,
+        context.network,
+        context.datacenter,
+        requested_classes(experiment),
+        experiment.look_s,
+        services=requested_services(experiment),
+        client_rows=context.client_rows,
+    )

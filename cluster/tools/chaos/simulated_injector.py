@@ -1,0 +1,139 @@
+"""Injects the faults of an experiment into the simulated world."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+
+from cluster.simulated.chaos import FaultRunner
+from cluster.simulated.world.process import SimulatedProcess
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.tools.chaos.injector import NO_WORKING_GUEST, Health, health_of
+from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+
+
+@dataclass(slots=True)
+class _UnderWay:
+    """An active fault, the incarnations of the hosts that had power at its beginning, its task, and
+    the event that ends it.
+    """
+
+    fault: Fault
+    found: dict[str, int]
+    task: asyncio.Task[None]
+    end: asyncio.Event
+
+
+_HANGS = (
+    FaultKind.HOST_HANG,
+    FaultKind.VRM_HANG,
+    FaultKind.ARRAY_HANG,
+    FaultKind.GATEWAY_HANG,
+    FaultKind.VRM_NODE_HANG,
+    FaultKind.ARRAY_NODE_HANG,
+)
+
+
+class SimulatedInjector:
+    """``cluster.tools.chaos.injector.Injector`` for the simulated world."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._world = world
+        self._chaos = FaultRunner(world, ())
+        self._under_way: dict[str, _UnderWay] = {}
+        self._count = 0
+
+    async def inject(self, fault: Fault) -> str:
+        supply = self._world.supply
+        found = {host: n for host, n in supply.incarnations.items() if supply.requested[host]}
+        begun = asyncio.get_running_loop().create_future()
+        end = asyncio.Event()
+        task = self._world.spawn(self._keep_active(fault, begun, end))
+        await begun
+        self._count += 1
+        name = f"fault-{self._count}"
+        self._under_way[name] = _UnderWay(fault, found, task, end)
+        return name
+
+    async def heal(self, name: str) -> None:
+        under_way = self._under_way.pop(name)
+        under_way.end.set()
+        await under_way.task
+
+    async def health(self, name: str) -> Health:
+        under_way = self._under_way[name]
+        fault = under_way.fault
+        if fault.kind.spec.sort is FaultSort.GUEST:
+            return health_of(fault, self._chaos.guests.struck_by(fault), NO_WORKING_GUEST)
+        struck = [target for target in fault.targets if self._is_struck(under_way, target)]
+        return health_of(fault, struck, "shows no effect")
+
+    async def _keep_active(
+        self, fault: Fault, begun: asyncio.Future[None], end: asyncio.Event
+    ) -> None:
+        """Start and end ``fault`` in one task, as its context managers require."""
+        try:
+            async with self._chaos.active(fault):
+                begun.set_result(None)
+                await end.wait()
+        except FusionError as refusal:
+            if begun.done():
+                raise
+            begun.set_exception(refusal)
+
+    def _is_struck(self, under_way: _UnderWay, target: str) -> bool:
+        """Return whether the state of ``target`` shows the effect of the fault."""
+        world, kind = self._world, under_way.fault.kind
+        if kind.spec.sort is FaultSort.UPLINK:
+            return self._chaos.uplinks.has_effect(under_way.fault, target)
+        if kind.spec.sort is FaultSort.PORT:
+            return self._chaos.ports.has_effect(target)
+        if kind.spec.sort is FaultSort.HOST:
+            return self._chaos.hosts.has_effect(kind, target)
+        if self._chaos.sites is not None and kind.spec.sort is FaultSort.SITE:
+            return self._chaos.sites.has_effect(kind, target)
+        if kind.spec.targets == (PartyRole.ARRAY,) and target in world.storage.pairs:
+            pair = world.storage.pairs[target]  # its other node may have taken over
+            return any(map(_hangs, pair.processes.values())) if kind in _HANGS else not pair.all_up
+        if kind in _HANGS:
+            return _hangs(self._process(kind, target))
+        if kind in ROLE_CRASHES:
+            process = self._process(kind, target)
+            return process is None or not process.alive
+        match kind:
+            case FaultKind.HOST_CRASH | FaultKind.POWER_OFF | FaultKind.NODE_LOSS:
+                off = not world.supply.powered[target] or world.supply.process(target) is None
+                return off and target in under_way.found
+            case FaultKind.REBOOT:
+                found = under_way.found.get(target)
+                off = not world.supply.powered[target]
+                return found is not None and (off or world.supply.incarnations[target] > found)
+            case FaultKind.FULL_DATASTORE:
+                return self._has_ballast(target)
+        return True  # faults of links always have an effect
+
+    def _process(self, kind: FaultKind, target: str) -> SimulatedProcess | None:
+        """Return the process that a crash or hang of ``kind`` strikes."""
+        world = self._world
+        match kind:
+            case FaultKind.VRM_CRASH | FaultKind.VRM_HANG:
+                return world.vrm_process
+            case FaultKind.GATEWAY_CRASH | FaultKind.GATEWAY_HANG:
+                return world.gateway_process
+            case FaultKind.ARRAY_CRASH | FaultKind.ARRAY_HANG:
+                return world.array_process(target)
+        if kind.spec.targets == (PartyRole.VRM_NODE,):
+            return world.vrm_pair.processes.get(target) if world.vrm_pair else None
+        if kind.spec.targets == (PartyRole.ARRAY_NODE,):
+            return world.storage.pair_of(target).processes.get(target)
+        return world.supply.process(target)
+
+    def _has_ballast(self, datastore: str) -> bool:
+        facts = (array.facts for array in self._world.arrays.values())
+        return any(each is not None and each.ballast_bytes(datastore) for each in facts)
+
+
+def _hangs(process: SimulatedProcess | None) -> bool:
+    return process is not None and process.party.frozen

@@ -1,0 +1,192 @@
+"""Requests between VMs during a run, from the totals that the VRM has."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from dataclasses import replace
+from fnmatch import fnmatchcase
+
+import numpy as np
+
+from cluster.rpc.v1 import traffic_pb2 as pb
+from cluster.rpc.v1.traffic_pb2_grpc import TrafficStub
+from cluster.runtime.network import Network
+from cluster.runtime.parties import VRM
+from cluster.tools.chaos.measurements import matching_rows
+from fusion.arrays import Bools, Floats, Ints
+from fusion.chaos.experiment.evidence import TrafficResult
+from fusion.networks.traffic.latencies import CLASSES, percentiles_s
+from fusion.networks.traffic.specification import RequestSpec
+
+#: Limit of the time before a run that its first gauges cover.
+LONGEST_WARM_UP_S = 10.0
+
+Pairs = Sequence[pb.ReadTrafficResponse.Pair]
+
+
+class VmTraffic:
+    """Measures the requests of all pairs of VMs ``[N]``, which count from ``begin``.
+
+    A VRM that was restarted has lower totals until all hosts have reported, so only rising ones
+    count. Hosts report at every ``interval_s``.
+    """
+
+    def __init__(
+        self,
+        network: Network,
+        requests: Sequence[RequestSpec],
+        classes: Sequence[str],
+        interval_s: float,
+    ) -> None:
+        self._stub = TrafficStub(network.channel(VRM))
+        self._requests = requests
+        senders = [request.sender for request in requests]
+        rows = {pattern: matching_rows(pattern, senders) for pattern in classes}
+        self._rows_of: Mapping[str, Ints] = {"": np.arange(len(requests)), **rows}
+        self._totals: Ints = np.zeros((len(requests), 2 + CLASSES), np.int64)
+        self._first = self._totals
+        #: Time after the last request of a pair at which the next one has ended and is reported.
+        self._usual_s = np.array(
+            [each.every_s + each.time_limit_s + 2 * interval_s for each in requests]
+        )
+        self._changed_s: Floats = np.full(len(requests), -np.inf)  # when a request was reported
+        self._lost: Bools = np.zeros(len(requests), np.bool_)  # all requests reported then
+        self._last: dict[str, float] = {}
+
+    @property
+    def warm_up_s(self) -> float:
+        """Time after which usual requests of all pairs have ended and are reported."""
+        return min(float(self._usual_s.max()), LONGEST_WARM_UP_S)
+
+    async def warm_up(self, time_limit_s: float) -> None:
+        """Start the period of the first gauges. Raises ``AioRpcError``."""
+        self._totals = _totals(await self.read(time_limit_s), self._totals)
+
+    async def begin(self, time_limit_s: float) -> None:
+        """Start to count for the results. Raises ``AioRpcError``."""
+        self._first = _totals(await self.read(time_limit_s), self._totals)
+
+    async def read(self, time_limit_s: float) -> Pairs:
+        """Return the present totals. Raises ``AioRpcError``."""
+        answer = await self._stub.ReadTraffic(pb.ReadTrafficRequest(), timeout=time_limit_s)
+        return answer.pairs
+
+    def gauges(self, pairs: Pairs, at_s: float) -> Iterator[tuple[str, float]]:
+        """Yield the gauges since the last call. A pair whose last requests were lost counts as one
+        that is lost until its next is reported; until then, the last values stay.
+        """
+        before, self._totals = self._totals, _totals(pairs, self._totals)
+        new = self._totals - before
+        changed = new[:, 0] > 0
+        self._lost[changed] = new[changed, 1] == 0
+        self._changed_s[changed] = at_s
+        sends = at_s - self._changed_s <= self._usual_s
+        lost = self._lost & sends & ~changed
+        for pattern, rows in self._rows_of.items():
+            suffix = f"@{pattern}" if pattern else ""
+            share, latency = f"traffic_answered_share{suffix}", f"traffic_latency_p95_s{suffix}"
+            requests, answered, *_ = found = new[rows].sum(axis=0)
+            requests += np.count_nonzero(lost[rows])
+            if requests or not sends[rows].any():
+                self._last.pop(share, None)
+                self._last.pop(latency, None)
+            if requests:
+                self._last[share] = float(answered / requests)
+            if found[2:].any():
+                [self._last[latency]] = percentiles_s(found[2:], (95,))
+            for key in (share, latency):
+                if key in self._last:
+                    yield key, self._last[key]
+
+    def unanswered(self, at_s: float) -> tuple[Bools, Bools]:
+        """Return the pairs whose last requests were lost, and those that send any."""
+        return self._lost, at_s - self._changed_s <= self._usual_s
+
+    def results(
+        self, pairs: Pairs, zero_s: float, lasts_s: float, existing: AbstractSet[str]
+    ) -> tuple[TrafficResult, ...]:
+        """Return the results of a run of ``lasts_s``, which began at ``zero_s`` on all hosts.
+
+        ``existing`` are the VMs that exist during the run.
+        """
+        totals = _totals(pairs, self._totals)
+        counts = (totals - self._first)[:, :2].tolist()
+        sends = (totals[:, 0] > self._totals[:, 0]) | (lasts_s - self._changed_s <= self._usual_s)
+        found = (
+            _result(
+                spec,
+                pair,
+                counted,
+                zero_s,
+                lasts_s,
+                exists={spec.sender, spec.receiver} <= existing,
+            )
+            for spec, pair, counted in zip(self._requests, pairs, counts, strict=True)
+        )
+        return tuple(
+            replace(result, complete=complete)
+            for result, complete in zip(found, sends.tolist(), strict=True)
+        )
+
+
+def traffic_outcomes(results: Sequence[TrafficResult], pattern: str) -> Iterator[tuple[str, float]]:
+    """Yield the outcomes of VMs that match ``pattern`` and sent requests (empty: all).
+
+    There are none if requests of some of them are missing, or stopped before the end.
+    """
+    ours = [each for each in results if not pattern or fnmatchcase(each.sender, pattern)]
+    suffix = f"@{pattern}" if pattern else ""
+    requests = sum(each.requests for each in ours)
+    if not requests or any(each.exists and not (each.requests and each.complete) for each in ours):
+        return
+    answered = sum(each.answered for each in ours)
+    yield f"traffic_availability{suffix}", answered / requests
+    yield f"traffic_errors{suffix}", float(requests - answered)
+    gaps_s = [each.longest_gap_s for each in ours if each.longest_gap_s is not None]
+    if gaps_s:
+        yield f"traffic_longest_gap_s{suffix}", max(gaps_s)
+
+
+def _totals(pairs: Pairs, before: Ints) -> Ints:
+    """Return requests, answers and answers by class of latency of each pair."""
+    found = np.zeros_like(before)
+    for row, pair in enumerate(pairs):
+        found[row, :2] = pair.requests, pair.answered
+        found[row, 2 + np.array(pair.latency_class, np.int64)] = pair.latency_count
+    return np.maximum(found, before)
+
+
+def _result(
+    spec: RequestSpec,
+    pair: pb.ReadTrafficResponse.Pair,
+    counted: Sequence[int],
+    zero_s: float,
+    lasts_s: float,
+    *,
+    exists: bool,
+) -> TrafficResult:
+    """Return the result of a pair. Its longest gap is exact if it is longer than the interval and
+    the time limit together, and otherwise that of the whole time since the launch.
+    """
+    requests, answered = counted
+    all_gaps = [(gap.from_s, gap.to_s if gap.to_s >= 0 else math.inf) for gap in pair.gaps]
+    gaps = tuple(
+        (max(from_s - zero_s, 0.0), min(to_s - zero_s, lasts_s))
+        for from_s, to_s in all_gaps
+        if to_s > zero_s and from_s < zero_s + lasts_s
+    )
+    if requests and not answered:
+        gaps = ((0.0, lasts_s),)
+    usual_s = min(pair.longest_gap_s, spec.every_s + spec.time_limit_s)
+    return TrafficResult(
+        traffic=spec.traffic,
+        sender=spec.sender,
+        receiver=spec.receiver,
+        requests=requests,
+        answered=answered,
+        longest_gap_s=max([usual_s, *(b - a for a, b in gaps)]) if requests else None,
+        gaps=gaps,
+        exists=exists,
+    )

@@ -1,0 +1,116 @@
+"""The picture of a running datacenter: looked at once a second, for all pages together."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable, Collection
+from contextlib import suppress
+from typing import Any
+
+import structlog
+
+from cluster.telemetry.state_history.history import History, TableBook
+from cluster.telemetry.state_history.recorder import Recorder
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.struck import silenced, stopped_by
+from cluster.tools.console.broadcast import (
+    CHANGES,
+    FRAME,
+    WHOLE,
+    Broadcast,
+    json_record,
+    packed,
+    record,
+)
+from fusion.errors import FusionError
+
+log = structlog.get_logger()
+
+#: What pages can go back to: an hour, in at most 64 MB.
+KEPT_S = 3600.0
+MOST_BYTES = 64e6
+PERIOD_S = 1.0
+
+
+class LivePicture:
+    """Follows a datacenter, and serves what pages ask for."""
+
+    def __init__(
+        self,
+        about: dict[str, Any],
+        recorder: Recorder,
+        now_s: Callable[[], float],
+        beside: Callable[[Patch], None] | None = None,
+        without_power: Callable[[], Awaitable[Collection[str]]] | None = None,
+    ) -> None:
+        """``beside`` adds tables that do not come from the VRM.
+
+        ``without_power`` returns hosts, and raises ``FusionError`` if nobody answers.
+        """
+        self._about = about
+        self._recorder = recorder
+        self._now_s = now_s
+        self._beside = beside
+        self._without_power = without_power
+        self._book = TableBook()
+        self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
+        self.pages = Broadcast()
+        self._row_of = {name: row for row, name in enumerate(about["hosts"])}
+        self._whole = b""  # until something changes
+        self._chunk = -1.0  # number of the last one that pages know
+
+    async def run(self, sleep: Callable[[float], Awaitable[object]]) -> None:
+        """Look once a second until cancelled."""
+        while True:
+            began_s = time.monotonic()
+            try:
+                await self.look()
+            except Exception:  # one unexpected answer must not end the picture
+                log.exception("look failed")
+            await sleep(max(0.1, PERIOD_S - (time.monotonic() - began_s)))
+
+    async def look(self) -> None:
+        look = await self._recorder.look(self._now_s())
+        if self._beside:
+            self._beside(look.patch)
+        self._whole = b""
+        self._book.apply(look.patch)
+        seen = look.frame
+        if not seen.gap:
+            seen = silenced(seen, self._row_of, await self._stopped())
+        frame = record(FRAME, self.history.add(seen))
+        changes, chunks = look.patch.document(), self.history.index()
+        if chunks[-1][0] != self._chunk:  # about once a minute
+            self._chunk = chunks[-1][0]
+            self._book.forget_before(self.history.first_s)
+            changes["chunks"] = chunks
+        self.pages.send((json_record(CHANGES, changes) if changes else b"") + frame)
+        self._recorder.camera.forget_before(self.history.first_s)
+
+    async def _stopped(self) -> set[str]:
+        """Return hosts that have stopped, whether or not the VRM has detected that."""
+        stopped = set(stopped_by(self._book.tables.get("faults", {}).values()))
+        if self._without_power:
+            with suppress(FusionError):
+                stopped.update(await self._without_power())
+        return stopped
+
+    @property
+    def document(self) -> dict[str, Any]:
+        """Everything but the frames."""
+        return {
+            "about": self._about,
+            **self._book.document(),
+            "counts": list(self.history.counts),
+            "chunks": self.history.index(),
+        }
+
+    def whole(self) -> bytes:
+        """Return the update with which the stream of a page begins.
+
+        After a restart, all pages ask for it within a second.
+        """
+        if not self._whole:
+            present = record(FRAME, self.history.present())
+            self._whole = packed(json_record(WHOLE, self.document) + present)
+        return self._whole

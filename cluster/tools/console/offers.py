@@ -1,0 +1,122 @@
+"""Orders that a VM or a host would accept as it is now, by the tables of the model."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import pairs_pb2, snapshots_pb2
+from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
+from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.telemetry.state_history.sections.section import word
+from cluster.tools.console.orders import Caller, Json
+from fusion.errors import NotFound
+from fusion.hosts.states import TRANSITIONS as HOST_STEPS
+from fusion.hosts.states import HostEvent, HostState
+from fusion.vms.states import TRANSIENT, VmAction, VmState
+from fusion.vms.states import TRANSITIONS as VM_STEPS
+
+VM_ACTIONS: Mapping[str, VmAction] = {
+    "vm.start": VmAction.START,
+    "vm.wake": VmAction.WAKE,
+    "vm.resume": VmAction.RESUME,
+    "vm.migrate": VmAction.MIGRATE,
+    "vm.reboot": VmAction.REBOOT,
+    "vm.stop": VmAction.STOP,
+    "vm.pause": VmAction.PAUSE,
+    "vm.hibernate": VmAction.HIBERNATE,
+    "vm.force-reboot": VmAction.FORCE_REBOOT,
+    "vm.force-stop": VmAction.FORCE_STOP,
+    "vm.delete": VmAction.DELETE,
+}
+
+HOST_EVENTS: Mapping[str, HostEvent] = {
+    "host.power-on": HostEvent.POWERED_ON,
+    "host.enter-maintenance": HostEvent.ENTERED_MAINTENANCE,
+    "host.exit-maintenance": HostEvent.LEFT_MAINTENANCE,
+    "host.reboot": HostEvent.POWERED_OFF,
+    "host.power-off": HostEvent.POWERED_OFF,
+}
+
+#: Orders that are only clutter beside another one: a hibernated VM is woken, not started.
+_INSTEAD = {"vm.start": "vm.wake"}
+
+#: Orders that a VM with a standby refuses.
+_ALONE = frozenset({"vm.hibernate", "snapshot.create"})
+
+
+def vm_offers(state: VmState, *, failing_over: bool, protected: bool) -> list[str]:
+    """Return the orders that a VM would accept."""
+    if failing_over:
+        return ["vm.stop"]  # cancels its restart
+    steps = VM_STEPS[state]
+    found = [name for name, action in VM_ACTIONS.items() if action in steps]
+    if state in (VmState.RUNNING, VmState.STOPPED):
+        found.append("snapshot.create")
+    if state is VmState.RUNNING:
+        found.append("vm.switch" if protected else "vm.protect")
+    if protected:
+        found.append("vm.unprotect")
+    barred = {name for name, instead in _INSTEAD.items() if instead in found}
+    barred |= _ALONE if protected else set()
+    return [name for name in found if name not in barred]
+
+
+def host_offers(state: HostState, *, standby: bool) -> Iterator[str]:
+    """Yield the orders that a host would accept."""
+    for name, event in HOST_EVENTS.items():
+        if event in HOST_STEPS[state] or (standby and name == "host.power-off"):
+            yield name
+
+
+async def look_at_vm(caller: Caller, name: str) -> Json:
+    """Return a VM as it is, with its snapshots and the orders that it would accept."""
+    answer = await caller.call(VrmStub, "ListVms", vrm.ListVmsQuery(vms=[name]))
+    if not answer.vms:
+        raise NotFound(f"there is no VM {name}; it may have been deleted")
+    (vm,) = answer.vms
+    state = VmState(word(common.VmState, vm.state, "VM_STATE_"))
+    query = pairs_pb2.ListPairsQuery(vms=[vm.id])
+    pairs = (await caller.call(FaultToleranceStub, "ListPairs", query)).pairs
+    request = snapshots_pb2.ListVmSnapshotsRequest(vm=vm.id)
+    snapshots = await caller.call(VmSnapshotsStub, "ListVmSnapshots", request)
+    offers = vm_offers(state, failing_over=vm.failing_over, protected=bool(pairs))
+    return {
+        "id": vm.id,
+        "name": vm.spec.name,
+        "state": state,
+        "host": vm.host,
+        "cluster": vm.spec.cluster,
+        "standby": pairs[0].standby if pairs else "",
+        "snapshots": [
+            {
+                "name": each.name,
+                "taken": each.taken_s,
+                "memory": each.memory,
+                "ready": each.state == snapshots_pb2.SNAPSHOT_STATE_READY,
+                "returns": each.state == snapshots_pb2.SNAPSHOT_STATE_READY
+                and not pairs
+                and state not in TRANSIENT
+                and (each.memory or state is VmState.STOPPED),
+            }
+            for each in snapshots.snapshots
+        ],
+        "offers": offers,
+    }
+
+
+async def look_at_host(caller: Caller, name: str) -> Json:
+    """Return a host as it is, with the orders that it would accept."""
+    answer = await caller.call(VrmStub, "ListHosts", vrm.ListHostsQuery(names=[name]))
+    if not answer.hosts:
+        raise NotFound(f"there is no host {name}")
+    (host,) = answer.hosts
+    state = HostState(word(common.HostState, host.state, "HOST_STATE_"))
+    return {
+        "name": name,
+        "state": "on standby" if host.standby else state,
+        "vms": host.vms,
+        "offers": list(host_offers(state, standby=host.standby)),
+    }

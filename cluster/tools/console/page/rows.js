@@ -1,0 +1,50 @@
+/**
+ * Rows of tables, as the sections in `cluster/telemetry/state_history/sections/` write them. Browsers never load this file.
+ * Instants are seconds since the launch; `ended` is `null` for the present state.
+ *
+ * @typedef {{ serial: number, name: string, level: string, meaning: string, message: string, cluster: string,
+ *   host: string, vm: string, object: string, acknowledged_by: string, raised: number, cleared: number | null,
+ *   acknowledged: number | null }} Alarm
+ * @typedef {{ id: string, kind: string, about: string, status: string, percent: number, reason: string, cancellable: boolean,
+ *   started: number, ended: number | null }} Task
+ *
+ * `silent` are VMs without answers, each with its host.
+ * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,
+ *   silent: [vm: string, host: string][] }} Service
+ *
+ * What a planner proposes. `loads` are those of source and destination before and after it, in per cent.
+ * @typedef {{ number: number, cluster: string, action: string, vm_name: string, host: string, destination: string, reason: string,
+ *   why: string, state: string, outcome: string, takes: number, loads: number[], created: number, applied: number | null,
+ *   ended: number | null }} Plan
+ * @typedef {{ ended: number, loads: { [host: string]: number } }} LoadsBefore
+ * @typedef {{ began: number, ended: number | null, cluster: string, automation: string, criterion: string, interval: number,
+ *   level: number, power: string, powerLevel: number, leastHosts: number, standby: string[], memory: { [host: string]: number },
+ *   broken: { [rule: string]: string }, blocking: { [rule: string]: string }, result: string, planned: number | null,
+ *   next: number | null }} Balance
+ *
+ * @typedef {{ name: string, array: string, capacity: number, limit: number, created?: number | null }} Datastore
+ * @typedef {{ began: number, ended: number | null, store: string, used: number, promised: number, reachable: boolean,
+ *   parts: { [service: string]: number }, array?: string, capacity?: number, closed?: string, swap?: number }} Space
+ * @typedef {{ began: number, ended: number | null, array: string, devices: [name: string, size: number, store: string][] }} Devices
+ * @typedef {{ began: number, ended: number | null, volume: string, name: string, store: string, vms: string[] }} Access
+ * @typedef {Access & { holders: string[] | null }} Share
+ * @typedef {Access & { limits: { [kind: string]: number } }} Limited
+ * @typedef {[at: number, store: string, vm: string, size: number, used: number]} VolumeState
+ * @typedef {{ name: string, thick: boolean, began: number, ended: number | null, course: VolumeState[] }} Volume
+ * @typedef {{ vm: string, volume: string, name: string, state: string, taken: number, memory: boolean, size: number | null,
+ *   ended: number | null }} Snapshot
+ *
+ * @typedef {{ direction: string, protocol: string, ports: string, peer: string, refuse: boolean }} Rule
+ * @typedef {{ name: string, switch: string, vlans: string, subnet: string, down: boolean, ports: number }} PortGroup
+ * @typedef {{ began: number, ended: number | null, switches: { name: string, bonding: string, vlans: string }[],
+ *   groups: PortGroup[], subnets: { name: string, vlan: number, network: string, free: number }[],
+ *   security: { name: string, rules: Rule[] }[], mirrors: [name: string, problem: string][],
+ *   uplinks: [host: string, nic: string, on: string, to: string, link: number][], closed: [vm: string, group: string][] }} Settings
+ * @typedef {[index: number, sent: number, received: number, ports: number, failed: boolean]} UplinkUse
+ * @typedef {[at: number, uplinks: UplinkUse[], groups: number[], whole: boolean]} Traffic
+ * @typedef {{ source: string, destination: string, protocol: string, port: number }} Question
+ * @typedef {{ stage: string, place: string, text: string, after: number, reason: string }} Step
+ * @typedef {Question & { began: number, ended?: number | null, reached: boolean, reason: string, sentence: string,
+ *   steps: Step[], asked?: boolean }} Way answer to a question; `asked` by this page
+ */
+export {};

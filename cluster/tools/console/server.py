@@ -1,0 +1,139 @@
+"""Server of the console, a process of its own: it outlives the VRM, and delays nobody.
+
+python -m cluster.tools.console.server RUN_FILE PORT ADDRESS NAME
+
+An empty name means that only this machine reaches the address.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from socket import socket
+from typing import Any
+
+import uvicorn
+
+from cluster.frontends.rest.accounts import Accounts
+from cluster.live.actors import logs
+from cluster.live.actors.power import LivePower
+from cluster.live.api import login
+from cluster.live.api.http_server import SETTINGS
+from cluster.live.console import token
+from cluster.live.console.place import Place
+from cluster.live.network.addresses import AddressBook
+from cluster.live.network.clock import LiveClock
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run import run_state
+from cluster.live.run.run_state import RunState
+from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY, VRM
+from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
+from cluster.telemetry.state_history.sections.clients import Clients
+from cluster.telemetry.state_history.sections.section import MakeSection
+from cluster.tools.chaos.live.fault_service import FaultService
+from cluster.tools.console.access import Access
+from cluster.tools.console.app import build
+from cluster.tools.console.desk import Desk
+from cluster.tools.console.faults import FaultDesk
+from cluster.tools.console.listener import listener
+from cluster.tools.console.live import LivePicture
+from cluster.tools.console.sessions import Sessions
+from cluster.tools.console.single_file import saved
+from cluster.tools.console.users import LoggedIn
+
+#: Wall time limit for the launcher's answer: the picture comes once a second.
+_POWER_S = 0.5
+
+
+def main() -> None:
+    run_file, port, *place = sys.argv[1:]
+    run = run_state.read(Path(run_file))
+    logs.write_to(Path(run.folder) / "logs", "console")
+    asyncio.run(_serve(run, int(port), Place(*place)))
+
+
+async def _serve(run: RunState, port: int, place: Place) -> None:
+    """Serve until this process gets a signal to stop."""
+    folder = Path(run.folder)
+    datacenter, address = load_datacenter(folder), run.vrm_address
+    vrm = LiveNetwork(lambda _: address).channel(VRM)
+    now_s = LiveClock(run.launched_at, speed=run.speed).now
+    everybody = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
+    faults = FaultDesk(FaultService(run, everybody), run.launched_at, run.speed, now_s)
+    picture = LivePicture(
+        {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
+        Recorder(vrm, datacenter, _sections(run)),
+        now_s,
+        faults.read,
+        LivePower(everybody, timeout_s=_POWER_S).without_power,
+    )
+    first = login.read(folder)
+    users = LoggedIn(
+        vrm,
+        Accounts(first.user, first.password),
+        Sessions(folder / "console" / "sessions.json", time.monotonic),
+        time.monotonic,
+    )
+    access = Access(
+        "" if place.public else token.read(folder),
+        port,
+        names=place.names,
+        encrypted=place.public,
+        users=users,
+    )
+    config = uvicorn.Config(
+        build(
+            picture,
+            access,
+            {"/run.html": saved(picture)},
+            users=users,
+            orders={"/orders": Desk(vrm, faults).handle},
+        ),
+        proxy_headers=False,  # clients could claim to be others, and guess more passwords
+        **SETTINGS,
+        **_certificate(folder, place),
+    )
+    working = [asyncio.create_task(picture.run(asyncio.sleep))]
+    working.append(asyncio.create_task(faults.end_left()))
+    await _Server(config, picture.pages.close).serve([listener(place.address, port)])
+    for task in working:
+        task.cancel()
+
+
+class _Server(uvicorn.Server):
+    """A server that ends its streams before it waits for the end of all requests."""
+
+    def __init__(self, config: uvicorn.Config, end_streams: Callable[[], None]) -> None:
+        super().__init__(config)
+        self._end_streams = end_streams
+
+    async def shutdown(self, sockets: list[socket] | None = None) -> None:
+        self._end_streams()
+        await super().shutdown(sockets)
+
+
+def _sections(run: RunState) -> Sequence[MakeSection]:
+    """Return the tables of the VRM, and those of the gateway where there are clients."""
+    if (address := run.addresses.get(GATEWAY)) is None:
+        return SECTIONS
+    gateway = LiveNetwork(lambda _: address).channel(GATEWAY, Plane.SERVICE)
+    return (*SECTIONS, lambda _: Clients(gateway))
+
+
+def _certificate(folder: Path, place: Place) -> dict[str, Any]:
+    """Return the settings for TLS, which browsers need beyond loopback."""
+    if not place.public:
+        return {}
+    from cluster.live.api.certificate import certificate_of  # slow to load, and seldom needed
+
+    files = certificate_of(folder, *place.names, server="console")
+    return {"ssl_certfile": files.certificate, "ssl_keyfile": files.key}
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,139 @@
+"""One simulation of a fault from the present state of a datacenter."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
+from cluster.tools.fault_forecast.course import Course
+from cluster.tools.fault_forecast.effects import (
+    ServiceEffect,
+    VmEffect,
+    service_effects,
+    vm_effects,
+)
+from cluster.tools.fault_forecast.present import ActiveFault
+from cluster.tools.fault_forecast.restart_time import restart_time_s
+from fusion.chaos.experiment.evidence import Measurement
+from fusion.chaos.experiment.recovery import all_answered
+from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.schedule import Fault
+from fusion.spec import Datacenter
+
+NAME = "forecast"
+
+#: Time for which a datacenter runs before the first measurement, and then before the first fault.
+SETTLE_S, LEAD_S = 5.0, 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class Effects:
+    """Effects of a fault that began in a ``phase`` between two renewals of leases.
+
+    ``problem`` is the reason why it had none, or why the simulation ``failed``.
+    """
+
+    phase: float
+    vms: tuple[VmEffect, ...] = ()
+    services: tuple[ServiceEffect, ...] = ()
+    problem: str = ""
+    failed: bool = False
+
+    @property
+    def restarted_s(self) -> float:
+        """Time until all restarted VMs run; 0 without any."""
+        return max((each.runs_after_s or 0.0 for each in self.vms), default=0.0)
+
+    @property
+    def downtime_s(self) -> float:
+        return sum(each.runs_after_s or each.silent_s or 0.0 for each in self.vms)
+
+
+class Attempt:
+    """Simulates ``fault`` while earlier ``faults`` last.
+
+    A ``settled`` datacenter cannot be sent to a new process, which launches its own.
+    """
+
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        faults: Sequence[ActiveFault],
+        fault: Fault,
+        settled: SettledDatacenter | None = None,
+    ) -> None:
+        self._given = datacenter, faults, fault
+        self._settled = settled
+
+    def __reduce__(self) -> tuple[type[Attempt], tuple[object, ...]]:
+        return Attempt, self._given
+
+    @contextmanager
+    def prepared(self) -> Iterator[Attempt]:
+        """Yield this attempt with a datacenter that has settled."""
+        with self._launched() as settled:
+            yield Attempt(*self._given, settled)
+
+    def __call__(self, phase: float) -> Effects:
+        if self._settled is not None:
+            return self._simulate(phase, self._settled)
+        with self._launched() as settled:
+            return self._simulate(phase, settled)
+
+    @contextmanager
+    def _launched(self) -> Iterator[SettledDatacenter]:
+        datacenter, _, _ = self._given
+        experiment = Experiment(NAME, "", datacenter.name, 0.0, (), settle_s=SETTLE_S)
+        with settled_datacenter(Loaded(datacenter.name, experiment, datacenter)) as settled:
+            yield settled
+
+    def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
+        datacenter, faults, fault = self._given
+        between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
+        restarts_s = restart_time_s(datacenter, [fault, *(each.fault for each in faults)])
+        waits_s = max((min(each.age_s, restarts_s) for each in faults), default=0.0)
+        boots_s = {host.name: host.boot_s for host in datacenter.hosts}
+        returns_s = max(boots_s.get(target, 0.0) for target in fault.targets)
+        began_s = LEAD_S + phase * between_s + waits_s
+        course = Course.of(began_s, fault.lasts_s, restarts_s, returns_s)
+        planned = [
+            _planned(
+                f"earlier-{number}",
+                each.fault,
+                course.began_s - min(each.age_s, restarts_s),
+                min(course.began_s + each.left_s, course.end_s),
+            )
+            for number, each in enumerate(faults, 1)
+        ]
+        planned.append(_planned(NAME, fault, course.began_s, course.healed_s))
+        experiment = Experiment(NAME, "", datacenter.name, course.end_s, tuple(planned))
+        calm_s = datacenter.lease_s + datacenter.renewal_s
+        calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
+
+        def finished(looks: Sequence[Measurement]) -> bool:
+            """Return whether nothing will happen any more."""
+            return all_answered(looks, calm_s) and not settled.restarts()
+
+        run = settled.run(experiment, disturbed=True, finished=finished).run
+        if run.aborted:
+            return Effects(phase, problem=run.aborted, failed=True)
+        (struck,) = (each for each in run.faults if each.name == NAME)
+        return Effects(
+            phase,
+            tuple(vm_effects(run, datacenter, course)),
+            tuple(service_effects(run, course)),
+            "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
+        )
+
+
+def _planned(name: str, fault: Fault, from_s: float, to_s: float) -> PlannedFault:
+    parameters, peers = fault.parameters, None
+    if isinstance(parameters, LinkFault):
+        peers, parameters = Selector(names=parameters.peers), replace(parameters, peers=())
+    lasts_s = to_s - from_s if fault.kind.spec.has_duration else 0.0
+    targets = Selector(names=fault.targets)
+    return PlannedFault(name, fault.kind, from_s, lasts_s, targets, peers, parameters)

@@ -1,0 +1,163 @@
+"""Effects of a simulated fault on VMs and services."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from cluster.tools.fault_forecast.course import Course
+from fusion.availability.services.outages import Outage
+from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class VmEffect:
+    """Effect on a VM. Times count from the beginning of the fault.
+
+    Without a restart, ``to_host`` is empty and ``runs_after_s`` None. ``silent_s`` is the time for
+    which its clients get no answer: infinite if the fault has to be healed first, and None if it
+    has no clients. ``why`` is the reason why it stays down, or empty. ``already``: it was down
+    before.
+    """
+
+    vm: str
+    host: str
+    to_host: str = ""
+    runs_after_s: float | None = None
+    silent_s: float | None = None
+    why: str = ""
+    already: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceEffect:
+    """Time that a service loses: infinite if the fault has to be healed first. ``reason`` is the
+    group of VMs that it lacks. ``already``: it was down before.
+    """
+
+    service: str
+    lost_s: float
+    degraded_s: float
+    reason: str
+    already: bool = False
+
+
+_NOT_RESTARTED = re.compile(
+    r"VM (?P<vm>.+?) \(i-\d+\).* (?:waits for a host|is not restarted): (?P<why>.+)"
+)
+
+#: Time before a fault from which on a silence is not its effect: requests may be under way.
+NOTICED_S = 1.0
+
+#: Reasons why a VM is down that nothing restarts, by its state.
+_REASONS = {
+    "paused": "it cannot use its volumes",
+    "unknown": "its host does not report",
+    "stopped": "nothing starts it again",
+}
+
+
+def vm_effects(run: Run, datacenter: Datacenter, course: Course) -> Iterator[VmEffect]:
+    """Yield the effect on each VM that stops, is restarted, or gives no answers."""
+    restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
+    silent_s, before = _silences(run, datacenter, course)
+    reasons = _reasons(run)
+    down = {
+        vm: state
+        for vm, state in _down_at(run, course.healed_s).items()
+        if state != "unknown" or vm in reasons or vm in silent_s  # else only the VRM lacks it
+    }
+    before |= _down_at(run, course.began_s).keys()
+    for planned in datacenter.vms:
+        vm = planned.spec.name
+        restart, lost_s, already = restarts.get(vm), silent_s.get(vm), vm in before
+        if not planned.at_launch or (restart is None and vm not in down and lost_s is None):
+            continue
+        host = planned.initial_host if restart is None else restart.from_host
+        if restart is not None and (ran_s := _ended_s(restart)) <= course.end_s:
+            runs_after_s = course.since(ran_s)
+            yield VmEffect(vm, host, restart.to_host, runs_after_s, lost_s, already=already)
+            continue
+        why = _why_down(restart, down.get(vm, ""), reasons.get(vm, ""))
+        if not why and lost_s == float("inf"):
+            why = "it gives no answers"
+        yield VmEffect(vm, host, silent_s=lost_s, why=why, already=already)
+
+
+def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:
+    """Return why a VM is down at the end of the fault; empty if it runs. ``reason`` is that of the
+    VRM, if it gave one.
+    """
+    if restart is not None and "fence" not in dict(restart.phases):
+        return "its array does not answer"  # so a copy of the VM may still write there
+    if restart is None and not state:
+        return ""
+    return reason or _REASONS.get(state, "its restart does not end")
+
+
+def service_effects(run: Run, course: Course) -> Iterator[ServiceEffect]:
+    """Yield the effect on each service that loses time, or is degraded."""
+    for service in run.services:
+        outage = Outage(tuple(step for step in service.outages if step.to_s > course.began_s))
+        lost_s = outage.within(course.began_s, course.end_s)
+        stuck = outage.within(course.healed_s - 2.0, course.healed_s - 1.0)
+        if stuck:  # these users wait for the end of the fault
+            lost_s += stuck * course.left_out_s
+        degraded_s = sum(
+            step.to_s - max(step.from_s, course.began_s)
+            for step in service.degraded
+            if step.to_s > course.began_s
+        )
+        if lost_s or degraded_s:
+            already = any(step.from_s < course.began_s - NOTICED_S for step in outage.steps)
+            yield ServiceEffect(service.name, lost_s, degraded_s, outage.reason, already)
+
+
+def _silences(
+    run: Run, datacenter: Datacenter, course: Course
+) -> tuple[dict[str, float], set[str]]:
+    """Return for how long the clients of each VM get no answer, if that is noticeable, and the VMs
+    that gave none before.
+    """
+    every_s = {client.name: client.every_s for client in datacenter.clients}
+    active = {cluster.name: cluster.vms[0] for cluster in datacenter.guest_clusters}
+    found, before = dict[str, float](), set[str]()
+    for client in run.clients:
+        vm, lost_s = active.get(client.vm, client.vm), 0.0
+        for from_s, to_s in client.gaps:
+            asked_s = from_s + every_s[client.name]
+            if to_s > max(asked_s, course.began_s):
+                lost_s += course.since(to_s) - course.since(max(asked_s, course.began_s))
+                if asked_s < course.began_s - NOTICED_S:
+                    before.add(vm)
+        if lost_s:
+            found[vm] = max(lost_s, found.get(vm, 0.0))
+    return found, before
+
+
+def _down_at(run: Run, at_s: float) -> dict[str, str]:
+    """Return the VMs that do not run just before an instant, with their states."""
+    return {
+        span.entity: span.state
+        for span in run.states
+        if span.state not in HEALTHY_STATES and span.from_s < at_s <= span.to_s
+    }
+
+
+def _reasons(run: Run) -> dict[str, str]:
+    """Return the last reason for which each VM was not restarted."""
+    matches = (
+        _NOT_RESTARTED.match(event.message)
+        for event in run.events
+        if event.kind in ("vm.failover.waits", "vm.failover.gave-up")
+    )
+    return {match["vm"]: match["why"] for match in matches if match}
+
+
+def _ended_s(restart: ObservedFailover) -> float:
+    """Return when a VM ran again; infinite if it did not."""
+    if restart.outcome != "running":
+        return float("inf")
+    return restart.began_s + sum(lasted_s for _, lasted_s in restart.phases)

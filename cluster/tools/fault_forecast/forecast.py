@@ -1,0 +1,70 @@
+"""Forecast of a fault: simulated from the present state of a datacenter, before it is done."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import dataclass, replace
+
+from cluster.simulated.chaos.chaos import check_nodes
+from cluster.simulated.runs.campaign import Campaign
+from cluster.simulated.runs.outcome import RunFailure
+from cluster.tools.fault_forecast.attempt import Attempt, Effects
+from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
+from cluster.tools.fault_forecast.launchable import launchable
+from cluster.tools.fault_forecast.present import Present
+from fusion.availability.services.clients import with_service_clients
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+
+#: Instants at which the fault is tried, between two renewals of leases. The middle result counts.
+PHASES = (1 / 6, 3 / 6, 5 / 6)
+
+
+@dataclass(frozen=True, slots=True)
+class Forecast:
+    """Effects of ``fault``, by VM and by service.
+
+    Restarts can take up to ``spread_s`` less or more, by the phase of heartbeats and renewals.
+    ``notes`` are sentences on how the simulation differs from the datacenter.
+    """
+
+    fault: Fault
+    vms: tuple[VmEffect, ...]
+    services: tuple[ServiceEffect, ...]
+    spread_s: float = 0.0
+    notes: tuple[str, ...] = ()
+
+
+def forecast(now: Present, fault: Fault) -> Forecast:
+    """Simulate ``fault`` from the present state. Raises ``FusionError`` if that is impossible."""
+    check_nodes(now.before, [fault.kind])
+    datacenter, notes = launchable(now.before)
+    clients = with_service_clients(datacenter.clients, datacenter.services)
+    attempt = Attempt(replace(datacenter, clients=clients), now.faults, fault)
+    jobs = min(os.cpu_count() or 1, len(PHASES))
+    campaign: Campaign[float, Effects] = Campaign(
+        PHASES.__getitem__,
+        range(len(PHASES)),
+        jobs,
+        attempt,
+        _lost,
+        copies=True,
+        prepare=Attempt.prepared,
+    )
+    tries = sorted(campaign.outcomes(), key=lambda each: (each.downtime_s, each.phase))
+    usual = tries[len(tries) // 2]
+    if failure := next((each.problem for each in tries if each.failed), ""):
+        raise FusionError(f"the present state cannot be simulated: {failure}")
+    times_s = [each.restarted_s for each in tries]
+    beside = (usual.problem,) if usual.problem else ()
+    return Forecast(
+        fault,
+        usual.vms,
+        usual.services,
+        spread_s=(max(times_s) - min(times_s)) / 2,
+        notes=(*now.left_out, *notes, *beside),
+    )
+
+
+def _lost(number: int, failure: RunFailure) -> Effects:
+    return Effects(PHASES[number], problem=failure.text, failed=True)

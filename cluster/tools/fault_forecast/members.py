@@ -1,0 +1,31 @@
+"""Services whose groups have the VMs that exist now."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from fnmatch import fnmatchcase
+
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+
+
+def with_members(services: Sequence[ServiceSpec], vms: Collection[str]) -> tuple[ServiceSpec, ...]:
+    """Return ``services`` with ``vms`` only: those that belonged to them, and new ones whose names
+    fit.
+    """
+
+    def group_now(group: ServiceGroup) -> ServiceGroup:
+        if group.service:
+            return group
+        wanted = [part.strip() for part in group.text.split(",")]
+        ours = [vm for vm in group.vms if vm in vms]
+        new = (vm for vm in vms if any(fnmatchcase(vm, each) for each in wanted))
+        found = tuple(dict.fromkeys((*ours, *new)))
+        least = {GroupKind.ALL: len(found), GroupKind.MAJORITY: len(found) // 2 + 1}
+        return replace(group, vms=found, least=least.get(group.kind, group.least))
+
+    def service_now(service: ServiceSpec) -> ServiceSpec:
+        needs, wants = (tuple(map(group_now, each)) for each in (service.needs, service.wants))
+        return replace(service, needs=needs, wants=wants)
+
+    return tuple(map(service_now, services))

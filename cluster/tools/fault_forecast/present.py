@@ -1,0 +1,240 @@
+"""Present state of a running datacenter, as datacenters that a simulation can launch."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from dataclasses import dataclass, replace
+from datetime import timedelta
+
+from cluster.rpc import convert
+from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
+from cluster.rpc.layouts import with_layout
+from cluster.rpc.v1 import network_pb2, registry_pb2, vrm_pb2
+from cluster.tools.fault_forecast.guest_clusters import with_active
+from cluster.tools.fault_forecast.loads import later
+from cluster.tools.fault_forecast.members import with_members
+from cluster.tools.fault_forecast.reading import Reading
+from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
+from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
+from fusion.base.names import format_names
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.chaos.faults.schedule import Fault
+from fusion.hosts.states import HostState
+from fusion.spec import ArraySpec, Datacenter, HostSpec, PlannedVm
+from fusion.vms.states import VmState
+
+#: States of hosts that do not report. They may have died just now.
+SILENT = (HostState.DISCONNECTED, HostState.ISOLATED, HostState.FAULTY, HostState.POWERED_OFF)
+
+#: States of VMs that do not run, and will not by themselves.
+RESTING = (
+    VmState.CREATING,
+    VmState.STOPPED,
+    VmState.STOPPING,
+    VmState.HIBERNATING,
+    VmState.HIBERNATED,
+)
+
+#: Age of closed ports in a simulation, enough for clients to notice them.
+CLOSED_S = 5.0
+
+#: Limit of the parties that a sentence names.
+NAMED = 5
+
+
+@dataclass(frozen=True, slots=True)
+class ActiveFault:
+    """A fault that lasts. It began ``age_s`` ago, and ends in ``left_s``."""
+
+    fault: Fault
+    age_s: float
+    left_s: float = float("inf")
+
+
+@dataclass(frozen=True, slots=True)
+class Present:
+    """Present state of a datacenter, in two forms.
+
+    In ``settled``, failed hosts are off, and all restarts have ended. In ``before``, the ``faults``
+    that still have an effect are about to begin: a simulation repeats them. ``left_out`` has a
+    sentence on everything else that differs.
+    """
+
+    settled: Datacenter
+    before: Datacenter
+    faults: tuple[ActiveFault, ...] = ()
+    left_out: tuple[str, ...] = ()
+
+
+def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
+    """Return the present state of the datacenter that was launched as ``launched``, in which the
+    faults ``active`` last.
+    """
+    now_s, status = reading.status.now_s, reading.status
+    silent = {host.spec.name for host in status.hosts if _is_silent(host)}
+    lost = {each.vm_name: each.from_host for each in reading.failovers if each.from_host in silent}
+    host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}
+    stopped = {host for each in active if stops_hosts(each.fault) for host in each.fault.targets}
+    down = silent | stopped
+    dying = down & set(host_of.values())
+    faults = [each for each in (_still_acting(each, dying) for each in active) if each]
+    struck = {target for each in faults for target in each.fault.targets}
+    deaths = [_death(host, reading) for host in status.hosts if host.spec.name in dying - struck]
+    faults += deaths
+    if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
+        faults.append(ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S))
+    ports, planned = ports_of(reading.ports), {vm.spec.name: vm for vm in launched.vms}
+    vms = [
+        _vm(vm, planned.get(vm.spec.name), now_s, ports.get(vm.spec.name, {}))
+        for vm in status.vms
+        if VM_STATE_OF[vm.state] is not VmState.DELETING
+    ]
+    coming = [_moved(vm, now_s) for vm in launched.vms if vm.created_s > now_s]
+    names = dict.fromkeys(vm.spec.name for vm in (*vms, *coming))
+    clusters = clusters_of(launched.clusters, reading)
+    protected = {cluster.name for cluster in clusters if cluster.ha}
+
+    def restarted(vm: PlannedVm) -> PlannedVm:
+        """Return a VM after the restarts that are under way."""
+        if vm.initial_host not in dying:
+            return vm
+        starts = vm.start and vm.spec.ha and vm.spec.cluster in protected
+        return replace(vm, initial_host="", start=starts, paused=False)
+
+    def datacenter(off: AbstractSet[str], placed: Iterable[PlannedVm]) -> Datacenter:
+        found = replace(
+            launched,
+            clusters=clusters,
+            arrays=tuple(_array(array, reading) for array in launched.arrays),
+            hosts=tuple(_hosts(launched.hosts, status.hosts, off)),
+            vms=(*placed, *coming),
+            faults=None,
+            starts_at=launched.starts_at + timedelta(seconds=now_s),
+            network=network_of(launched.network, reading.network),
+            clients=tuple(one for one in launched.clients if names.keys() & set(one.vms)),
+            services=with_members(launched.services, names),
+        )
+        return with_own_volumes(with_active(found, reading.active))
+
+    placed = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in vms]
+    return Present(
+        settled=datacenter(down, map(restarted, placed)),
+        before=datacenter(down - dying, placed),
+        faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
+        left_out=(*map(_presumed, deaths), *_left_out(reading, faults)),
+    )
+
+
+def _array(launched: ArraySpec, reading: Reading) -> ArraySpec:
+    """Return an array as if it had been launched with its present devices and datastores."""
+    layouts = (with_layout(launched, e) for e in reading.layouts if e.array == launched.name)
+    array = next(layouts, launched)
+    return replace(array, datastores=tuple(replace(e, expansions=()) for e in array.datastores))
+
+
+def _still_acting(active: ActiveFault, dying: AbstractSet[str]) -> ActiveFault | None:
+    """Return a fault without the hosts that it stopped, and whose VMs have been restarted since."""
+    if not stops_hosts(active.fault):
+        return active
+    targets = tuple(host for host in active.fault.targets if host in dying)
+    return replace(active, fault=replace(active.fault, targets=targets)) if targets else None
+
+
+def stops_hosts(fault: Fault) -> bool:
+    """Return whether the targets of ``fault`` are hosts that carry no VMs while it lasts."""
+    return fault.kind.spec.stops_target and PartyRole.HOST in fault.kind.spec.targets
+
+
+def _death(host: vrm_pb2.Host, reading: Reading) -> ActiveFault:
+    """Return the death of a host that no known fault explains."""
+    seen_s = [each.last_seen_s for each in reading.failovers if each.from_host == host.spec.name]
+    since_s = min((each for each in seen_s if each >= 0), default=host.last_report_s)
+    fault = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, (host.spec.name,))
+    return ActiveFault(fault, max(reading.status.now_s - since_s, 0.0))
+
+
+def _is_silent(host: vrm_pb2.Host) -> bool:
+    """Return whether a host may have died. A VRM that has restarted still waits for reports."""
+    awaited = HOST_STATE_OF[host.state] is HostState.DISCONNECTED and host.last_report_s < 0
+    return HOST_STATE_OF[host.state] in SILENT and not awaited
+
+
+def _presumed(death: ActiveFault) -> str:
+    [host] = death.fault.targets
+    return f"{host} has been silent for {death.age_s:.0f} s, and is taken as dead"
+
+
+def _hosts(
+    specs: Sequence[HostSpec], hosts: Sequence[vrm_pb2.Host], off: AbstractSet[str]
+) -> Iterator[HostSpec]:
+    state_of = {host.spec.name: HOST_STATE_OF[host.state] for host in hosts}
+    standby = {host.spec.name for host in hosts if host.standby}
+    for spec in specs:
+        yield replace(
+            spec,
+            start=spec.name not in off,
+            standby=spec.name in standby,
+            maintenance=state_of[spec.name] is HostState.MAINTENANCE,
+        )
+
+
+def _vm(
+    vm: vrm_pb2.Vm,
+    planned: PlannedVm | None,
+    now_s: float,
+    ports: Mapping[int, network_pb2.Port],
+) -> PlannedVm:
+    """Return a VM as it is now. Its volumes are as if they had been created with it."""
+    spec = convert.vm_from_message(vm.spec)
+    runs = vm.failing_over or VM_STATE_OF[vm.state] not in RESTING
+    return PlannedVm(
+        replace(
+            spec,
+            workload=later(spec.workload, now_s),
+            volumes=tuple(replace(volume, attachment=0, id=None) for volume in spec.volumes),
+            vnics=with_ports(spec.vnics, ports),
+        ),
+        group=vm.group or vm.spec.name,
+        start=runs,
+        paused=VM_STATE_OF[vm.state] is VmState.PAUSED and not _frozen(vm),
+        deleted_s=planned.deleted_s - now_s if planned else float("inf"),
+    )
+
+
+def _frozen(vm: vrm_pb2.Vm) -> bool:
+    """Return whether its host paused a VM that cannot write or read now: it resumes by itself."""
+    return vm.held != registry_pb2.HOLD_CAUSE_UNSPECIFIED
+
+
+def _moved(vm: PlannedVm, now_s: float) -> PlannedVm:
+    """Return a VM that the datacenter file creates later."""
+    return replace(vm, created_s=vm.created_s - now_s, deleted_s=vm.deleted_s - now_s)
+
+
+def _left_out(reading: Reading, faults: Sequence[ActiveFault]) -> Iterator[str]:
+    """Yield how the simulation differs from the present state."""
+    vms, hosts = reading.status.vms, reading.status.hosts
+    for names, state in (
+        (_in_state(vms, VmState.HIBERNATED), "hibernated, and taken as stopped"),
+        (_in_state(vms, VmState.CREATING), "being created, and taken as stopped"),
+        (_in_state(vms, VmState.MIGRATING), "migrating, and taken as before that"),
+        (
+            [vm.spec.name for vm in vms if _frozen(vm) and not faults],
+            "frozen by its host, and taken as running",
+        ),
+        (
+            [vm.spec.name for vm in vms if vm.HasField("at_restart")],
+            "to change at its next restart, which is not simulated",
+        ),
+        (
+            [host.spec.name for host in hosts if HOST_STATE_OF[host.state] is HostState.BOOTING],
+            "booting, and taken as ready",
+        ),
+    ):
+        if names:
+            yield f"{format_names(names, NAMED)} {'is' if len(names) == 1 else 'are'} {state}"
+
+
+def _in_state(vms: Sequence[vrm_pb2.Vm], state: VmState) -> list[str]:
+    return [vm.spec.name for vm in vms if VM_STATE_OF[vm.state] is state]

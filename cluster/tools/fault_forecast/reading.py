@@ -1,0 +1,81 @@
+"""Reads the present state of a running datacenter from its VRM. Nothing is changed."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import grpc
+
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
+from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
+from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Network
+from cluster.runtime.parties import VRM
+from cluster.tools.fault_forecast.guest_clusters import read_active
+from fusion.errors import FusionError
+
+#: Time limit of each question, in emulated seconds. A busy VRM needs some of them.
+ANSWER_S = 20.0
+
+#: Outcome of a failover that has not ended.
+UNDER_WAY = "under way"
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """State of a datacenter at one instant. Without a distributed switch, ``network`` is None."""
+
+    status: pb.Status
+    rules: Sequence[balancing_pb2.PlacementRule]
+    failovers: Sequence[pb.Failover]  # under way
+    network: network_pb2.GetNetworkResponse | None = None
+    ports: Sequence[network_pb2.PortStatus] = ()
+    layouts: Sequence[ArrayLayout] = ()
+    active: Sequence[str] = ()  # members of guest clusters
+
+
+async def read(network: Network, *, switched: bool) -> Reading:
+    """Return the present state. Raises ``FusionError`` if the VRM does not answer."""
+    channel = network.channel(VRM)
+    vrm = VrmStub(channel)
+    rules = balancing_pb2_grpc.PlacementRulesStub(channel)
+    switch = network_pb2_grpc.NetworksStub(channel)
+    try:
+        status, ruled, lost, layouts, active = await asyncio.gather(
+            vrm.GetStatus(pb.GetStatusRequest(), timeout=ANSWER_S),
+            rules.ListRules(balancing_pb2.ListRulesRequest(), timeout=ANSWER_S),
+            vrm.ListFailovers(pb.ListFailoversQuery(), timeout=ANSWER_S),
+            _layouts(channel),
+            read_active(channel, ANSWER_S),
+        )
+        failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
+        if not switched:
+            return Reading(status, ruled.rules, failovers, layouts=layouts, active=active)
+        config, ports = await asyncio.gather(
+            switch.GetNetwork(network_pb2.GetNetworkRequest(), timeout=ANSWER_S),
+            switch.ListPorts(network_pb2.ListPortsRequest(), timeout=ANSWER_S),
+        )
+        return Reading(status, ruled.rules, failovers, config, ports.ports, layouts, active)
+    except grpc.aio.AioRpcError as failure:
+        if failure.code() in NO_ANSWER:
+            raise FusionError(
+                "the VRM does not answer, and only it has the present state; try again once "
+                "'fusion status' shows it"
+            ) from failure
+        raise error_of(failure) from failure
+
+
+async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:
+    """Return the layouts of the arrays; none from an older VRM, where they never change."""
+    try:
+        answer = await DatastoresStub(channel).ListLayouts(ListLayoutsQuery(), timeout=ANSWER_S)
+    except grpc.aio.AioRpcError as failure:
+        if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
+            return ()
+        raise
+    return list(answer.arrays)

@@ -1,0 +1,37 @@
+"""Time within which the VMs are restarted that given faults stop."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.reach import RunningVm, reach
+from fusion.chaos.faults.schedule import Fault
+from fusion.policy.availability.failover_times import failover_bound
+from fusion.spec import Datacenter
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S
+
+#: Allowance for calls that are late because parties are down, and for boots on busy arrays.
+MARGIN_S = 30.0
+
+
+def restart_time_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:
+    """Return the time within which all VMs that ``faults`` stop run again, if there is room."""
+    running = [
+        RunningVm(vm.spec.name, vm.initial_host, frozenset(vm.spec.arrays))
+        for vm in datacenter.vms
+        if vm.at_launch
+    ]
+    reached = [reach(fault, datacenter, running) for fault in faults]
+    hit = {vm for each in reached for vm in each.vms}
+    struck = {host for each in reached for host in each.hosts}
+    left = sum(host.start and host.name not in struck for host in datacenter.hosts)
+    bound = failover_bound(
+        datacenter,
+        vms=len(hit),
+        hosts=max(left, 1),
+        restarts_per_host=min(cluster.restarts_per_host for cluster in datacenter.clusters),
+        boot_s=max((vm.spec.boot_s for vm in datacenter.vms if vm.spec.name in hit), default=0.0),
+    )
+    hangs = any(fault.kind is FaultKind.GUEST_HANG for fault in faults)
+    return bound.total_s + (HANG_DETECTED_S if hangs else 0.0) + MARGIN_S

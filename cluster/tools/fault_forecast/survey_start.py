@@ -1,0 +1,45 @@
+"""Present state of a datacenter as the beginning of a survey."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from cluster.tools.fault_forecast.launchable import launchable
+from cluster.tools.fault_forecast.members import with_members
+from cluster.tools.fault_forecast.present import NAMED, Present, stops_hosts
+from fusion.availability.services.spec import ServiceSpec
+from fusion.base.names import format_names
+from fusion.spec import Datacenter
+
+
+def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
+    """Return the datacenter that a survey launches, and sentences on how it differs from the
+    present state.
+
+    Failed hosts stay off, and restarts have ended. Services have the VMs that run.
+    """
+    datacenter, notes = launchable(now.settled)
+    resting = [vm.spec.name for vm in datacenter.vms if not vm.lasting]
+    members = {vm for service in datacenter.services for vm in service.vms}
+    if absent := [vm for vm in resting if vm in members]:
+        notes.append(f"services are surveyed without {format_names(absent, NAMED)}: not running")
+    running = dict.fromkeys(vm.spec.name for vm in datacenter.vms if vm.lasting)
+    services = with_members(datacenter.services, running)
+    while down := [service for service in services if _lacks_members(service, services)]:
+        names = format_names([service.name for service in down], NAMED)
+        notes.append(f"not surveyed, because nothing that they need runs: {names}")
+        services = tuple(service for service in services if service not in down)
+    for each in now.faults:
+        if not stops_hosts(each.fault):
+            targets = format_names(each.fault.targets, NAMED)
+            notes.append(f"{each.fault.kind} of {targets} lasts, and is taken as healed")
+    clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
+    start = replace(datacenter, services=services, clients=clients)
+    return start, (*now.left_out, *notes)
+
+
+def _lacks_members(service: ServiceSpec, services: tuple[ServiceSpec, ...]) -> bool:
+    known = {each.name for each in services}
+    return any(
+        group.service not in known if group.service else not group.vms for group in service.needs
+    )

@@ -1,0 +1,57 @@
+"""The process on a node whose copies run seeds: ``python -m
+cluster.tools.ray_campaigns.node_process``.
+"""
+
+from __future__ import annotations
+
+import pickle
+from contextlib import ExitStack, suppress
+from multiprocessing.connection import Connection, wait
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from cluster.live.child_process import end_in_order, pipe_to_parent
+from cluster.runtime.policies import files as policy_files
+from cluster.simulated.runs.workers import Workers
+from cluster.tools.ray_campaigns.messages import Ended, Round, Task
+from cluster.tools.ray_campaigns.written_files import CollectedWork
+
+
+def main() -> None:
+    pipe = pipe_to_parent()
+    end_in_order()
+    with suppress(EOFError, ConnectionError), ExitStack() as stack:
+        task: Task = pipe.recv()
+        policy_files.receive(task.policies)
+        work = stack.enter_context(task.prepare(task.work))
+        if task.writes_files:
+            place = stack.enter_context(TemporaryDirectory(prefix="fusion-runs-"))
+            work = CollectedWork(work, place)
+        _run(pipe, task, work)
+
+
+def _run(pipe: Connection, task: Task, work: Any) -> None:
+    """Run seeds as they arrive, until the pipe is closed."""
+    begun: Round = pipe.recv()
+    while True:
+        workers: Workers[Any, Any] = Workers(begun.request_of, work, begun.jobs, task.copies)
+        try:
+            begun = _run_round(pipe, begun.number, workers)
+        finally:
+            workers.end()
+
+
+def _run_round(pipe: Connection, number: int, workers: Workers[Any, Any]) -> Round:
+    """Run the seeds of a round until the next one begins, and return that."""
+    while True:
+        if pipe in wait([pipe, *workers.busy]):
+            message = pipe.recv()
+            if isinstance(message, Round):
+                return message
+            workers.add(message)
+        for seed, found in workers.ended(0):
+            pipe.send_bytes(pickle.dumps(Ended(number, seed, found)))
+
+
+if __name__ == "__main__":
+    main()

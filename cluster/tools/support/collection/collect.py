@@ -1,0 +1,129 @@
+"""Procedure of a collection: files first, then all parties at once."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from cluster.live.run.credentials import fingerprints_of, secrets_of
+from cluster.runtime.parties import PARTIES
+from cluster.tools.support.collection.black_boxes import read_black_boxes, write_black_boxes
+from cluster.tools.support.collection.datacenter import (
+    NAME,
+    read_datacenter,
+    urls_in,
+    write_datacenter,
+)
+from cluster.tools.support.collection.entries import Entry, without_clock
+from cluster.tools.support.collection.environment import environment_of
+from cluster.tools.support.collection.faults import collect_faults
+from cluster.tools.support.collection.folder import BLACK_BOXES, PARTS, Folder, archive_of, packed
+from cluster.tools.support.collection.gaps import gap_entries
+from cluster.tools.support.collection.history import history_entries
+from cluster.tools.support.collection.logs import collect_logs
+from cluster.tools.support.collection.parties import Answers, ask_parties
+from cluster.tools.support.collection.period import Period, period_of
+from cluster.tools.support.collection.places import note_absent_files
+from cluster.tools.support.collection.redaction import (
+    Redaction,
+    secrets_in_url,
+    secrets_in_variables,
+)
+from cluster.tools.support.collection.state import Records, collect_state
+from cluster.tools.support.collection.summary import missing_text, summary_text
+from cluster.tools.support.runs import Run
+
+
+@dataclass(frozen=True, slots=True)
+class Collection:
+    """A written collection. ``missing`` has parties and files with reasons; of them, the
+    ``silent`` parties did not answer.
+    """
+
+    folder: Path
+    archive: Path
+    missing: Sequence[tuple[str, str]]
+    silent: Sequence[str]
+
+
+def collect(
+    run: Run, target: Path, *, last_s: float | None = None, parts: Sequence[str] = PARTS
+) -> Collection:
+    """Write the folder ``target`` and its archive, or neither. Raises ``FusionError`` only where
+    they cannot be written.
+    """
+    datacenter, absence = read_datacenter(run.folder)
+    period = period_of(run, datacenter, last_s)
+    with packed(target) as path:
+        folder = Folder(path, _redaction(run), parts)
+        if absence:
+            folder.miss(NAME, absence)
+        else:
+            write_datacenter(datacenter, folder)
+        records = collect_state(run, period, folder)
+        entries = _read_history(run, period, folder, datacenter, records)
+        boxes = read_black_boxes(run.folder, records.vrm_file, folder)
+        arrays = [array["name"] for array in datacenter.get("arrays", ())] or records.arrays
+        note_absent_files(run, arrays, records.roles, folder)
+
+        answers = _ask(run, arrays, folder)
+
+        hosts = [host["name"] for host in datacenter.get("hosts", ())]
+        with folder.attempt(f"{BLACK_BOXES}/"):
+            entries += write_black_boxes([*boxes, *answers.boxes], hosts, period, folder)
+        _note_empty_parts(folder)
+        environment = environment_of(run, period, folder.parts) | {"state_from": records.nodes}
+        folder.write_document("environment.json", environment)
+        folder.write_text("summary.md", summary_text(run, period, entries, answers, folder.clean))
+        folder.write_text("missing.md", missing_text(folder.missing, folder.clean))
+    missing = [(folder.clean(what), folder.clean(why)) for what, why in folder.missing]
+    return Collection(target, archive_of(target), [*dict.fromkeys(missing)], [*answers.silent])
+
+
+def _read_history(
+    run: Run, period: Period, folder: Folder, datacenter: dict[str, Any], records: Records
+) -> list[Entry]:
+    """Write faults and logs; return their entries with those of the ``records``."""
+    entries = [*collect_faults(run, period, folder), *history_entries(records.vrm)]
+    events = records.vrm.get("events", ())
+    stored = {without_clock(str(row.get("message"))) for row in events} - {""}
+    logged = collect_logs(run, period, folder, _names(run))
+    entries += [entry for entry in logged if entry.event not in stored]
+    if records.attempts is not None:
+        with folder.attempt("gaps of clients"):
+            entries += gap_entries(records.attempts, datacenter)
+    return entries
+
+
+def _ask(run: Run, arrays: Sequence[str], folder: Folder) -> Answers:
+    what = "answers of the parties"
+    if run.state is not None and run.running:
+        with folder.attempt(what):
+            return ask_parties(run.state, arrays, folder)
+    elif run.damage:
+        folder.miss(what, f"their addresses are not known: {run.damage}")
+    else:  # their ports may belong to another datacenter by now
+        folder.miss(what, "this machine has no process of the run on record that still runs")
+    return Answers()
+
+
+def _redaction(run: Run) -> Redaction:
+    secrets = {*secrets_of(run.folder), *secrets_in_variables(os.environ)}
+    for url in urls_in(run.folder):
+        secrets |= secrets_in_url(url)
+    return Redaction(secrets, fingerprints_of(run.folder))
+
+
+def _names(run: Run) -> set[str]:
+    return {*PARTIES, *(run.state.addresses if run.state else ())}
+
+
+def _note_empty_parts(folder: Folder) -> None:
+    for part in PARTS:
+        if part not in folder.parts:
+            folder.miss(f"{part}/", "left out by --only")
+        elif not (folder.path / part).exists():
+            folder.miss(f"{part}/", "the run has nothing for it on this machine, in this period")

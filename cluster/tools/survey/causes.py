@@ -1,0 +1,164 @@
+"""Causes of downtime: rates of failures, times what each of them costs a service.
+
+Two things decide: how long a repair takes, wherever a service waits for it, and how often hosts
+fail together. Independent failures hardly ever meet.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from itertools import product
+
+import numpy as np
+from numpy.typing import NDArray
+
+from cluster.tools.survey.failures import Failure, Part
+from cluster.tools.survey.harm import FIRST_S, Harm
+from cluster.tools.survey.moves import NO_SHIFT, NO_SHIFTS, Shift, Shifts
+from cluster.tools.survey.rates import YEAR_S, Rate, drawn_s, rates_of
+from cluster.tools.survey.survey import Measured
+from fusion.base.seeds import generator
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter
+
+Floats = NDArray[np.float64]
+
+#: Different times until a repair, which stand for all.
+REPAIRS = 500
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Cause:
+    """Failures that cost ``service`` time: how often, and how many seconds in a year.
+
+    ``each_s`` are possible costs of one of them, and ``rates`` those to which ``a_year`` is
+    proportional.
+    """
+
+    service: str
+    text: str
+    a_year: float
+    each_s: Floats
+    rates: tuple[Rate, ...]
+    reason: str
+
+    @property
+    def seconds(self) -> float:
+        return self.a_year * float(self.each_s.mean())
+
+    @property
+    def source(self) -> str:
+        return "; ".join(dict.fromkeys(rate.source for rate in self.rates))
+
+
+def causes_of(
+    datacenter: Datacenter, measured: Sequence[Measured], shifts: Shifts = NO_SHIFTS
+) -> list[Cause]:
+    """Return what costs services time. ``shifts`` are the effects of VMs that have moved."""
+    found: list[Cause] = []
+    for each in measured:
+        if len(each.failures) == 1:
+            found += _single(datacenter, each, shifts.get(each.failures[0], {}))
+        else:
+            found += _pair(datacenter, each)
+    found += _only_rack(datacenter)
+    return [cause for cause in found if cause.seconds]
+
+
+def _single(
+    datacenter: Datacenter, measured: Measured, shifts: Mapping[str, Shift]
+) -> Iterator[Cause]:
+    [failure] = measured.failures
+    heals_within_s = _heals_within_s(datacenter, failure)
+    for rate in rates_of(datacenter, failure):
+        repair_s = _repairs(rate)
+        for service, harm in measured.harms.items():
+            often = rate.a_year * measured.equal
+            shift = shifts.get(service, NO_SHIFT)
+            if rate.kind == FaultKind.GUEST_CRASH and not harm.stuck:
+                # It is detected at once, unlike a guest that hangs.
+                boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
+                each_s = _costs(harm, boots_s, math.inf, shift)
+            else:
+                each_s = _costs(harm, repair_s, heals_within_s, shift)
+            yield Cause(service, str(failure), often, each_s, (rate,), harm.reason)
+
+
+def _only_rack(datacenter: Datacenter) -> Iterator[Cause]:
+    """Yield what it costs if the only rack loses power. No survey tries it, since all VMs wait for
+    the repair. Without it, a design would seem to get worse by a second rack.
+    """
+    [rack, *others] = dict.fromkeys(host.rack for host in datacenter.hosts)
+    if others:
+        return
+    failure = Failure(Part("rack", rack), "loses power", FaultKind.HOST_CRASH, Selector(rack=rack))
+    boots_s = {planned.spec.name: planned.spec.boot_s for planned in datacenter.vms}
+    for service, rate in product(datacenter.services, rates_of(datacenter, failure)):
+        each_s = _repairs(rate) + max((boots_s[vm] for vm in service.vms), default=0.0)
+        yield Cause(service.name, str(failure), rate.a_year, each_s, (rate,), "all hosts")
+
+
+def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) -> Floats:
+    """Return the time that is lost if the repair takes ``repair_s``, at the placements of
+    ``shift``.
+    """
+    which = np.linspace(0, len(shift.lost_s), REPAIRS, endpoint=False).astype(int)
+    stuck = np.clip(harm.stuck + shift.stuck[which], 0.0, 1.0)
+    lost_s = np.maximum(harm.lost_s + shift.lost_s[which], 0.0)
+    lost_s *= np.where(repair_s < heals_within_s, _shares(harm, repair_s), 1.0)
+    until_s = np.maximum(lost_s + stuck * (repair_s - harm.lasted_s), 0.0)
+    return np.asarray(until_s + harm.after_s * ((stuck > 0.0) & (until_s > 0.0)))
+
+
+def _shares(harm: Harm, repair_s: Floats) -> Floats:
+    """Return the shares of the loss that came first, within ``repair_s``."""
+    if not harm.steps or harm.stuck:
+        return np.ones(REPAIRS)
+    edges = [each for step in harm.steps for each in (step.from_s, step.to_s)]
+    lost_s = np.cumsum([each for step in harm.steps for each in (0.0, step.lost_s)])
+    return np.asarray(np.interp(FIRST_S + repair_s, edges, lost_s) / max(lost_s[-1], 1e-9))
+
+
+def _heals_within_s(datacenter: Datacenter, failure: Failure) -> float:
+    """Return the time within which the end of ``failure`` helps: later, its VMs have lost their
+    host. Those that a death stopped have to be restarted in any case.
+    """
+    if failure.deadly or not failure.kind.spec.has_duration:
+        return 0.0
+    on_host = failure.part.role == "host"
+    return datacenter.lease_s - datacenter.renewal_s if on_host else math.inf
+
+
+def _boot_s(datacenter: Datacenter, vm: str) -> float:
+    return next(each.spec.boot_s for each in datacenter.vms if each.spec.name == vm)
+
+
+def _pair(datacenter: Datacenter, measured: Measured) -> Iterator[Cause]:
+    """Yield the cost of failures that meet by chance, and of hosts that fail together."""
+    first, second = measured.failures
+    hosts, text = len(datacenter.hosts), f"{first}, then {second}"
+    for one, other in product(rates_of(datacenter, first), rates_of(datacenter, second)):
+        a, b = _repairs(one), _repairs(other, "second")
+        # The second one begins at any instant while the first lasts.
+        meet = one.a_year * other.a_year / YEAR_S * float(a.mean()) * measured.equal
+        both_s = np.where(b < a, a * b - b * b / 2, a * a / 2) / a.mean()
+        together = 0.0
+        if first.part.role == second.part.role == "host" and one == other:
+            together = one.a_year * one.together / (hosts - 1) * measured.equal
+        for service, harm in measured.harms.items():
+            chance_s = harm.lost_s * a / a.mean() + harm.stuck * both_s
+            yield Cause(service, text, meet, chance_s, (one, other), harm.reason)
+            common_s = harm.lost_s + harm.stuck * np.minimum(a, b)
+            yield Cause(service, text, together, common_s, (one,), harm.reason)
+
+
+@cache
+def _repairs(rate: Rate, which: str = "first") -> Floats:
+    """Return possible times until the repair, with the mean of many more."""
+    repairs_s = np.minimum(np.sort(drawn_s(rate.repair, "repair")), YEAR_S)
+    rng = generator(1, "survey", which, rate.kind)
+    return rng.permutation(repairs_s.reshape(REPAIRS, -1).mean(axis=1))

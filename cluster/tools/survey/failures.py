@@ -1,0 +1,109 @@
+"""Everything that can fail in a datacenter, one at a time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from fusion.availability.services.spec import ServiceSpec
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.spec import PlannedFault, Selector
+from fusion.chaos.faults.kinds import FaultKind as Kind
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, Parameters, WrongVlan
+from fusion.spec import Datacenter
+
+#: What an isolated host has lost. Storage has a network of its own; a host without it is dead.
+_NETWORK = ("management", "migration", "service")
+
+#: Mistakes of operators with the ports of a VM.
+_MISTAKES = {
+    Kind.CLOSED_PORT: "has its port closed by mistake",
+    Kind.WRONG_VLAN: "gets a wrong VLAN",
+    Kind.BLOCKED_CLIENTS: "refuses its clients",
+}
+_DEATHS = (Kind.HOST_CRASH, Kind.ARRAY_CRASH, Kind.ARRAY_NODE_CRASH, Kind.VRM_CRASH)
+
+
+@dataclass(frozen=True, slots=True)
+class Part:
+    """A part of the datacenter, such as ``host cna-01`` or ``VRM``."""
+
+    role: str
+    name: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.role} {self.name}".rstrip()
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """Something that can happen to a part, with the fault that brings it about."""
+
+    part: Part
+    words: str
+    kind: Kind
+    targets: Selector
+    parameters: Parameters = None
+
+    def __str__(self) -> str:
+        return f"{self.part} {self.words}"
+
+    @property
+    def deadly(self) -> bool:
+        """Whether the part stops. Only such failures are combined: hangs and isolation of a host
+        have the effect of its death.
+        """
+        return self.kind in _DEATHS
+
+    def planned(self, at_s: float, lasts_s: float) -> PlannedFault:
+        """Return the fault for an experiment in which it lasts ``lasts_s``."""
+        name = f"{self} at {at_s:g}".replace(" ", "-")
+        lasts_s = lasts_s if self.kind.spec.has_duration else 0.0
+        return PlannedFault(name, self.kind, at_s, lasts_s, self.targets, None, self.parameters)
+
+
+def failures_of(datacenter: Datacenter, services: tuple[ServiceSpec, ...]) -> Iterator[Failure]:
+    """Yield every single failure that is possible, deaths first."""
+    yield from _deaths(datacenter)
+    for host in datacenter.hosts:
+        part, one = Part("host", host.name), Selector(names=(host.name,))
+        yield Failure(part, "hangs", Kind.HOST_HANG, one)
+        yield Failure(part, "is isolated", Kind.PARTITION, one, LinkCut(planes=_NETWORK))
+        if datacenter.arrays:
+            cut = LinkCut(planes=("storage",))
+            yield Failure(part, "loses storage", Kind.PARTITION, one, cut)
+    for array in datacenter.arrays:
+        for datastore in array.datastores:
+            part, one = Part("datastore", datastore.name), Selector(names=(datastore.name,))
+            yield Failure(part, "is full", Kind.FULL_DATASTORE, one, DatastoreFill(percent=100.0))
+    vms = dict.fromkeys(vm for service in services for vm in service.vms)
+    for vm in vms:
+        yield Failure(Part("VM", vm), "hangs", Kind.GUEST_HANG, Selector(names=(vm,)))
+    parties = Parties.of(datacenter)
+    for uplink in parties.names[PartyRole.UPLINK]:
+        yield Failure(Part("uplink", uplink), "fails", Kind.UPLINK_DOWN, Selector(names=(uplink,)))
+    for switch in parties.names[PartyRole.PHYSICAL_SWITCH]:
+        part, one = Part("switch", switch), Selector(names=(switch,))
+        yield Failure(part, "fails", Kind.SWITCH_DOWN, one)
+    for kind, words in _MISTAKES.items() if parties.switched else ():
+        parameters = WrongVlan() if kind is Kind.WRONG_VLAN else None
+        for vm in vms:
+            yield Failure(Part("VM", vm), words, kind, Selector(names=(vm,)), parameters)
+
+
+def _deaths(datacenter: Datacenter) -> Iterator[Failure]:
+    for host in datacenter.hosts:
+        one = Selector(names=(host.name,))
+        yield Failure(Part("host", host.name), "dies", Kind.HOST_CRASH, one)
+    racks = dict.fromkeys(host.rack for host in datacenter.hosts)
+    for rack in racks if len(racks) > 1 else ():
+        yield Failure(Part("rack", rack), "loses power", Kind.HOST_CRASH, Selector(rack=rack))
+    for array in datacenter.arrays:
+        for node in array.nodes:
+            one = Selector(names=(node,))
+            yield Failure(Part("array node", node), "dies", Kind.ARRAY_NODE_CRASH, one)
+        if not array.standby:
+            one = Selector(names=(array.name,))
+            yield Failure(Part("array", array.name), "dies", Kind.ARRAY_CRASH, one)
+    yield Failure(Part("VRM"), "dies", Kind.VRM_CRASH, Selector(role="vrm"))

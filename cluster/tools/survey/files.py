@@ -1,0 +1,90 @@
+"""Files of a survey: its result as JSON, and an experiment that repeats each weak spot."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from cluster.files.output_files import write_text
+from cluster.tools.chaos.file.writing import fault_entry, service_entry
+from cluster.tools.survey.survey import Finding
+from cluster.tools.survey.trials import SETTLE_S
+from fusion.availability.services.clients import EVERY_S
+from fusion.spec import SERVICE_PORT, Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class Origin:
+    """Datacenter of a survey, and where it came from.
+
+    ``named``: its file names the services; otherwise the survey derived them. ``datasets`` is the
+    folder with its traces, if they are not beside the file.
+    """
+
+    source: str
+    datacenter: Datacenter
+    named: bool = True
+    datasets: Path | None = None
+
+    @property
+    def tree(self) -> dict[str, Any]:
+        """Return the keys of an experiment that give it the same datacenter."""
+        is_file = Path(self.source).is_file()
+        place = {"datacenter": str(Path(self.source).absolute())} if is_file else {}
+        tree: dict[str, Any] = place or {"scenario": self.source}
+        if self.datasets is not None:
+            tree["datasets"] = str(self.datasets.absolute())
+        if not self.named:
+            tree["services"] = [service_entry(service) for service in self.datacenter.services]
+        return {**tree, "clients": self._clients(), "seed": self.datacenter.seed}
+
+    def _clients(self) -> list[dict[str, Any]]:
+        """Return clients of the VMs that answer on a port of their own; services add the others."""
+        served = {vm for service in self.datacenter.services for vm in service.vms}
+        vms: dict[int, dict[str, None]] = {}
+        for client in self.datacenter.clients:
+            if client.vm in served and client.port != SERVICE_PORT:
+                vms.setdefault(client.port, {})[client.vm] = None
+        wait = f"{1000 * EVERY_S:g}ms"
+        return [
+            {"vms": list(names), "every": wait, "time_limit": wait, "port": port}
+            for port, names in vms.items()
+        ]
+
+
+def write(
+    folder: Path, origin: Origin, document: Mapping[str, Any], findings: Sequence[Finding]
+) -> None:
+    """Write the result and the experiments to ``folder``. Raises ``Unwritten``."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for number, finding in enumerate(findings, 1):
+        text = experiment_file(number, origin, finding)
+        write_text(folder / f"finding-{number}.yaml", text)
+    text = json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False)
+    write_text(folder / "survey.json", text + "\n")
+
+
+def experiment_file(number: int, origin: Origin, finding: Finding) -> str:
+    """Return an experiment that repeats ``finding`` with `fusion chaos run`.
+
+    It fails as long as the service loses more than half of what it lost in the survey.
+    """
+    case, lost_s = finding.result.case, sum(step.lost_s for step in finding.harm.steps)
+    expectations = [f"service_lost_s of {finding.service} <= {max(lost_s / 2, 1.0):.0f}s"]
+    if finding.result.lost_entries:
+        expectations.append("lost_durable_entries == 0")
+    tree: dict[str, Any] = {
+        "experiment": f"weak-spot-{number}",
+        "question": f"{case}: what does {finding.service} lose? In the survey, {lost_s:.1f} s.",
+        **origin.tree,
+        "settle": f"{SETTLE_S:g}s",
+        "duration": f"{case.end_s:g}s",
+        "faults": [fault_entry(fault) for fault in case.faults()],
+        "expectations": expectations,
+    }
+    return yaml.safe_dump(tree, sort_keys=False, allow_unicode=True, width=100)

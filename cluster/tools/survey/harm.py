@@ -1,0 +1,174 @@
+"""Effect of failures on services."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+
+from cluster.tools.survey.failures import Failure
+from fusion.availability.services.outages import Outage, Step
+from fusion.chaos.experiment.evidence import ObservedFailover, Run
+from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.faults.kinds import FaultKind
+
+_WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
+
+#: Beginning of the first failure.
+FIRST_S = 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class Case:
+    """Failures, each after the instant at which it begins.
+
+    All last until ``restart_s`` after the last one began: longer than any restart takes, which
+    shows whether a service returns before the repair. If that was clear earlier, they lasted for
+    ``lasted_s``.
+    """
+
+    failures: tuple[tuple[float, Failure], ...]
+    restart_s: float = field(compare=False)
+    lasted_s: float = field(default=0.0, compare=False)
+
+    @staticmethod
+    def of(failure: Failure, restart_s: float) -> Case:
+        return Case(((FIRST_S, failure),), restart_s)
+
+    def __str__(self) -> str:
+        first_s = self.failures[0][0]
+        return ", and ".join(
+            f"{failure} {at_s - first_s:.3g} s later" if at_s > first_s else str(failure)
+            for at_s, failure in self.failures
+        )
+
+    @property
+    def last_s(self) -> float:
+        """Beginning of the last failure."""
+        return self.failures[-1][0]
+
+    @property
+    def lasts_s(self) -> float:
+        return self.lasted_s or self.restart_s
+
+    @property
+    def repair_s(self) -> float:
+        return self.last_s + self.lasts_s
+
+    @property
+    def end_s(self) -> float:
+        """End of the run: all that waited for the repair has restarted."""
+        return self.repair_s + self.restart_s
+
+    def faults(self) -> tuple[PlannedFault, ...]:
+        return tuple(each.planned(at_s, self.repair_s - at_s) for at_s, each in self.failures)
+
+
+@dataclass(frozen=True, slots=True)
+class Harm:
+    """Effect of a case on a service.
+
+    ``lost_s`` is lost until a repair ``lasted_s`` after the last failure, and ``after_s`` after it.
+    ``stuck`` is the share of users without an answer just before the repair: these wait for it,
+    however long it takes, because of the group ``waits_for``. If some ``stay_down``, the repair
+    does not help them.
+    """
+
+    lost_s: float
+    stuck: float = 0.0
+    after_s: float = 0.0
+    reason: str = ""
+    steps: tuple[Step, ...] = ()
+    lasted_s: float = 0.0
+    waits_for: str = ""
+    stay_down: bool = False
+
+    @staticmethod
+    def of(outage: Outage, case: Case) -> Harm:
+        repair_s = case.repair_s
+        stuck = outage.within(repair_s - 2.0, repair_s - 1.0)
+        after_s = outage.within(repair_s, case.end_s) if stuck else 0.0
+        # As if the failures had lasted for the whole time, so that harms can be compared.
+        lost_s = outage.within(0.0, repair_s) + stuck * (case.restart_s - case.lasts_s)
+        last = (each.reason for each in outage.steps if each.from_s <= repair_s - 1.5 < each.to_s)
+        waits_for = next(last, "")
+        # A repeated run ends then, even if some VMs never return by themselves.
+        steps = tuple(
+            replace(each, to_s=min(each.to_s, case.end_s))
+            for each in outage.steps
+            if each.from_s < case.end_s
+        )
+        return Harm(
+            lost_s,
+            stuck,
+            after_s,
+            outage.reason,
+            steps,
+            case.restart_s,
+            waits_for,
+            stay_down=bool(stuck and outage.within(case.end_s - 2.0, case.end_s - 1.0)),
+        )
+
+    def until_repair(self, lasts_s: float) -> float:
+        """Return the time that is lost before the repair if the failure lasts ``lasts_s``."""
+        return max(self.lost_s + self.stuck * (lasts_s - self.lasted_s), 0.0)
+
+    def with_repair(self, repair_s: float) -> float:
+        """Return the time that is lost in all if the repair takes ``repair_s``."""
+        return self.until_repair(repair_s) + self.after_s
+
+
+@dataclass(frozen=True, slots=True)
+class Result:
+    """Result of a case.
+
+    ``silent`` are the VMs that answered nobody just before the repair. ``waits`` has the last
+    reason for which no host could take a VM. ``lost_entries`` were acknowledged as durable, and are
+    missing at the end. ``problem`` names a violated invariant, or the reason for a missing result.
+    """
+
+    case: Case
+    harms: Mapping[str, Harm] = field(default_factory=dict)
+    recoveries: tuple[ObservedFailover, ...] = ()
+    silent: frozenset[str] = frozenset()
+    waits: Mapping[str, str] = field(default_factory=dict)
+    lost_entries: float = 0.0
+    problem: str = ""
+
+    @staticmethod
+    def of(case: Case, run: Run) -> Result:
+        """Return what ``run`` shows of the services."""
+        lasting = [fault for fault in run.faults if FaultKind(fault.kind).spec.has_duration]
+        repaired_s = max((fault.ended_s for fault in lasting), default=0.0)
+        if case.last_s < repaired_s < min(case.repair_s, run.looks[-1].at_s):
+            case = replace(case, lasted_s=repaired_s - case.last_s)
+        found = {each.name: Outage(each.outages, each.degraded) for each in run.services}
+        return Result(
+            case,
+            {name: Harm.of(outage, case) for name, outage in found.items()},
+            run.recoveries,
+            _silent(run, case.repair_s - 1.5),
+            dict(_waits(run)),
+            run.outcomes.get("lost_durable_entries", 0.0),
+            run.aborted or "; ".join(run.violations[:1]),
+        )
+
+
+def _silent(run: Run, at_s: float) -> frozenset[str]:
+    asked = [(client.vm, client.gaps) for client in run.clients]
+    asked += [(pair.receiver, pair.gaps) for pair in run.traffic]
+    return frozenset(vm for vm, gaps in asked if any(a <= at_s <= b for a, b in gaps))
+
+
+def _waits(run: Run) -> Iterator[tuple[str, str]]:
+    """Yield VMs with the reason for which no host could take them, the last one last."""
+    for event in run.events:
+        if event.kind == "vm.failover.waits" and (found := _WAITS.match(event.message)):
+            yield found["vm"], found["why"]
+
+
+def ended_s(recovery: ObservedFailover) -> float:
+    """Return when the VM ran again; infinite if it did not."""
+    if recovery.outcome != "running":
+        return float("inf")
+    return recovery.began_s + sum(lasted_s for _, lasted_s in recovery.phases)

@@ -1,0 +1,131 @@
+"""Hosts with their VMs, which high availability and balancing move, as far as decisions go."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+import numpy as np
+from numpy.typing import NDArray
+
+from fusion.hosts.states import HostState
+from fusion.policy.availability.restarts import rank
+from fusion.policy.balancing.balance import TOLERANCES
+from fusion.policy.balancing.settings import Automation
+from fusion.policy.launch import place_launch
+from fusion.policy.placement import HOST_STATES, POLICIES, place_all, possible
+from fusion.spec import Datacenter, Placement
+
+Ints = NDArray[np.int64]
+
+_DEAD = HOST_STATES.index(HostState.POWERED_OFF)
+
+
+class Hosts:
+    """Hosts with the VMs on them, which are restarted elsewhere."""
+
+    def __init__(self, datacenter: Datacenter, placement: Mapping[str, str]) -> None:
+        launch = place_launch(datacenter, {})
+        self._requests = launch.requests
+        # Restarts use spare hosts, too.
+        self._now = replace(launch.empty, kept_back=np.zeros_like(launch.empty.kept_back))
+        self._policies = {each.name: POLICIES[each.placement] for each in datacenter.clusters}
+        self._balanced = [
+            (np.flatnonzero(self._now.cluster == self._now.clusters.index(each.name)), tolerance)
+            for each in datacenter.clusters
+            if each.balancing.automation is Automation.AUTOMATIC
+            and each.placement is Placement.BALANCE
+            and (tolerance := TOLERANCES.get(each.balancing.levels[0]))
+            and each.name in self._now.clusters
+        ]
+        ha = {each.name for each in datacenter.clusters if each.ha}
+        #: VMs that are not restarted elsewhere.
+        self._bound = {
+            vm.spec.name for vm in datacenter.vms if not vm.spec.ha or vm.spec.cluster not in ha
+        }
+        self._rank = {vm.spec.name: rank(vm.spec.restart_priority) for vm in datacenter.vms}
+        self._row = {name: row for row, name in enumerate(self._now.names)}
+        self._row_of: dict[str, int] = {}
+        self.move_to(placement)
+
+    def placement(self) -> dict[str, str]:
+        return {vm: self._now.names[row] for vm, row in self._row_of.items()}
+
+    def move_to(self, placement: Mapping[str, str]) -> None:
+        for vm in list(self._row_of):
+            self._take(vm)
+        for vm, host in placement.items():
+            if vm in self._requests:
+                self._put(vm, self._row[host])
+
+    def hit(self, dead: frozenset[str]) -> tuple[list[str], list[str]]:
+        """Return the VMs on hosts that die, and those among them that no other host can take."""
+        before = {vm: row for vm, row in self._row_of.items() if self._now.names[row] in dead}
+        homeless = self._restart(dead)
+        for vm, row in before.items():
+            if vm in self._row_of:
+                self._take(vm)
+            self._put(vm, row)
+        return list(before), [*homeless]
+
+    def fail(self, dead: Sequence[str]) -> None:
+        """Restart the VMs of ``dead`` elsewhere, or there after the repair; then balance loads."""
+        for vm, row in self._restart(frozenset(dead)).items():
+            if vm in self._bound or not self._place(vm):
+                self._put(vm, row)
+        for rows, tolerance in self._balanced:
+            self._balance(rows, tolerance)
+
+    def _balance(self, rows: Ints, tolerance: float) -> None:
+        """Move VMs from the fullest of the hosts ``rows`` to the emptiest, as DRS does roughly."""
+        for _ in range(len(self._row_of)):
+            loads = self._now.cpu_expected_mhz[rows] / self._now.cpu_mhz[rows]
+            full, empty = rows[loads.argmax()], rows[loads.argmin()]
+            if np.abs(loads - loads.mean()).max() <= tolerance:
+                return
+            gap_mhz = np.subtract(*self._now.cpu_expected_mhz[[full, empty]])
+            movable = [
+                vm
+                for vm, row in self._row_of.items()
+                if row == full
+                and 0.0 < self._requests[vm].expected_mhz < gap_mhz
+                and possible(self._requests[vm], self._now)[empty]
+            ]
+            if not movable:
+                return
+            vm = min(movable, key=lambda vm: abs(self._requests[vm].expected_mhz - gap_mhz / 2))
+            self._take(vm)
+            self._put(vm, int(empty))
+
+    def _restart(self, dead: frozenset[str]) -> dict[str, int]:
+        """Restart the VMs of ``dead`` elsewhere. Return those that wait for the repair, and the row
+        of their host.
+        """
+        rows = [self._row[name] for name in dead]
+        hit = {vm: row for vm, row in self._row_of.items() if row in rows}
+        for vm in hit:
+            self._take(vm)
+        states = self._now.state[rows]
+        self._now.state[rows] = _DEAD
+        homeless = {
+            vm: hit[vm]
+            for vm in sorted(hit, key=self._rank.__getitem__)
+            if vm in self._bound or not self._place(vm)
+        }
+        self._now.state[rows] = states
+        return homeless
+
+    def _place(self, vm: str) -> bool:
+        request = self._requests[vm]
+        [decision] = place_all([request], self._now, self._policies[request.cluster])
+        if decision.host is None:
+            return False
+        self._put(vm, self._row[decision.host])
+        return True
+
+    def _put(self, vm: str, row: int) -> None:
+        self._row_of[vm] = row
+        self._now.commit(row, self._requests[vm])
+
+    def _take(self, vm: str) -> None:
+        self._now.commit(self._row_of.pop(vm), self._requests[vm], -1)

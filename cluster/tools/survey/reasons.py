@@ -1,0 +1,326 @@
+"""Reasons why services are down, from what their VMs stood on and what became of them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from cluster.tools.survey.failures import Failure, Part
+from cluster.tools.survey.harm import Result, ended_s
+from cluster.tools.survey.outlook import Outlook
+from fusion.availability.services.spec import ServiceGroup, ServiceSpec
+from fusion.base.names import format_names
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter, IsolationResponse, RestartPriority, StorageFault, VmSpec
+
+#: Time that a VM waits for others to restart before that is worth a word.
+QUEUED_S = 10.0
+
+#: Number of VMs that a sentence names.
+_NAMED = 3
+
+_ORDER = (RestartPriority.HIGH, RestartPriority.MEDIUM, RestartPriority.LOW)
+
+
+class Sort(StrEnum):
+    """Sorts of weaknesses, by what would help."""
+
+    TOGETHER = "together"  # VMs that replace each other are on one host, or in one rack
+    ONE_ARRAY = "one array"  # or they are on one array
+    NO_HOST = "no host"  # no other host suits the VM, however empty it is
+    NO_ROOM = "no room"
+    PRIORITY = "priority"  # others take the room first
+    HA = "ha"  # it is off
+    QUEUE = "queue"  # others restart first
+    STORAGE_FAULT = "storage fault"
+    UNREACHABLE = "unreachable"  # it runs again, where users do not reach it
+    ISOLATION = "isolation"
+    ARRAY = "array"
+    ONE_SWITCH = "one switch"  # VMs that replace each other are behind it, and others are not
+    UPLINK = "uplink"
+    SWITCH = "switch"
+    DATASTORE = "datastore"
+    GUEST = "guest"  # nobody restarts it
+    SLOW = "slow"  # it takes long to boot
+    ALONE = "alone"  # there is no second VM that an operator's mistake would spare
+    NO_VRM = "no VRM"
+    OTHER = "other"
+
+
+@dataclass(frozen=True, slots=True)
+class Reason:
+    """Reason why a service is down. Reasons of one ``sort`` ``about`` the same have one remedy."""
+
+    sort: Sort
+    about: str
+    text: str
+
+
+class Reasons:
+    """Finds the reasons for which services are down in the results of a survey."""
+
+    def __init__(
+        self, datacenter: Datacenter, outlook: Outlook, placement: Mapping[str, str]
+    ) -> None:
+        self._datacenter = datacenter
+        self._outlook = outlook
+        self._placement = placement
+        self._specs = {planned.spec.name: planned.spec for planned in datacenter.vms}
+        self._clusters = {cluster.name: cluster for cluster in datacenter.clusters}
+        self._services = {service.name: service for service in datacenter.services}
+        self._served = {vm for service in datacenter.services for vm in service.vms}
+
+    def of(self, result: Result, service: str) -> Reason:
+        """Return why ``service`` is down in ``result``."""
+        harm = result.harms[service]
+        if result.problem:
+            return Reason(Sort.OTHER, result.problem, result.problem)
+        group = _group(self._services[service], harm.waits_for or harm.reason)
+        if group is None:
+            return Reason(Sort.OTHER, service, "acknowledged data is missing afterwards")
+        if group.service:
+            needed = self.of(result, group.service)
+            return Reason(needed.sort, needed.about, f"needs {group.service}: {needed.text}")
+        if harm.stuck:
+            return self._stuck(result, group)
+        return self._slow(result, group)
+
+    # Services that wait for the repair
+
+    def _stuck(self, result: Result, group: ServiceGroup) -> Reason:
+        """Return the reason of the silent VM whose sort is the most specific one."""
+        found = [self._why_silent(result, vm) for vm in group.vms if vm in result.silent]
+        if not found:
+            return Reason(Sort.OTHER, str(group), f"{result.case}, and nothing replaces it")
+        reason = min(found, key=lambda each: list(Sort).index(each.sort))
+        if reason.about in group.vms:  # what helps one VM of a group helps all
+            reason = replace(reason, about=str(group))
+        under = self._part_under(result, group)
+        if len(group.vms) == 1 or under is None:
+            return reason
+        gathered = self._gathered(result, group, under)
+        if reason.sort in (Sort.ARRAY, Sort.DATASTORE):
+            return Reason(Sort.ONE_ARRAY, str(group), gathered)
+        if reason.sort is Sort.SWITCH:
+            others = self._served - result.silent
+            return Reason(Sort.ONE_SWITCH, str(group), gathered) if others else reason
+        text = f"{gathered}; {reason.text}"
+        if reason.sort in (Sort.NO_ROOM, Sort.PRIORITY):
+            return Reason(Sort.TOGETHER, str(group), text)
+        return Reason(reason.sort, reason.about, text)
+
+    def _why_silent(self, result: Result, vm: str) -> Reason:
+        """Return why ``vm`` does not answer before the repair."""
+        failures = [failure for _, failure in result.case.failures]
+        recovery = next((each for each in reversed(result.recoveries) if each.vm == vm), None)
+        host = self._placement.get(vm, "")
+        cluster = self._clusters[self._specs[vm].cluster]
+        ran = recovery is not None and ended_s(recovery) < result.case.repair_s
+        if recovery is not None and ran and recovery.to_host not in self._dead(result):
+            text = f"{vm} runs again on {recovery.to_host}, where its users do not reach it"
+            return Reason(Sort.UNREACHABLE, vm, text)
+        if vm in result.waits:
+            return self._without_host(result, vm)
+        stopped = self._outlook.pairs_stopped(failures).intersection(self._specs[vm].arrays)
+        if stopped:
+            text = f"{vm} waits for array {min(stopped)}, which has lost both nodes"
+            return Reason(Sort.ARRAY, min(stopped), text)
+        for failure in failures:
+            if (reason := self._hit(failure, vm, host)) is not None:
+                return reason
+        lost = host in {each.part.name for each in failures} | self._dead(result)
+        if lost and not (cluster.ha and self._specs[vm].ha):
+            about = vm if cluster.ha else f"cluster {cluster.name}"
+            text = f"{vm} is not restarted elsewhere: high availability is off for {about}"
+            return Reason(Sort.HA, about, text)
+        for failure in failures:
+            harmless = failure.kind is FaultKind.ARRAY_NODE_CRASH  # the other node goes on
+            if failure.deadly and not harmless and not self._outlook.hosts_of(failure):
+                text = f"{vm} is not restarted without {failure.part}"
+                return Reason(Sort.NO_VRM, failure.part.role, text)
+        if recovery is not None:
+            text = f"{vm} still waits for its turn after {result.case.lasts_s:.0f} s"
+            return Reason(Sort.QUEUE, vm, text)
+        return Reason(Sort.OTHER, vm, f"{vm} does not answer, and nothing replaces it")
+
+    def _hit(self, failure: Failure, vm: str, host: str) -> Reason | None:
+        """Return the reason if ``failure`` silences ``vm`` where it is."""
+        part, spec, cluster = failure.part, self._specs[vm], self._clusters[self._specs[vm].cluster]
+        hit = self._outlook.carries(failure, vm, self._placement)
+        match failure.kind:
+            case FaultKind.ARRAY_CRASH if hit:
+                return Reason(
+                    Sort.ARRAY, part.name, f"{vm} waits for {part}, which has its volumes"
+                )
+            case FaultKind.FULL_DATASTORE if hit:
+                text = f"{vm} cannot write to {part}, and pauses"
+                return Reason(*self._store(part.name), text)
+            case FaultKind.GUEST_HANG if part.name == vm:
+                text = f"nobody restarts its guest: on_guest_fault is {spec.on_guest_fault}"
+                return Reason(Sort.GUEST, vm, text)
+            case FaultKind.CLOSED_PORT | FaultKind.WRONG_VLAN | FaultKind.BLOCKED_CLIENTS:
+                if part.name == vm:
+                    return Reason(Sort.ALONE, "", _no_second(vm))
+            case FaultKind.PARTITION if part.name == host and failure.words == "loses storage":
+                if cluster.storage_fault is StorageFault.WAIT:
+                    text = f"{vm} is not restarted elsewhere: storage_fault is wait"
+                    return Reason(Sort.STORAGE_FAULT, cluster.name, text)
+            case FaultKind.PARTITION if part.name == host:
+                stops = cluster.isolation_response is IsolationResponse.STOP
+                how = (
+                    "stopped, and not restarted elsewhere"
+                    if stops
+                    else "runs where nobody reaches it"
+                )
+                text = (
+                    f"{vm} {'is ' * stops}{how}: isolation_response is {cluster.isolation_response}"
+                )
+                return Reason(Sort.ISOLATION, cluster.name, text)
+            case FaultKind.UPLINK_DOWN if part.name.rpartition(".")[0] == host:
+                text = f"{host}, which runs {vm}, has no other uplink"
+                return Reason(Sort.UPLINK, "", text)
+            case FaultKind.SWITCH_DOWN:
+                text = f"{host} still runs {vm}, but users reach it through {part} only"
+                return Reason(Sort.SWITCH, part.name, text)
+        return None
+
+    def _without_host(self, result: Result, vm: str) -> Reason:
+        """Return why no host could take ``vm``."""
+        spec, why = self._specs[vm], _shortened(result.waits[vm])
+        dead = self._dead(result)
+        left = [h for h in self._datacenter.hosts if h.cluster == spec.cluster]
+        left = [host for host in left if host.name not in dead]
+        if not left:
+            return Reason(Sort.NO_ROOM, spec.cluster, f"no host of cluster {spec.cluster} is left")
+        if " lack" not in why:
+            return Reason(Sort.NO_HOST, vm, f"no other host may run {vm}: {why}")
+        if " memory" not in why:
+            return Reason(Sort.NO_HOST, vm, f"no other host can take {vm}: {why}")
+        if all(host.vm_memory_bytes < spec.memory_bytes for host in left):
+            return Reason(Sort.NO_HOST, vm, f"no other host is large enough for {vm}: {why}")
+        if before := self._in_its_place(result, spec, {host.name for host in left}):
+            priorities = {self._specs[each].restart_priority for each in before}
+            same = priorities == {spec.restart_priority}
+            text = (
+                f"no host has room for {vm} any more, since {format_names(before, _NAMED)} "
+                f"{'was' if len(before) == 1 else 'were'} restarted first: "
+                f"{'its' if len(before) == 1 else 'their'} restart_priority is "
+                f"{'the same' if same else 'higher'}"
+            )
+            return Reason(Sort.PRIORITY, vm, text)
+        return Reason(Sort.NO_ROOM, vm, f"no other host has room for {vm}: {why}")
+
+    def _in_its_place(self, result: Result, spec: VmSpec, left: Collection[str]) -> list[str]:
+        """Return the VMs that were restarted where ``spec`` would have had room before, if a higher
+        priority would help it: they come first, or serve nobody.
+        """
+        free = {
+            host.name: host.vm_memory_bytes for host in self._datacenter.hosts if host.name in left
+        }
+        for vm, host in self._placement.items():
+            if host in free:
+                free[host] -= self._specs[vm].memory_bytes
+        rank, best = _ORDER.index(spec.restart_priority), list[str]()
+        for host, memory_bytes in free.items():
+            before = [
+                each.vm
+                for each in result.recoveries
+                if each.to_host == host
+                and ended_s(each) < result.case.repair_s
+                and _ORDER.index(self._specs[each.vm].restart_priority)
+                < rank + (each.vm not in self._served)
+            ]
+            if before and memory_bytes >= spec.memory_bytes:
+                best = min(best or before, before, key=len)
+        return best
+
+    def _store(self, name: str) -> tuple[Sort, str]:
+        """Return what a full datastore is about: its array, if that has no other one."""
+        for array in self._datacenter.arrays:
+            if [datastore.name for datastore in array.datastores] == [name]:
+                return Sort.ARRAY, array.name
+        return Sort.DATASTORE, name
+
+    # Services that return by themselves
+
+    def _slow(self, result: Result, group: ServiceGroup) -> Reason:
+        """Return why a service was down until its VMs had restarted."""
+        under = self._part_under(result, group)
+        restarted = [each for each in result.recoveries if each.vm in group.vms]
+        if not restarted:
+            [*_, (_, last)] = result.case.failures
+            boots_s = max(self._specs[vm].boot_s for vm in group.vms)
+            if len(group.vms) == 1:
+                text = f"{_no_second(group.vms[0])} while it boots ({boots_s:g} s)"
+                return Reason(Sort.ALONE, "", text)
+            return Reason(Sort.SLOW, str(group), f"{last}, and others take over")
+        slowest = max(restarted, key=ended_s)
+        if group.led and len(group.vms) > 1 and under is None:
+            text = f"another VM of {group.text} leads after {group.takeover_s:g} s"
+            return Reason(Sort.SLOW, str(group), text)
+        phases = dict(slowest.phases)
+        queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
+        if queued_s >= QUEUED_S and slowest.vm in result.waits:
+            text = f"{slowest.vm} waits {queued_s:.0f} s until a host has room for it"
+            return Reason(Sort.NO_ROOM, slowest.vm, text)
+        if queued_s >= QUEUED_S:
+            text = (
+                f"{slowest.vm} waits {queued_s:.0f} s for its turn while other VMs restart "
+                f"(its restart_priority is {self._specs[slowest.vm].restart_priority})"
+            )
+            return Reason(Sort.QUEUE, slowest.vm, text)
+        if self._specs[slowest.vm].fault_tolerance is not None:
+            text = f"{slowest.vm} was lost together with its standby, and is restarted"
+            return Reason(Sort.TOGETHER, slowest.vm, text)
+        if len(group.vms) > 1 and under is not None:
+            text = f"{self._gathered(result, group, under)}, and have to restart elsewhere"
+            return Reason(Sort.TOGETHER, str(group), text)
+        boots_s = phases.get("boot", 0.0)
+        text = f"{slowest.vm} is restarted elsewhere, and boots for {boots_s:.0f} s"
+        return Reason(Sort.SLOW, slowest.vm, text)
+
+    # Places
+
+    def _dead(self, result: Result) -> set[str]:
+        return {host for _, each in result.case.failures for host in self._outlook.hosts_of(each)}
+
+    def _part_under(self, result: Result, group: ServiceGroup) -> Part | None:
+        """Return the failed part that carries so many VMs that the others are too few."""
+        for _, failure in result.case.failures:
+            carried = self._carried(result, failure, group)
+            if len(carried) > 1 and len(group.vms) - len(carried) < max(group.least, 1):
+                return failure.part
+        return None
+
+    def _carried(self, result: Result, failure: Failure, group: ServiceGroup) -> list[str]:
+        """Return the VMs of ``group`` on the part that fails; those behind a switch are silent."""
+        if failure.kind is FaultKind.SWITCH_DOWN:
+            return [vm for vm in group.vms if vm in result.silent]
+        return [vm for vm in group.vms if self._outlook.carries(failure, vm, self._placement)]
+
+    def _gathered(self, result: Result, group: ServiceGroup, part: Part) -> str:
+        """Return a clause with the VMs of ``group`` that stand on ``part``."""
+        failure = next(each for _, each in result.case.failures if each.part == part)
+        carried = len(self._carried(result, failure, group))
+        ours = "all" if carried == len(group.vms) else f"{carried} of the {len(group.vms)}"
+        where = {"rack": "in", "switch": "behind"}.get(part.role, "on")
+        return f"{ours} VMs of {group.text} are {where} {part}"
+
+
+def _group(service: ServiceSpec, text: str) -> ServiceGroup | None:
+    return next((group for group in service.groups if str(group) == text), None)
+
+
+def _no_second(vm: str) -> str:
+    return f"there is no second VM that could answer in place of {vm}"
+
+
+def _shortened(why: str) -> str:
+    """Return the reason of the VRM without hosts that are down anyway."""
+    clauses = re.split(r", (?=\d+ )", why.partition(" fits: ")[2] or why)
+    kept: Sequence[str] = [
+        each for each in clauses if not re.fullmatch(r"\d+ (is|are) [a-z -]+", each)
+    ]
+    return ", ".join(kept or clauses)

@@ -1,0 +1,71 @@
+"""Effect of a change: downtime of each service before and after it, and its weak spots."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.tables import Cells, grid
+from cluster.tools.survey.comparison import Comparison, ServiceChange
+from cluster.tools.survey.comparison_text import NOT_SURVEYED, saved, titled
+from cluster.tools.survey.result import ServiceYear, WeakSpot
+from cluster.tools.survey.words import span
+from fusion.base.names import format_names
+from fusion.chaos.experiment.formatting import NOTHING, format_count
+
+_MOST_NAMES = 12
+
+
+def changes(comparison: Comparison, name: str, page: str) -> list[Markup]:
+    """Return a table of services, and lists of weak spots.
+
+    ``name`` is that of the first design, and ``page`` the address of the page of the changed one.
+    """
+    if not comparison.changed.runs:
+        return [element("p", f"{comparison.name} {NOT_SURVEYED}.")]
+    headings = ("Service", f"#{name}", f"#{comparison.name}", "#Difference (90 %)", "Objective")
+    rows = [_row(change) for change in comparison.services]
+    return [
+        element("p", "Expected downtime in a year; both designs have the same unknown rates."),
+        grid("Effect on services", headings, rows),
+        element(
+            "p",
+            "Weak spots that remain or are new have their numbers on the ",
+            element("a", f"page of {comparison.name}", href=page),
+            ".",
+        ),
+        *(_list(title, spots) for title, spots in titled(comparison)),
+    ]
+
+
+def _row(change: ServiceChange) -> Cells:
+    """Return the downtime of a service in both designs, and the difference with its interval."""
+    more = change.difference
+    verdicts = [str(each.verdict) for each in (change.before, change.after) if each]
+    return (
+        change.name,
+        _downtime(change.before),
+        _downtime(change.after),
+        saved(more) if more else NOTHING,
+        " → ".join(dict.fromkeys(verdicts)),
+    )
+
+
+def _downtime(service: ServiceYear | None) -> str:
+    return span(service.expected_s) if service else "does not exist"
+
+
+def _list(title: str, spots: Sequence[WeakSpot]) -> Markup:
+    items = [
+        element(
+            "li",
+            element("strong", f"{spot.finding}. {spot.failure}"),
+            format_names([effect.name for effect in spot.services], _MOST_NAMES),
+            element("small", spot.services[0].why),
+        )
+        for spot in spots
+    ]
+    count = element("small", format_count(len(spots), "weak spot"))
+    return element(
+        "details", element("summary", title, count), element("ul", items, class_="changes"), open=""
+    )

@@ -1,0 +1,84 @@
+"""Table of all single failures against all services."""
+
+from __future__ import annotations
+
+from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
+from cluster.tools.survey.words import span
+from fusion.chaos.experiment.formatting import format_count
+
+#: From this number on, the names of services are written upright.
+_UPRIGHT = 7
+
+#: A service that is away for less than this is hardly missed.
+_SHORT_S = 5.0
+
+
+def failures(result: SurveyResult) -> list[Child]:
+    """Return the table, the most harmful failure first. Failures without any effect are listed."""
+    harmful = [single for single in result.singles if single.effects or single.problem]
+    harmless = [single for single in result.singles if not (single.effects or single.problem)]
+    names = [service.name for service in result.services]
+    head = [
+        element("th", element("span", name, title=name), scope="col", class_="service")
+        for name in names
+    ]
+    table = element(
+        "table",
+        element("thead", element("tr", element("th", "Failure", scope="col"), head)),
+        element("tbody", [_row(single, names) for single in harmful]),
+        class_="upright" if len(names) >= _UPRIGHT else None,
+    )
+    return [
+        element(
+            "p",
+            "Time without answers; “repair”: the service does not return by itself. A number "
+            "such as +2 counts equal parts, whose failures have the same effect.",
+            class_="note",
+        ),
+        element(
+            "div",
+            table,
+            class_="scroll matrix",
+            tabindex="0",
+            role="region",
+            aria_label="Every single failure",
+        )
+        if harmful
+        else None,
+        _harmless(harmless),
+    ]
+
+
+def _row(single: SingleFailure, names: list[str]) -> Markup:
+    equal = f"+{single.equal - 1:,}" if single.equal > 1 else None
+    effects = {effect.name: effect for effect in single.effects}
+    cells = [_cell(effects.get(name)) for name in names]
+    heading = element(
+        "th",
+        single.failure,
+        element("small", equal) if equal else None,
+        element("small", single.problem) if single.problem else None,
+        scope="row",
+    )
+    return element("tr", heading, cells)
+
+
+def _cell(effect: Loss | None) -> Markup:
+    if effect is None:
+        return element("td")
+    if effect.until_repair:
+        return element("td", "repair", class_="long")
+    return element("td", span(effect.lost_s), class_="some" if effect.lost_s >= _SHORT_S else None)
+
+
+def _harmless(singles: list[SingleFailure]) -> Markup | None:
+    if not singles:
+        return None
+    items = [
+        element("li", f"{each.failure} ×{each.equal}" if each.equal > 1 else each.failure)
+        for each in singles
+    ]
+    count = format_count(sum(each.equal for each in singles), "other failure")
+    heading = element("summary", f"{count} without an effect on services")
+    return element("details", heading, element("ul", items, class_="chips"))

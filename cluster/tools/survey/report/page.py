@@ -1,0 +1,82 @@
+"""Page of a survey: services, weak spots, and every single failure. It loads nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from importlib.resources import files
+
+from cluster.files.reports.charts.elements import Markup, element
+from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.survey.comparison import Comparison
+from cluster.tools.survey.report.comparison import changes
+from cluster.tools.survey.report.failures import failures
+from cluster.tools.survey.report.services import causes, services
+from cluster.tools.survey.report.weak_spots import weak_spots
+from cluster.tools.survey.result import SurveyResult
+from cluster.tools.survey.words import extent, headline, often, span
+from fusion.chaos.experiment.formatting import NOTHING, format_count
+
+#: Page of a survey, folder for the second one of a comparison, and the address of its page.
+PAGE, CHANGED = "survey.html", "changed"
+CHANGED_PAGE = f"{CHANGED}/{PAGE}"
+
+
+def page(
+    result: SurveyResult,
+    name: str,
+    command: str,
+    versions: Mapping[str, str],
+    comparison: Comparison | None = None,
+) -> Markup:
+    """Return the page of ``result``; equal input results in equal bytes.
+
+    ``name`` is that of the datacenter file, and ``command`` repeats the survey.
+    """
+    title = headline(result.services)
+    return document(
+        title,
+        element(
+            "header",
+            element("p", f"Survey of {name}", class_="kicker"),
+            element("h1", title),
+            element("p", " ".join(extent(result)), class_="note explained"),
+        ),
+        section(f"Effect of {comparison.name}", changes(comparison, name, CHANGED_PAGE))
+        if comparison
+        else None,
+        section("Downtime in a year", services(result.services)),
+        section(
+            "Weak spots",
+            weak_spots(result),
+            format_count(len(result.weak_spots), "weak spot"),
+        )
+        if result.weak_spots
+        else None,
+        section("Every single failure", failures(result)) if result.singles else None,
+        section("In detail", [causes(result.services), _sources(result)]),
+        section("To repeat it", provenance(command, versions)),
+        more_style=files(__package__).joinpath("survey.css").read_text(encoding="utf-8"),
+    )
+
+
+def _sources(result: SurveyResult) -> Markup | None:
+    """Return the rates behind the forecast."""
+    rows: list[Cells] = [
+        (
+            rate.failure,
+            often(rate.a_year) if rate.a_year else NOTHING,
+            span(rate.repair_s) if rate.a_year else NOTHING,
+            f"{rate.factor:g}" if rate.a_year else NOTHING,
+            rate.source or "no rate is known: not counted",
+        )
+        for rate in result.rates
+    ]
+    headings = (
+        "Failure",
+        "#Each part fails",
+        "#Repair (median)",
+        "#Within a factor",
+        "Source",
+    )
+    return folded_table("Rates of failures", "and their sources", headings, rows, least=40)

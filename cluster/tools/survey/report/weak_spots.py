@@ -1,0 +1,106 @@
+"""Weak spots: why services are down, and what happens from the failure to the repair."""
+
+from __future__ import annotations
+
+from cluster.files.reports.charts.axis import TimeAxis, union_of
+from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.charts.lanes import Bar, Row, key_entry, lane, rows_as_lanes
+from cluster.files.reports.charts.plots import background, scale
+from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
+from cluster.tools.survey.words import lasting, span
+from fusion.base.names import format_names
+from fusion.chaos.experiment.formatting import format_count
+
+#: Weak spots with a timeline, and services in each; the document has everything.
+_MOST_DRAWN, _MOST_SERVICES, _MOST_NAMES, _MOST_REASONS = 40, 8, 12, 5
+
+#: Share of users without an answer from which a service counts as down.
+_DOWN = 0.99
+
+
+def weak_spots(result: SurveyResult) -> list[Markup]:
+    """Return the weak spots with their timelines."""
+    drawn, others = result.weak_spots[:_MOST_DRAWN], result.weak_spots[_MOST_DRAWN:]
+    key = element(
+        "p",
+        key_entry("fault", "the failure, until its repair"),
+        key_entry("gap", "nobody has an answer"),
+        key_entry("doubtful", "some users have none"),
+        class_="legend",
+    )
+    note = element("p", "Run the commands in the folder of this page.", class_="note")
+    found = [key, note, element("ol", [_spot(each) for each in drawn], class_="spots")]
+    if others:
+        items = [element("li", f"{each.finding}. {each.failure}") for each in others]
+        heading = element("summary", f"and {format_count(len(others), 'less harmful weak spot')}")
+        found.append(element("details", heading, element("ul", items)))
+    return found
+
+
+def _spot(spot: WeakSpot) -> Markup:
+    more = f"{spot.more_like_it} more like it" if spot.more_like_it else None
+    lost = None
+    if spot.lost_entries:
+        entries = format_count(int(spot.lost_entries), "acknowledged entry")
+        lost = element("p", f"{entries} lost", class_="down")
+    return element(
+        "li",
+        element(
+            "div",
+            element("h3", f"{spot.finding}. {spot.failure}", element("small", more)),
+            lost,
+            _effects(spot),
+            element("p", element("code", f"fusion chaos run finding-{spot.finding}.yaml")),
+        ),
+        _timeline(spot),
+    )
+
+
+def _effects(spot: WeakSpot) -> list[Child]:
+    """Return which services are down for how long, and the reasons."""
+    alike: dict[str, list[Effect]] = {}
+    for effect in spot.services:
+        alike.setdefault(lasting(effect), []).append(effect)
+    found: list[Child] = []
+    for how, effects in alike.items():
+        names = format_names([each.name for each in effects], _MOST_NAMES)
+        found.append(element("p", f"{names} down {how}", class_="down"))
+        reasons = list(dict.fromkeys(each.why for each in effects))
+        found += [element("p", reason, class_="note") for reason in reasons[:_MOST_REASONS]]
+        if (more := len(reasons) - _MOST_REASONS) > 0:
+            found.append(element("p", f"and {format_count(more, 'other reason')}", class_="note"))
+    return found
+
+
+def _timeline(spot: WeakSpot) -> Markup:
+    axis = TimeAxis(spot.ends_s)
+    failed = [
+        Row(part.failure, [Bar(part.from_s, part.to_s, "fault", f"{part.failure}, then repaired")])
+        for part in spot.parts
+    ]
+    effects = [*spot.services, *spot.beside]
+    rows = [Row(each.name, _bars(each)) for each in effects[:_MOST_SERVICES]]
+    more = len(effects) - len(rows)
+    struck = [(part.from_s, part.to_s) for part in spot.parts]
+    return element(
+        "div",
+        background(axis, union_of(struck), None),
+        rows_as_lanes(axis, failed, "failure"),
+        rows_as_lanes(axis, rows, "service"),
+        lane(f"and {format_count(more, 'other service')}" if more else "", scale(axis), "scale"),
+        class_="timeline",
+        data_end=f"{axis.end_s:g}",
+    )
+
+
+def _bars(effect: Effect) -> list[Bar]:
+    return [
+        Bar(
+            period.from_s,
+            period.to_s,
+            "gap" if period.lost >= _DOWN else "doubtful",
+            f"{100 * period.lost:.0f} % of the users of {effect.name} without an answer for "
+            f"{span(period.to_s - period.from_s)}",
+        )
+        for period in effect.periods
+    ]

@@ -1,0 +1,45 @@
+"""Longest time that restarts take after a failure in a datacenter."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+
+from fusion.policy.availability.failover_times import failover_bound
+from fusion.spec import Datacenter
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S
+
+#: Allowance for calls that are late because parties are down.
+MARGIN_S = 5.0
+
+
+def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> float:
+    """Return a time within which all VMs run again that failures of two parts stop, wherever hosts
+    have room: that of the racks with most VMs, or of a guest that hangs.
+    """
+    boots_s = max((planned.spec.boot_s for planned in datacenter.vms), default=0.0)
+    longest_s = HANG_DETECTED_S + boots_s + datacenter.tick_s
+    specs = {planned.spec.name: planned.spec for planned in datacenter.vms}
+    for cluster in datacenter.clusters:
+        hosts = {host.name: host.rack for host in datacenter.hosts if host.cluster == cluster.name}
+        several = len(set(hosts.values())) > 1
+        parts = {host: rack if several else host for host, rack in hosts.items()}
+        sizes = Counter(parts.values())
+        vms = Counter(parts[host] for host in placement.values() if host in parts)
+        boots_s = max(
+            (specs[vm].boot_s for vm, host in placement.items() if host in parts), default=0
+        )
+        worst = vms.most_common(2)
+        for parts_lost in (worst[:1], worst):
+            lost = sum(size for _, size in parts_lost)
+            left = len(hosts) - sum(sizes[part] for part, _ in parts_lost)
+            if lost and left:
+                bound = failover_bound(
+                    datacenter,
+                    vms=lost,
+                    hosts=left,
+                    restarts_per_host=cluster.restarts_per_host,
+                    boot_s=boots_s,
+                )
+                longest_s = max(longest_s, bound.total_s)
+    return longest_s + MARGIN_S

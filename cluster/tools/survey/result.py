@@ -1,0 +1,334 @@
+"""Result of a survey as plain data: equal surveys have equal results, byte for byte."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass, replace
+from enum import StrEnum
+from typing import Any
+
+from cluster.tools.survey.causes import Cause, causes_of
+from cluster.tools.survey.failures import failures_of
+from cluster.tools.survey.harm import Case, Harm
+from cluster.tools.survey.moves import shifts_of
+from cluster.tools.survey.rates import YEAR_S
+from cluster.tools.survey.reasons import Reason, Reasons
+from cluster.tools.survey.sources import FailureRate, sources_of
+from cluster.tools.survey.survey import Finding, Survey
+from cluster.tools.survey.year import Year, year_of
+from fusion.availability.services.outages import Step
+from fusion.availability.services.spec import ServiceSpec
+from fusion.spec import Datacenter
+
+#: Periods without answers that follow each other this soon are joined.
+_JOINED_S = 0.5
+
+
+class Verdict(StrEnum):
+    """Judgement of an objective; ``UNKNOWN`` before every single failure was tried."""
+
+    MISSED = "missed"
+    UNCERTAIN = "uncertain"
+    UNKNOWN = "unknown"
+    MET = "met"
+
+
+@dataclass(frozen=True, slots=True)
+class YearlyCause:
+    """A failure that costs a service ``seconds`` in a year."""
+
+    failure: str
+    a_year: float
+    seconds: float
+    sources: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceYear:
+    """Expected downtime of a service in a year, its bounds, and its causes, the worst first.
+
+    One year in twenty loses more than ``bad_s``.
+    """
+
+    name: str
+    objective: float
+    expected_s: float
+    low_s: float
+    high_s: float
+    bad_s: float
+    verdict: Verdict
+    causes: tuple[YearlyCause, ...]
+
+    @property
+    def allowed_s(self) -> float:
+        """Downtime in a year that the objective allows."""
+        return (1.0 - self.objective) * YEAR_S
+
+
+@dataclass(frozen=True, slots=True)
+class Period:
+    """Time in which ``lost`` is the share of users without an answer."""
+
+    from_s: float
+    to_s: float
+    lost: float
+
+
+@dataclass(frozen=True, slots=True)
+class Loss:
+    """Time that a service loses before the repair. It may wait for that, or longer."""
+
+    name: str
+    lost_s: float
+    until_repair: bool
+    after_repair: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Effect(Loss):
+    """Course of an outage. Where it is a weak spot of the service, it has a reason ``why``.
+
+    Those of one ``sort`` that are ``about`` the same have one remedy.
+    """
+
+    why: str = ""
+    sort: str = ""
+    about: str = ""
+    periods: tuple[Period, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class FailedPart:
+    """A failure of a weak spot, from its beginning to its repair."""
+
+    failure: str
+    from_s: float
+    to_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class WeakSpot:
+    """One or two failures that break ``services``; ``beside`` are those that return by themselves.
+
+    The experiment that repeats it has the number ``finding``.
+    """
+
+    finding: int
+    failure: str
+    services: tuple[Effect, ...]
+    beside: tuple[Effect, ...]
+    parts: tuple[FailedPart, ...]
+    ends_s: float
+    more_like_it: int
+    lost_entries: float
+
+
+@dataclass(frozen=True, slots=True)
+class SingleFailure:
+    """Effects of a failure on the services that lose anything; ``equal`` parts have the same."""
+
+    failure: str
+    equal: int
+    effects: tuple[Loss, ...]
+    problem: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class SurveyResult:
+    """Everything that a survey found out."""
+
+    datacenter: str
+    failures: int
+    different: int
+    runs: int
+    pairs: int
+    pairs_tried: int
+    complete: bool
+    runs_with_lost_data: int
+    services: tuple[ServiceYear, ...]
+    weak_spots: tuple[WeakSpot, ...]
+    singles: tuple[SingleFailure, ...]
+    rates: tuple[FailureRate, ...]
+
+    def to_json(self) -> dict[str, Any]:
+        return asdict(self)
+
+
+@dataclass(frozen=True, slots=True)
+class Surveyed:
+    """A result, and what it was calculated from: ``spots`` has the findings of each weak spot."""
+
+    result: SurveyResult
+    causes: Sequence[Cause] = ()
+    spots: Sequence[Sequence[Finding]] = ()
+
+
+def surveyed(survey: Survey, findings: Iterable[Finding]) -> Surveyed:
+    """Return what ``survey`` found, with ``findings`` as its weak spots."""
+    causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
+    spots = _spots_of(findings)
+    return Surveyed(_result(survey, causes, spots), causes, spots)
+
+
+def _result(
+    survey: Survey, causes: Sequence[Cause], spots: Sequence[Sequence[Finding]]
+) -> SurveyResult:
+    datacenter = survey.run.datacenter
+    years = [
+        _service(service, year_of(service.name, causes), survey.complete, causes)
+        for service in survey.run.services
+    ]
+    return SurveyResult(
+        datacenter=datacenter.name,
+        failures=len(survey.failures),
+        different=len(survey.classes),
+        runs=len(survey.run.known),
+        pairs=survey.pairs,
+        pairs_tried=survey.pairs_tried,
+        complete=survey.complete,
+        runs_with_lost_data=sum(each.lost_entries > 0 for each in survey.run.known.values()),
+        services=tuple(sorted(years, key=_rank)),
+        weak_spots=tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1)),
+        singles=tuple(_singles(survey)),
+        rates=tuple(sources_of(datacenter, survey.failures)),
+    )
+
+
+def nothing_tried(datacenter: Datacenter) -> Surveyed:
+    """Return the result of a survey that ended before its first run."""
+    services = datacenter.services
+    result = SurveyResult(
+        datacenter=datacenter.name,
+        failures=sum(1 for _ in failures_of(datacenter, services)),
+        different=0,
+        runs=0,
+        pairs=0,
+        pairs_tried=0,
+        complete=False,
+        runs_with_lost_data=0,
+        services=tuple(_service(each, Year(0.0, 0.0, 0.0), False, ()) for each in services),
+        weak_spots=(),
+        singles=(),
+        rates=(),
+    )
+    return Surveyed(result)
+
+
+def _spots_of(findings: Iterable[Finding]) -> list[list[Finding]]:
+    """Return the findings of each weak spot, which break several services at once, in the order in
+    which they are shown.
+    """
+    found: dict[Case, list[Finding]] = {}
+    for finding in findings:
+        found.setdefault(finding.result.case, []).append(finding)
+    return list(found.values())
+
+
+def _rank(service: ServiceYear) -> tuple[int, float]:
+    """Return the place of a service: missed objectives come first, by how much they are missed."""
+    allowed_s = max(service.allowed_s, 1.0)
+    return list(Verdict).index(service.verdict), -service.expected_s / allowed_s
+
+
+def _service(
+    service: ServiceSpec, year: Year, complete: bool, causes: Sequence[Cause]
+) -> ServiceYear:
+    allowed_s = (1.0 - service.objective) * YEAR_S
+    verdict = Verdict.UNKNOWN
+    if complete:
+        verdict = Verdict.MET if year.high_s <= allowed_s else Verdict.UNCERTAIN
+        verdict = Verdict.MISSED if year.low_s > allowed_s else verdict
+    return ServiceYear(
+        name=service.name,
+        objective=service.objective,
+        expected_s=year.expected_s,
+        low_s=year.low_s,
+        high_s=year.high_s,
+        bad_s=year.bad_s,
+        verdict=verdict,
+        causes=tuple(_causes(service.name, causes)),
+    )
+
+
+def _causes(service: str, causes: Sequence[Cause]) -> list[YearlyCause]:
+    """Return the causes of downtime, several terms of one failure together, the worst first."""
+    terms: dict[str, list[Cause]] = {}
+    for cause in causes:
+        if cause.service == service:
+            terms.setdefault(cause.text, []).append(cause)
+    found = [
+        YearlyCause(
+            failure=text,
+            a_year=sum(each.a_year for each in several),
+            seconds=sum(each.seconds for each in several),
+            sources=tuple(dict.fromkeys(each.source for each in several)),
+        )
+        for text, several in terms.items()
+    ]
+    return sorted(found, key=lambda cause: -cause.seconds)
+
+
+def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
+    result, case = findings[0].result, findings[0].result.case
+    reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    why = {finding.service: reasons.of(result, finding.service) for finding in findings}
+    effects = _effects(result.harms, why)
+    return WeakSpot(
+        finding=number,
+        failure=str(case),
+        services=tuple(each for each in effects if each.name in why),
+        beside=tuple(each for each in effects if each.name not in why),
+        parts=tuple(FailedPart(str(each), at_s, case.repair_s) for at_s, each in case.failures),
+        ends_s=case.end_s,
+        more_like_it=max(finding.like_it for finding in findings),
+        lost_entries=result.lost_entries,
+    )
+
+
+def _singles(survey: Survey) -> list[SingleFailure]:
+    """Return the single failures that were tried, the most harmful first."""
+    found = []
+    for group in survey.classes:
+        result = survey.run.known.get(Case.of(group[0], survey.run.lasts_s))
+        if result is not None:
+            effects = tuple(
+                Loss(each.name, each.lost_s, each.until_repair, each.after_repair)
+                for each in _effects(result.harms, {})
+            )
+            found.append(SingleFailure(str(group[0]), len(group), effects, result.problem))
+    return sorted(found, key=_harm)
+
+
+def _harm(single: SingleFailure) -> tuple[float, float]:
+    waiting = sum(each.until_repair for each in single.effects)
+    return -waiting, -sum(each.lost_s for each in single.effects)
+
+
+def _effects(harms: Mapping[str, Harm], why: Mapping[str, Reason]) -> tuple[Effect, ...]:
+    """Return the effects on services that lose anything, the worst first."""
+    found = []
+    for name, harm in harms.items():
+        if harm.lost_s or harm.stuck or name in why:
+            periods = periods_of(harm.steps)
+            effect = Effect(name, harm.lost_s, bool(harm.stuck), harm.stay_down, periods=periods)
+            if name in why:
+                reason = why[name]
+                effect = replace(effect, why=reason.text, sort=reason.sort, about=reason.about)
+            found.append(effect)
+    return tuple(sorted(found, key=lambda each: (-each.until_repair, -each.lost_s)))
+
+
+def periods_of(steps: Sequence[Step]) -> tuple[Period, ...]:
+    """Return ``steps`` without flicker: those that follow each other at once and are alike are one
+    period.
+    """
+    found: list[Period] = []
+    for step in steps:
+        period = Period(step.from_s, step.to_s, 1.0 - step.share)
+        last = found[-1] if found else None
+        if last and period.from_s - last.to_s < _JOINED_S and abs(last.lost - period.lost) < 0.1:
+            lost_s = last.lost * (last.to_s - last.from_s) + step.lost_s
+            found.pop()
+            period = Period(last.from_s, step.to_s, lost_s / (step.to_s - last.from_s))
+        found.append(period)
+    return tuple(found)

@@ -1,0 +1,260 @@
+"""Survey: every single failure, then pairs of them, the most harmful first."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from cluster.tools.chaos.runner import never_interrupted
+from cluster.tools.survey.equality import Equality
+from cluster.tools.survey.failures import Failure, failures_of
+from cluster.tools.survey.harm import FIRST_S, Case, Harm, Result, ended_s
+from cluster.tools.survey.outlook import Outlook, Room
+from cluster.tools.survey.trials import Trials
+
+#: A pair interacts if a service loses this much more than through both failures alone.
+MORE_S = 5.0
+
+BEFORE_DETECTION, WHILE_BOOTING, BEFORE_REPAIR = (
+    "before its detection",
+    "while VMs boot",
+    "before its repair",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """A case that harms ``service``. It stands for ``equal`` cases, itself included.
+
+    The service loses ``more_s`` more than through the failures alone. ``run`` is the number of the
+    run that found it, and ``like_it`` counts other findings of the same kind.
+    """
+
+    result: Result
+    service: str
+    equal: int
+    more_s: float
+    run: int
+    like_it: int = 0
+
+    @property
+    def harm(self) -> Harm:
+        return self.result.harms[self.service]
+
+
+@dataclass(frozen=True, slots=True)
+class Measured:
+    """Cost of one failure, or of a pair in addition to its failures, for ``equal`` cases. That is a
+    share where equal services take turns.
+
+    Of a pair, ``Harm.stuck`` is the share of users that wait until one of both is repaired.
+    """
+
+    failures: tuple[Failure, ...]
+    equal: float
+    harms: dict[str, Harm]
+
+
+@dataclass(frozen=True, slots=True)
+class _Phase:
+    """An instant of the recovery from a first failure, and the datacenter then."""
+
+    name: str
+    after_s: float  # since the failure
+    placement: dict[str, str]
+    down: frozenset[str]
+
+
+@dataclass(frozen=True, slots=True)
+class _Pair:
+    """A pair to try: whether it looks harmful, and for how many equal ones it stands."""
+
+    case: Case
+    score: float
+    equal: int
+    phase: str
+
+
+class Survey:
+    """Tries failures, and collects what they cost and which of them are weak spots."""
+
+    def __init__(self, run: Trials) -> None:
+        self.run = run
+        self.failures = list(failures_of(run.datacenter, run.services))
+        self.outlook = Outlook(run.datacenter)
+        self.equality = Equality(self.outlook, run.placement)
+        self.classes = self.equality.classes(self.failures)
+        self._first_of = {each: group[0] for group in self.classes for each in group}
+        self.tried = self.pairs = self.pairs_tried = 0
+        self.findings: list[Finding] = []
+        self.measured: list[Measured] = []
+
+    @property
+    def complete(self) -> bool:
+        """Whether every single failure was tried."""
+        return all(self.alone(group[0]) in self.run.known for group in self.classes)
+
+    def alone(self, failure: Failure) -> Case:
+        """Return the case in which only ``failure`` occurs."""
+        return Case.of(failure, self.run.lasts_s)
+
+    def try_singles(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
+        """Try one failure of each class; deaths come first."""
+        equal = {self.alone(group[0]): group for group in self.classes}
+        for result in self.run.run(list(equal), interrupted):
+            self.tried += 1
+            count = len(equal[result.case])
+            self.measured += self._shared_out(equal[result.case], result.harms)
+            for service, harm in result.harms.items():
+                if harm.lost_s >= MORE_S or harm.stuck or result.lost_entries or result.problem:
+                    self.findings.append(Finding(result, service, count, harm.lost_s, self.tried))
+
+    def _shared_out(
+        self, group: Sequence[Failure], harms: Mapping[str, Harm]
+    ) -> Iterator[Measured]:
+        """Yield the cost of each failure in ``group``: equal ones may break different services."""
+        found: dict[tuple[str, ...], list[Failure]] = {}
+        for each in group:
+            swapped = self.equality.swapped(group[0], each)
+            found.setdefault(tuple(swapped[service] for service in harms), []).append(each)
+        for services, failures in found.items():
+            yield Measured(
+                (failures[0],), len(failures), dict(zip(services, harms.values(), strict=True))
+            )
+
+    def _harms_alone(self, failure: Failure) -> Mapping[str, Harm]:
+        """Return the effects of ``failure`` by itself, known from an equal one."""
+        first = self._first_of[failure]
+        known = self.run.known.get(self.alone(first))
+        swapped = self.equality.swapped(first, failure)
+        return {swapped[name]: harm for name, harm in known.harms.items()} if known else {}
+
+    def try_pairs(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
+        """Try pairs in three rounds: one of each kind and phase, then those that look harmful by
+        the placement, then all others.
+        """
+        pairs = {pair.case: pair for pair in self._pairs()}
+        self.pairs = len(pairs)
+        for result in self.run.run(_in_rounds(list(pairs.values())), interrupted):
+            self.tried += 1
+            self.pairs_tried += 1
+            pair = pairs[result.case]
+            self._examine(result, pair.equal, pair.phase)
+
+    def planned_pairs(self) -> list[Case]:
+        """Return the pairs that follow from the single failures so far, in their order."""
+        return _in_rounds(list(self._pairs()))
+
+    def _pairs(self) -> Iterator[_Pair]:
+        restarts_s = {
+            finding.result.case.failures[0][1].part: finding.more_s
+            for finding in self.findings
+            if not finding.harm.stuck
+        }
+        room = Room(self.outlook, self.run.placement)
+        homeless = {
+            each: room.homeless(self.outlook.hosts_of(each))
+            for each in self.failures
+            if each.deadly
+        }
+        for group in self.classes:
+            first, known = group[0], self.run.known.get(self.alone(group[0]))
+            if known is None or not first.deadly:
+                continue
+            hit = [name for name, harm in known.harms.items() if harm.lost_s]
+            others = [each for each in self.failures if self._can_meet(first, each)]
+            for phase in self._phases(known):
+                alike = Equality(self.outlook, phase.placement, down=phase.down, apart=hit)
+                after = Room(self.outlook, phase.placement)
+                unrelated: dict[str, _Pair] = {}  # by the role of the second part
+                for found in alike.classes(others):
+                    second = found[0]
+                    alone = homeless[first] | homeless[second]
+                    score = self.outlook.score(first, second, alone, phase.down, after)
+                    score += restarts_s.get(second.part, 0.0) / 1e6  # the more harmful first
+                    meeting = (FIRST_S, first), (FIRST_S + phase.after_s, second)
+                    case = Case(meeting, self.run.lasts_s)
+                    pair = _Pair(case, score, len(group) * len(found), phase.name)
+                    if score < 1.0 and self.outlook.apart(first, second, room):
+                        role = second.part.role
+                        unrelated[role] = _either(pair, unrelated.get(role))
+                    else:
+                        yield pair
+                yield from unrelated.values()
+
+    def _can_meet(self, one: Failure, other: Failure) -> bool:
+        """Return whether two failures can meet, and leave a host."""
+        ours, theirs = self.outlook.hosts_of(one), self.outlook.hosts_of(other)
+        left = len(self.run.datacenter.hosts) > len(ours | theirs)
+        return other.deadly and one.part != other.part and not ours & theirs and left
+
+    def _examine(self, result: Result, equal: int, phase: str) -> None:
+        """Compare a pair with its failures alone."""
+        alone = [
+            (harms, result.case.last_s + self.run.lasts_s - at_s)
+            for at_s, failure in result.case.failures
+            if (harms := self._harms_alone(failure))
+        ]
+        more: dict[str, Harm] = {}
+        for service, harm in result.harms.items():
+            more_s = harm.lost_s - sum(
+                harms[service].until_repair(lasts_s) for harms, lasts_s in alone
+            )
+            stuck = harm.stuck - max((harms[service].stuck for harms, _ in alone), default=0.0)
+            stuck = max(stuck, 0.0)
+            if stuck or more_s > MORE_S or result.lost_entries or result.problem:
+                self.findings.append(Finding(result, service, equal, more_s, self.tried))
+                base_s = max(more_s - stuck * harm.lasted_s, 0.0) + harm.after_s
+                more[service] = Harm(base_s, stuck, 0.0, harm.reason)
+        if phase == BEFORE_REPAIR and more:
+            first, second = (failure for _, failure in result.case.failures)
+            for share, harms in self._among_equal(more):
+                self.measured.append(Measured((first, second), equal * share, harms))
+
+    def _among_equal(self, harms: Mapping[str, Harm]) -> Iterator[tuple[float, dict[str, Harm]]]:
+        """Yield shares of equal cases, with the services that they break: of one form, each takes
+        its turn.
+        """
+        forms = self.equality.forms
+        for service, harm in harms.items():
+            equal = [name for name, form in forms.items() if form == forms[service]]
+            yield from ((1.0 / len(equal), {name: harm}) for name in equal)
+
+    def _phases(self, first: Result) -> Iterator[_Phase]:
+        """Yield the phases of the recovery from ``first``, as its failovers show them."""
+        [(_, failure)] = first.case.failures
+        before, lost = dict(self.run.placement), frozenset(each.vm for each in first.recoveries)
+        ran = [each for each in first.recoveries if ended_s(each) < first.case.repair_s]
+        moved = before | {each.vm: each.to_host for each in ran}
+        if first.recoveries:
+            detect_s = dict(first.recoveries[0].phases).get("detect", 0.0)
+            yield _Phase(BEFORE_DETECTION, round(detect_s / 2), before, lost)
+        if ran:
+            slowest = max(ran, key=ended_s)
+            boots_s = ended_s(slowest) - dict(slowest.phases).get("boot", 0.0) / 2
+            yield _Phase(WHILE_BOOTING, round(boots_s - FIRST_S), moved, lost)
+        down = lost - {each.vm for each in ran}
+        down |= {vm for vm in before if self.outlook.carries(failure, vm, moved)}
+        last_s = max(map(ended_s, ran), default=FIRST_S)
+        yield _Phase(BEFORE_REPAIR, round(last_s - FIRST_S + 2.0), moved, frozenset(down))
+
+
+def _either(one: _Pair, other: _Pair | None) -> _Pair:
+    """Return the pair that looks worse, which stands for both."""
+    if other is None:
+        return one
+    return replace(max(other, one, key=lambda each: each.score), equal=one.equal + other.equal)
+
+
+def _in_rounds(pairs: Sequence[_Pair]) -> list[Case]:
+    """Return the cases of ``pairs`` in the order in which they are tried."""
+    kinds, parts, rounds = set(), set(), dict[Case, int]()
+    for pair in sorted(pairs, key=lambda each: (-each.score, each.phase != BEFORE_REPAIR)):
+        failures = tuple(failure for _, failure in pair.case.failures)
+        kind = (*(failure.part.role for failure in failures), pair.phase)
+        rounds[pair.case] = 2 if pair.score >= 1 and failures not in parts else 3
+        if kind not in kinds:
+            rounds[pair.case] = 1
+        kinds.add(kind)
+        parts.add(failures)
+    return sorted(rounds, key=rounds.__getitem__)

@@ -1,0 +1,97 @@
+"""Result of a survey for a terminal."""
+
+from __future__ import annotations
+
+import shlex
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from cluster.tools.survey.result import (
+    Effect,
+    ServiceYear,
+    SurveyResult,
+    Verdict,
+    WeakSpot,
+    YearlyCause,
+)
+from cluster.tools.survey.words import LEAST_SHARE, extent, lasting, often, percent, share, span
+from fusion.base.names import format_names
+from fusion.chaos.experiment.formatting import format_count
+
+#: Limits of what is shown; the document has everything.
+MOST_SERVICES, MOST_CAUSES, MOST_SPOTS, MOST_NAMES, MOST_REASONS = 8, 4, 20, 5, 3
+
+#: A line of text after a label, which the next lines of it leave free.
+Line = tuple[str, str]
+
+_CAUSE_WIDTH = 38
+
+
+def lines(result: SurveyResult, folder: str) -> Iterator[Line]:
+    """Yield the result: services and weak spots, the worst first. ``folder`` has its files."""
+    shown = result.services[:MOST_SERVICES]
+    for service in shown:
+        yield from _service(service)
+        yield "", ""
+    if others := result.services[MOST_SERVICES:]:
+        yield "", f"and {format_count(len(others), 'other service')}: {_tally(others)}"
+        yield "", ""
+    if result.weak_spots:
+        yield "", "Weak spots"
+        for spot in result.weak_spots[:MOST_SPOTS]:
+            yield from _spot(spot)
+        if (more := len(result.weak_spots) - MOST_SPOTS) > 0:
+            yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report has all'}"
+        yield "", ""
+    yield "", " ".join(extent(result))
+    if folder and result.weak_spots:
+        # As a label, it stays on one line, so that it can be copied.
+        yield f"repeat: {shlex.join(['fusion', 'chaos', 'run', f'{folder}/finding-1.yaml'])}", ""
+
+
+def _tally(services: Sequence[ServiceYear]) -> str:
+    counts = Counter(service.verdict for service in services)
+    words = ", ".join(f"{each} for {counts[each]}" for each in Verdict if counts[each])
+    return f"objective {words}"
+
+
+def _service(service: ServiceYear) -> Iterator[Line]:
+    unknown = service.verdict is Verdict.UNKNOWN
+    words = f"{share(service.expected_s)} {'so far' if unknown else 'expected'}"
+    between = f"{span(service.low_s)} to {span(service.high_s)}"
+    yield "", f"{service.name}: {words}, {span(service.expected_s)} a year ({between})"
+    why = ", since not every failure was tried" if unknown else ""
+    yield "  ", f"objective {percent(service.objective)}: {service.verdict}{why}"
+    for cause in service.causes[:MOST_CAUSES]:
+        if cause.seconds >= LEAST_SHARE * service.expected_s:
+            yield from _cause(cause, service.expected_s)
+
+
+def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
+    label = f"{100.0 * cause.seconds / of_s:4.0f} %  "
+    rate = f"{often(cause.a_year)}, {span(cause.seconds / cause.a_year)} each"
+    if len(cause.failure) <= _CAUSE_WIDTH:
+        yield f"{label}{cause.failure:{_CAUSE_WIDTH}}  ", rate
+    else:
+        yield label, cause.failure
+        yield " " * len(label), rate
+
+
+def _spot(spot: WeakSpot) -> Iterator[Line]:
+    more = f" ({spot.more_like_it} more like it)" if spot.more_like_it else ""
+    yield f"{spot.finding:3}  ", f"{spot.failure}{more}"
+    if spot.lost_entries:
+        entries = format_count(int(spot.lost_entries), "acknowledged entry")
+        yield "       ", f"{entries} lost"
+    alike: dict[str, list[Effect]] = {}
+    for effect in spot.services:
+        alike.setdefault(lasting(effect), []).append(effect)
+    for how, effects in alike.items():
+        names = format_names([each.name for each in effects], MOST_NAMES)
+        yield "       ", f"{names} down {how}"
+        reasons = list(dict.fromkeys(each.why for each in effects))
+        for reason in reasons[:MOST_REASONS]:
+            yield "       ", reason
+        if len(reasons) > MOST_REASONS:
+            more = format_count(len(reasons) - MOST_REASONS, "other reason")
+            yield "       ", f"and {more}"

@@ -1,0 +1,1 @@
+"""Protected VMs, guest clusters, services, the second site, and alarms."""

@@ -1,0 +1,24 @@
+"""Outcome of a pair, by the epoch of its VM at the home array."""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+
+from fusion.availability.fault_tolerance.primary import Epochs
+
+
+class Outcome(Enum):
+    """Owner of the VM of a pair."""
+
+    PRIMARY = auto()  #: alone, or still copying; the pair is over once the primary says so
+    PAIR = auto()  #: both hosts, so that the VM is lost only with both
+    STANDBY = auto()  #: it has taken over
+    ANOTHER = auto()  #: a host that a later order gave it to
+
+
+def outcome_at(epoch: int, epochs: Epochs) -> Outcome:
+    """Return the outcome of a pair with ``epochs`` while the array has ``epoch`` for its VM."""
+    if epoch > epochs.taken:
+        return Outcome.ANOTHER
+    table = {epochs.paired: Outcome.PAIR, epochs.taken: Outcome.STANDBY}
+    return table.get(epoch, Outcome.PRIMARY)

@@ -1,0 +1,56 @@
+"""Clients that show whether the VMs of services answer."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Protocol, TypeVar
+
+from fusion.availability.services.spec import ServiceSpec
+from fusion.spec import SERVICE_PORT, ClientSpec
+
+#: Interval and time limit of their requests. A measured outage is longer by up to both.
+EVERY_S = 0.5
+
+#: VMs with a client that asks less often get one of these as well.
+OFTEN_S = 1.0
+
+#: Part of their names. Those in files have no colon.
+MARK = "service:"
+
+
+class Named(Protocol):
+    """Client, or what is known of one."""
+
+    @property
+    def name(self) -> str: ...
+
+
+N = TypeVar("N", bound=Named)
+
+
+def own_clients(clients: Sequence[N]) -> Sequence[N]:
+    """Return those of ``clients`` that the datacenter file has, or all if there are none.
+
+    So the figures of clients stay the same when a file gets services.
+    """
+    return [client for client in clients if MARK not in client.name] or clients
+
+
+def with_service_clients(
+    clients: Sequence[ClientSpec],
+    services: Sequence[ServiceSpec],
+    like: Sequence[ClientSpec] = (),
+) -> tuple[ClientSpec, ...]:
+    """Return ``clients``, and one for each VM of ``services`` that none of them asks often: nothing
+    would be known of it.
+
+    It uses the port of a client of that VM in ``like`` or ``clients``, since others may be closed.
+    """
+    ports = {client.vm: client.port for client in (*clients, *like)}
+    asked = {client.vm for client in clients if client.every_s <= OFTEN_S}
+    vms = dict.fromkeys(vm for service in services for vm in service.vms if vm not in asked)
+    added = (
+        ClientSpec(f"{MARK}{vm}", vm, EVERY_S, EVERY_S, port=ports.get(vm, SERVICE_PORT))
+        for vm in vms
+    )
+    return (*clients, *added)

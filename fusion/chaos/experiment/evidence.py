@@ -1,0 +1,403 @@
+"""Evidence of an experiment: the basis of its verdict and its report."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from fusion.availability.services.outages import Step
+from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis
+
+#: States in which hosts and VMs do their work.
+HEALTHY_STATES = frozenset({"normal", "running", "migrating"})
+
+#: Causes of migrations, apart from the reasons of balancing.
+REQUEST = "request"
+EVACUATION = "evacuation"
+
+#: Outcome of a failover or migration that has not ended.
+UNDER_WAY = "under way"
+
+#: States of the protection of a VM.
+PROTECTED = "protected"
+TAKING_OVER = "taken over by its standby"
+UNPROTECTED = "without a standby"
+
+
+class World(StrEnum):
+    """World in which an experiment runs."""
+
+    LIVE = "live"
+    SIMULATED = "simulated"
+
+
+@dataclass(frozen=True, slots=True)
+class Measurement:
+    """Values of all gauges at one instant, by figure or by ``figure@pattern`` for a class of VMs. A
+    value that could not be measured is missing.
+    """
+
+    at_s: float
+    values: dict[str, float]
+
+
+@dataclass(frozen=True, slots=True)
+class Span:
+    """Period in which an entity was in one state."""
+
+    entity: str
+    state: str
+    from_s: float
+    to_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedFault:
+    """A fault as it happened.
+
+    ``observed``: an effect was measured. ``missed`` are the targets without an effect, and
+    ``unseen`` is the reason. ``unhealed`` is the reason why it could not be undone, or empty.
+    ``vms`` were on its targets when it began.
+    """
+
+    name: str
+    kind: str
+    targets: tuple[str, ...]
+    peers: tuple[str, ...]
+    began_s: float
+    ended_s: float
+    observed: bool
+    unhealed: str = ""
+    vms: tuple[str, ...] = ()
+    unseen: str = ""
+    missed: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedFailover:
+    """Failover of one VM, as (phase, seconds); the first phase begins at ``began_s``."""
+
+    vm: str
+    from_host: str
+    to_host: str
+    cause: str
+    began_s: float
+    phases: tuple[tuple[str, float], ...]
+    outcome: str
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedMigration:
+    """A live migration during the run; ``downtime_s`` is None if it was not measured.
+
+    ``cause`` is "request", "evacuation", or the reason of balancing, which ``why`` explains.
+    """
+
+    vm: str
+    source: str
+    destination: str
+    began_s: float
+    ended_s: float
+    downtime_s: float | None
+    outcome: str
+    cause: str = REQUEST
+    why: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedRecommendation:
+    """A move of a VM, or a host to switch on or off, that balancing or power management requested.
+
+    Loads and deviations are those before and after, as forecast; so are the processor time that VMs
+    gain and the time that the migration costs them.
+    """
+
+    action: str  # migrate, power-on, power-off
+    reason: str
+    why: str
+    host: str
+    began_s: float
+    ended_s: float
+    outcome: str  # applied, done, failed, expired
+    vm: str = ""
+    destination: str = ""
+    host_loads: tuple[float, float] | None = None
+    destination_loads: tuple[float, float] | None = None
+    deviations: tuple[float, float] | None = None
+    gain_s: float = 0.0
+    cost_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class StartStep:
+    """VMs that start together at a site; instants are None unless they were reached."""
+
+    vms: tuple[str, ...]
+    started_s: float | None
+    answered_s: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class SiteRecovery:
+    """Start of a group at a site that has taken it over, from its copy of the instant ``copy_s``.
+
+    It was ordered at ``began_s``. All VMs answered at ``ended_s``, unless there was a ``problem``.
+    Without a further failure, that takes at most ``bound_s``.
+    """
+
+    group: str
+    site: str
+    kind: str  # see ``fusion.availability.second_site.RecoveryKind``
+    began_s: float
+    served_s: float
+    copy_s: float
+    ended_s: float | None
+    bound_s: float
+    steps: tuple[StartStep, ...]
+    problem: str = ""
+
+    @property
+    def lasted_s(self) -> float | None:
+        return None if self.ended_s is None else self.ended_s - self.began_s
+
+
+class OrderOutcome(StrEnum):
+    """Outcome of a request of an operator at the end of the run."""
+
+    DONE = "done"
+    REFUSED = "refused"
+    FAILED = "failed"  # after it was accepted
+    UNDER_WAY = "under way"
+    UNKNOWN = "unknown"  # the VRM did not answer
+
+
+@dataclass(frozen=True, slots=True)
+class OperatorRequest:
+    """A request of an operator during the run.
+
+    It names its target, or nothing if none was found. ``refused`` is the reason of a
+    refusal or failure, or empty. One that is under way may ``wait`` for something. The verdict
+    ignores the outcome of one that ``may_fail``.
+    """
+
+    at_s: float
+    action: str  # see ``ExperimentStep``
+    vm: str = ""
+    refused: str = ""
+    host: str = ""
+    outcome: OrderOutcome = OrderOutcome.DONE
+    waits: str = ""
+    may_fail: bool = False
+    group: str = ""  # of VMs that are copied to another site
+    datastore: str = ""
+
+    def __str__(self) -> str:
+        target = self.vm or self.host or self.group or self.datastore
+        return f"{self.action.replace('_', ' ')} {target}".rstrip()
+
+    @property
+    def problem(self) -> str:
+        """Return a predicate to a request that was not carried out; empty if it was."""
+        match self.outcome:
+            case OrderOutcome.DONE:
+                return ""
+            case OrderOutcome.REFUSED:
+                return f"was refused: {self.refused}"
+            case OrderOutcome.FAILED:
+                return f"failed: {self.refused}"
+            case OrderOutcome.UNDER_WAY:
+                return f"had not ended at the end{f': {self.waits}' if self.waits else ''}"
+            case OrderOutcome.UNKNOWN:
+                return "has an unknown outcome, since the VRM did not answer at the end"
+
+
+@dataclass(frozen=True, slots=True)
+class ClientResult:
+    """Results of a client: gaps as (from, to), and a sample of latencies as (instant, seconds).
+
+    The longest gap is None if no request of the client ended; the losses are None if its ledger
+    could not be read at the end. ``expected``: its VM runs from the beginning of the run.
+    ``exists``: its VM exists during the run. ``began_s``: its requests began later than the run,
+    because its VM was started then. ``complete``: it sent requests all the time since.
+    ``acknowledged``: there are entries that could be lost, and ``durable`` ones among them.
+    """
+
+    name: str
+    vm: str
+    requests: int
+    answered: int
+    longest_gap_s: float | None
+    gaps: tuple[tuple[float, float], ...]
+    latencies: tuple[tuple[float, float], ...]
+    lost: int | None
+    lost_durable: int | None
+    lost_reach_s: float | None = 0.0  # see ``fusion.vms.guest.client_log.Lost``
+    expected: bool = True
+    complete: bool = True
+    acknowledged: bool = True
+    durable: bool = True
+    exists: bool = True
+    began_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class TrafficResult:
+    """Results of the requests of one VM to another: gaps as (from, to).
+
+    ``traffic`` is their name in the datacenter file. ``exists``: both VMs exist during the run.
+    ``complete``: there were requests until the end.
+    """
+
+    traffic: str
+    sender: str
+    receiver: str
+    requests: int
+    answered: int
+    longest_gap_s: float | None
+    gaps: tuple[tuple[float, float], ...]
+    exists: bool = True
+    complete: bool = True
+
+    @property
+    def name(self) -> str:
+        return f"{self.sender} to {self.receiver} ({self.traffic})"
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceResult:
+    """Outages of a service, and when it was degraded.
+
+    ``lost_s`` is the time without answers, weighted with the share of the users.
+    ``longest_outage_s`` is the longest time for which not everybody had one. ``unknown`` is a
+    clause on requests that are missing to judge it, or empty.
+    """
+
+    name: str
+    lost_s: float
+    longest_outage_s: float
+    degraded_s: float
+    outages: tuple[Step, ...] = ()
+    degraded: tuple[Step, ...] = ()
+    unknown: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedEvent:
+    """An event of the platform during the run."""
+
+    at_s: float
+    severity: str
+    kind: str
+    message: str
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedAlert:
+    """An alert of Prometheus; ``firing_s`` is None if it did not fire."""
+
+    name: str
+    severity: str
+    of: str
+    active_s: float
+    firing_s: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """Evidence of one run: the control, or the one with faults.
+
+    Instants count from ``began_s``, the first measurement by the clock of the world. ``alerts`` is
+    None without Prometheus.
+    """
+
+    looks: tuple[Measurement, ...]
+    outcomes: dict[str, float]  # by figure, or figure@pattern
+    states: tuple[Span, ...] = ()
+    faults: tuple[ObservedFault, ...] = ()
+    recoveries: tuple[ObservedFailover, ...] = ()
+    migrations: tuple[ObservedMigration, ...] = ()
+    clients: tuple[ClientResult, ...] = ()
+    events: tuple[ObservedEvent, ...] = ()
+    violations: tuple[str, ...] = ()
+    aborted: str = ""  # reason of an early end
+    began_s: float = 0.0
+    alerts: tuple[ObservedAlert, ...] | None = None
+    orders: tuple[OperatorRequest, ...] = ()
+    recommendations: tuple[ObservedRecommendation, ...] = ()
+    traffic: tuple[TrafficResult, ...] = ()
+    protection: tuple[Span, ...] = ()  # of VMs with fault tolerance
+    services: tuple[ServiceResult, ...] = ()
+    site_recoveries: tuple[SiteRecovery, ...] = ()
+
+
+#: Control of an experiment without faults: it would be the same run again.
+NO_CONTROL = Run((), {})
+
+
+class Judgement(StrEnum):
+    """Judgement of an experiment, or of one of its findings."""
+
+    PASS = "pass"
+    FAIL = "fail"
+    INCONCLUSIVE = "inconclusive"
+    ABORTED = "aborted"
+
+
+#: Exit codes of commands (docs/chaos.md).
+EXIT_CODES = {
+    Judgement.PASS: 0,
+    Judgement.FAIL: 1,
+    Judgement.INCONCLUSIVE: 3,
+    Judgement.ABORTED: 4,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """Result of one hypothesis or expectation.
+
+    ``sentence`` is a predicate to it, ``value`` decided the judgement, and ``control`` is the value
+    without faults; both are None if there is none.
+    """
+
+    of: Hypothesis | Condition
+    judgement: Judgement
+    sentence: str
+    value: float | None = None
+    control: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """Judgement of the experiment, with its reason."""
+
+    judgement: Judgement
+    why: str
+    findings: tuple[Finding, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class BlastRadius:
+    """Entities that the plan of faults can strike, those that were affected, and the VMs that were
+    on struck hosts.
+    """
+
+    planned: tuple[str, ...]
+    actual: tuple[str, ...]
+    carried: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """Everything that is recorded of one experiment under one seed."""
+
+    experiment: Experiment
+    world: World
+    seed: int
+    control: Run
+    run: Run
+    verdict: Verdict
+    blast: BlastRadius
+    command: str  # repeats the experiment
+    versions: dict[str, str] = field(default_factory=dict)
+    digest: str = ""  # of the trace of a simulated run

@@ -1,0 +1,191 @@
+"""Text for figures, values and conditions in reports and on terminals."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from fusion.availability.alarms import ALARMS
+from fusion.chaos.experiment.evidence import Finding, Judgement
+from fusion.chaos.experiment.figures import FIGURES, FigureScope
+from fusion.chaos.experiment.spec import Comparison, Condition, Hypothesis, When
+from fusion.units import format_count as format_count  # noqa: PLC0414  # for importers
+from fusion.units import format_duration
+
+NOTHING = "–"
+
+JUDGEMENTS = {
+    Judgement.PASS: "Pass",
+    Judgement.FAIL: "Fail",
+    Judgement.INCONCLUSIVE: "Inconclusive",
+    Judgement.ABORTED: "Aborted",
+}
+
+MOMENTS = {
+    When.START: "before the faults",
+    When.END: "after all has healed",
+    When.EDGE: "before the faults and after all has healed",
+    When.CONTINUOUS: "all the time",
+    When.ON_CHAOS: "while a fault lasts",
+}
+
+_COMPARISONS = {
+    Comparison.AT_LEAST: "≥",
+    Comparison.AT_MOST: "≤",
+    Comparison.EQUAL: "=",
+    Comparison.ABOVE: ">",
+    Comparison.BELOW: "<",
+}
+#: Names of figures that are not made of the words of their key.
+_PHRASES = {
+    "service_lost_s": "service downtime",
+    "service_longest_outage_s": "longest service outage",
+    "service_degraded_s": "degraded service",
+    "service_up_share": "answered users",
+}
+_WORDS = {
+    "answered": "requests answered",
+    "vm": "VM",
+    "vms": "VMs",
+    "vrm": "VRM",
+    "cpu": "CPU",
+    "ready": "ready time",
+    "rto": "RTO",
+    "rpo": "RPO",
+    "p95": "p95",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class FigureKey:
+    """Name of a figure in evidence: ``figure``, or ``figure@pattern`` for some of the entities."""
+
+    figure: str
+    pattern: str = ""
+
+    @classmethod
+    def of(cls, condition: Condition) -> FigureKey:
+        return cls(condition.figure, condition.pattern)
+
+    @classmethod
+    def parsed(cls, text: str) -> FigureKey:
+        figure, _, pattern = text.partition("@")
+        return cls(figure, pattern)
+
+    def __str__(self) -> str:
+        return f"{self.figure}@{self.pattern}" if self.pattern else self.figure
+
+    @property
+    def title(self) -> str:
+        """The name in words, as a heading: ``Longest gap of web-*``, ``VMs running, share``."""
+        suffix = ", share" if self.figure.endswith("_share") else ""
+        return f"{self.phrase[:1].upper()}{self.phrase[1:]}{suffix}"
+
+    @property
+    def phrase(self) -> str:
+        """The name in words, within a sentence: ``longest gap of web-*``, ``VMs running``."""
+        name = self.figure.removesuffix("_s").removesuffix("_share").removesuffix("_kwh")
+        words = " ".join(_WORDS.get(word, word) for word in name.split("_"))
+        words = _PHRASES.get(self.figure, words)
+        return f"{words} of {self.pattern}" if self.pattern else words
+
+    @property
+    def meaning(self) -> str:
+        figure = FIGURES.get(self.figure)
+        if figure is None:
+            return ""
+        alarm = ALARMS.get(self.pattern) if figure.by is FigureScope.ALARM else None
+        return alarm.meaning if alarm is not None else figure.meaning
+
+    @property
+    def unit(self) -> str:
+        figure = FIGURES.get(self.figure)
+        return figure.unit if figure else ""
+
+    def shown(self, value: float | None) -> str:
+        """Return ``value`` with this figure's unit."""
+        if value is None or math.isnan(value):
+            return NOTHING
+        match self.unit:
+            case "s":
+                return format_seconds(value)
+            case "share":
+                return format_share(value)
+            case unit:
+                return f"{value:,.5g} {_one(unit) if value == 1 else unit}".strip()
+
+    def between(self, low: float, high: float) -> str:
+        """Return a range of values: ``0 to 10 migrations``, ``2ms to 13ms``."""
+        if low == high:
+            return self.shown(high)
+        lowest = self.shown(low) if self.unit in {"s", "share"} else f"{low:,.5g}"
+        return f"{lowest} to {self.shown(high)}"
+
+    def shown_difference(self, value: float) -> str:
+        """Return a difference of two values; that of shares is in points, not in per cent."""
+        size = f"{abs(value) * 100:.3g} points" if self.unit == "share" else self.shown(abs(value))
+        return size if not value else f"{'+' if value > 0 else '−'}{size}"
+
+
+def format_condition(condition: Condition) -> str:
+    """Return ``condition`` in words: ``longest gap of web-* ≤ 3s``."""
+    return f"{FigureKey.of(condition).phrase} {format_bound(condition)}"
+
+
+def format_hypothesis(hypothesis: Hypothesis) -> str:
+    """Return ``hypothesis`` in words: ``VMs running ≥ 90 %, all the time``."""
+    return f"{format_condition(hypothesis.condition)}, {format_moment(hypothesis)}"
+
+
+def format_moment(hypothesis: Hypothesis) -> str:
+    """Return the time at which it must hold: ``all the time, or not for longer than 20s``."""
+    tolerance_s = hypothesis.tolerance_s
+    tolerated = f", or not for longer than {format_seconds(tolerance_s)}" if tolerance_s else ""
+    return f"{MOMENTS[hypothesis.when]}{tolerated}"
+
+
+def format_finding(finding: Finding) -> str:
+    """Return a finding with its subject: the name of a hypothesis, or an expectation."""
+    predicate = f"{finding.sentence[:1].lower()}{finding.sentence[1:]}"
+    if isinstance(finding.of, Hypothesis):
+        return f'"{finding.of.name}" {predicate}'
+    subject = format_condition(finding.of)
+    return f"{subject[:1].upper()}{subject[1:]} {predicate}"
+
+
+def explain_finding(finding: Finding) -> str:
+    """Return a finding as a sentence that can stand alone."""
+    if isinstance(finding.of, Hypothesis):
+        return f"{format_finding(finding).removesuffix('.')} ({format_hypothesis(finding.of)})."
+    return format_finding(finding)
+
+
+def format_bound(condition: Condition) -> str:
+    """Return the bound of ``condition`` with its comparison: ``≤ 30s``; counts have no unit."""
+    key = FigureKey.of(condition)
+    counts = key.unit not in {"s", "share"}
+    value = f"{condition.bound:,.5g}" if counts else key.shown(condition.bound)
+    return f"{_COMPARISONS[condition.comparison]} {value}"
+
+
+def format_seconds(value_s: float) -> str:
+    """Return a duration; short ones have two digits."""
+    if math.isinf(value_s):
+        return "∞"
+    if 0 < value_s < 0.01:
+        return f"{value_s * 1000:.2g}ms"
+    return format_duration(value_s)
+
+
+def format_share(value: float) -> str:
+    """Return a share in per cent. A value that is not quite 0 or 100 % is never shown as such."""
+    text = f"{value * 100:.5g}" if value > 0.9 else f"{value * 100:.3g}"
+    if value < 1 and text == "100":
+        return "> 99.999 %"
+    if 0 < value < 1e-6:
+        return "< 0.0001 %"
+    return f"{text} %"
+
+
+def _one(nouns: str) -> str:
+    return f"{nouns.removesuffix('ies')}y" if nouns.endswith("ies") else nouns.removesuffix("s")

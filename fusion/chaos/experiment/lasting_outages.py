@@ -1,0 +1,69 @@
+"""Outages that had not ended at the end of a run: figures of their length are lower bounds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+
+from fusion.availability.services.clients import own_clients
+from fusion.chaos.experiment.evidence import UNDER_WAY, Run
+from fusion.chaos.experiment.spec import Condition
+
+
+@dataclass(frozen=True, slots=True)
+class LastingOutage:
+    """An outage that lasts at the end of the run; ``sentence`` follows its length."""
+
+    lasts_s: float
+    sentence: str
+
+
+def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
+    """Return the longest outage behind the figure of ``condition`` that had not ended."""
+    lasts_s = run.looks[-1].at_s if run.looks else 0.0
+    pattern = condition.pattern or "*"
+    match condition.figure:
+        case "rto_s":
+            found = _failovers(run, lasts_s)
+        case "longest_gap_s":
+            ours = own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])
+            found = _gaps(((each.name, each.gaps) for each in ours), lasts_s)
+        case "traffic_longest_gap_s":
+            found = _gaps(
+                (
+                    (each.name, each.gaps)
+                    for each in run.traffic
+                    if fnmatchcase(each.sender, pattern)
+                ),
+                lasts_s,
+            )
+        case "service_lost_s" | "service_longest_outage_s" | "service_degraded_s" as figure:
+            found = _services(run, figure, pattern, lasts_s)
+        case _:
+            return None
+    return max(found, key=lambda outage: outage.lasts_s, default=None)
+
+
+def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
+    for each in run.recoveries:
+        if each.outcome == UNDER_WAY:
+            yield LastingOutage(lasts_s - each.began_s, f"{each.vm} did not run again")
+
+
+def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[LastingOutage]:
+    for each in run.services:
+        steps, state = each.outages, "down"
+        if figure == "service_degraded_s":
+            steps, state = each.degraded, "degraded"
+        if steps and steps[-1].to_s >= lasts_s and fnmatchcase(each.name, pattern):
+            value_s = getattr(each, figure.removeprefix("service_"))
+            yield LastingOutage(value_s, f"{each.name} was still {state}")
+
+
+def _gaps(
+    parties: Iterator[tuple[str, tuple[tuple[float, float], ...]]], lasts_s: float
+) -> Iterator[LastingOutage]:
+    for name, gaps in parties:
+        if gaps and gaps[-1][1] >= lasts_s:
+            yield LastingOutage(gaps[-1][1] - gaps[-1][0], f"{name} still had no answer")

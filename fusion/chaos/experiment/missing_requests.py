@@ -1,0 +1,91 @@
+"""Clients and VMs without requests or answers: a figure of the others does not cover them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fnmatch import fnmatchcase
+
+from fusion.availability.services.clients import own_clients
+from fusion.base.names import format_names
+from fusion.chaos.experiment.evidence import ClientResult, Run, TrafficResult
+from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
+from fusion.chaos.experiment.spec import Condition
+
+#: Figures that need the ledgers of all VMs concerned.
+OF_LEDGERS = frozenset({"lost_entries", "lost_durable_entries", "rpo_s"})
+
+#: Limit of the parties that a sentence names.
+NAMED = 5
+
+#: Figures of VMs that come from the VRM, not from requests.
+_OF_STATES = frozenset({"vms_running", "vms_running_share", "vms_hibernated"})
+
+#: Outcomes that need requests until the end.
+_NEEDS_ALL_THE_TIME = frozenset(
+    {
+        *("availability", "errors"),
+        *("traffic_availability", "traffic_errors", "traffic_longest_gap_s"),
+    }
+)
+
+#: Figures that need answers.
+_OF_LATENCY = frozenset({"latency_p95_s", "traffic_latency_p95_s"})
+
+
+def missing_requests(condition: Condition, run: Run) -> str:
+    """Return a clause on the parties whose requests the figure of ``condition`` needs, and that
+    sent none, at least for a time; empty if there are none.
+    """
+    figure = FIGURES[condition.figure]
+    if figure.by is FigureScope.SERVICE and figure.kind is FigureKind.OUTCOME:
+        pattern = condition.pattern or "*"
+        return next(
+            (s.unknown for s in run.services if s.unknown and fnmatchcase(s.name, pattern)), ""
+        )
+    ours = _parties(condition, run)
+    silent = [
+        each.name
+        for each in ours
+        if each.exists and not each.requests and not _has_nothing_to_lose(condition, each)
+    ]
+    if silent:
+        return f"no request of {format_names(silent, NAMED)} ended during the run"
+    if condition.figure not in _NEEDS_ALL_THE_TIME:
+        return ""
+    paused = [each.name for each in ours if not each.complete and _is_expected(each)]
+    return f"for a time, {format_names(paused, NAMED)} sent no requests" if paused else ""
+
+
+def _is_expected(party: ClientResult | TrafficResult) -> bool:
+    return party.expected if isinstance(party, ClientResult) else party.exists
+
+
+def _has_nothing_to_lose(condition: Condition, party: ClientResult | TrafficResult) -> bool:
+    """Return whether a figure of losses does not need ``party``, whose VM never ran."""
+    return condition.figure in OF_LEDGERS and isinstance(party, ClientResult) and not party.expected
+
+
+def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
+    """Return a clause on the parties without any answer, or ``at_end`` without one since before the
+    end, if the figure of ``condition`` is a latency, which they would lower by their absence; empty
+    if there are none.
+    """
+    if condition.figure not in _OF_LATENCY:
+        return ""
+    ours = [each for each in _parties(condition, run) if each.exists]
+    silent = [each.name for each in ours if not each.answered]
+    if silent:
+        return f"no request of {format_names(silent, NAMED)} was answered"
+    lasts_s = run.looks[-1].at_s if run.looks else 0.0
+    away = [each.name for each in ours if at_end and each.gaps and each.gaps[-1][1] >= lasts_s]
+    return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
+
+
+def _parties(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
+    """Return the clients, or the VMs that send to others, behind the figure of ``condition``."""
+    if FIGURES[condition.figure].by is not FigureScope.VM or condition.figure in _OF_STATES:
+        return ()
+    pattern = condition.pattern or "*"
+    if condition.figure.startswith("traffic_"):
+        return [each for each in run.traffic if fnmatchcase(each.sender, pattern)]
+    return own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])

@@ -1,0 +1,196 @@
+"""Selection of the targets of a fault among the parties of a datacenter."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from typing import TYPE_CHECKING
+
+from fusion.availability.second_site import sites_of
+from fusion.base.names import format_names
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
+from fusion.chaos.faults.vrm_links import VRM_NODES
+from fusion.errors import NotFound
+from fusion.spec import Datacenter
+
+if TYPE_CHECKING:
+    import numpy as np  # slow to import, and short commands resolve names as well
+
+
+#: Limit of the names that an error message lists.
+NAMED = 8
+
+#: Message about a fault that needs a distributed switch.
+NO_SWITCH = "{kind} needs a distributed switch; write 'networks: {{}}' into the datacenter file"
+
+
+@dataclass(frozen=True, slots=True)
+class Parties:
+    """Names that a selector can match, by role, in the order of the datacenter file."""
+
+    names: Mapping[PartyRole, tuple[str, ...]]
+    rack_of: Mapping[str, str]
+    array_of: Mapping[str, str] = field(default_factory=dict)  # of datastores
+    host_of: Mapping[str, str] = field(default_factory=dict)  # of uplinks
+    other_node: Mapping[str, str] = field(default_factory=dict)  # of nodes of arrays
+    guest_clusters: tuple[str, ...] = ()  # which stand for their active member in ``host_of``
+
+    @staticmethod
+    def of(datacenter: Datacenter) -> Parties:
+        uplinks = uplinks_of(datacenter)
+        names = {
+            PartyRole.HOST: tuple(host.name for host in datacenter.hosts),
+            PartyRole.ARRAY: tuple(array.name for array in datacenter.arrays),
+            PartyRole.VRM: ("vrm",),
+            PartyRole.VM: tuple(planned.spec.name for planned in datacenter.vms),
+            PartyRole.GATEWAY: ("gateway",) if datacenter.clients else (),
+            PartyRole.ARBITER: ("arbiter",),
+            PartyRole.DATASTORE: tuple(
+                store.name for array in datacenter.arrays for store in array.datastores
+            ),
+            PartyRole.UPLINK: tuple(uplinks),
+            PartyRole.PHYSICAL_SWITCH: physical_switches_of(datacenter),
+            PartyRole.SITE: sites_of(datacenter),
+            PartyRole.SITE_GROUP: tuple(group.name for group in datacenter.site_groups),
+            PartyRole.VRM_NODE: VRM_NODES if datacenter.standby_vrm else (),
+            PartyRole.ARRAY_NODE: datacenter.array_nodes,
+        }
+        rack_of = {host.name: host.rack for host in datacenter.hosts}
+        return Parties(
+            names,
+            rack_of | {name: rack_of[uplink.host] for name, uplink in uplinks.items()},
+            {store.name: array.name for array in datacenter.arrays for store in array.datastores},
+            {name: uplink.host for name, uplink in uplinks.items()},
+            {
+                node: other
+                for array in datacenter.arrays
+                for node, other in zip(array.nodes, reversed(array.nodes), strict=True)
+            },
+            tuple(each.name for each in datacenter.guest_clusters),
+        )
+
+    @property
+    def switched(self) -> bool:
+        """Return whether there is a distributed switch."""
+        return bool(self.names.get(PartyRole.PHYSICAL_SWITCH))
+
+    def all_of(self, roles: Sequence[PartyRole]) -> tuple[str, ...]:
+        return tuple(name for role in roles for name in self.names.get(role, ()))
+
+
+def candidates(
+    selector: Selector,
+    roles: Sequence[PartyRole],
+    parties: Parties,
+    host_of: Mapping[str, str] | None = None,
+) -> tuple[str, ...]:
+    """Return the parties with one of ``roles`` that ``selector`` matches. Without ``host_of``, the
+    locations of VMs are unknown, as before a run, and any host may have a VM.
+
+    Raises ``NotFound`` with the existing names if there is no match.
+    """
+    wanted = [role for role in roles if selector.role in ("", role)]
+    found = parties.all_of(wanted)
+    if wanted and not (found or selector.names):
+        raise NotFound(f"there is no {_either(wanted)}{_why_none(wanted)}")
+    if selector.names:
+        for pattern in selector.names:
+            if not any(fnmatchcase(name, pattern) for name in found):
+                there = _existing(found) if found else _none(wanted)
+                raise NotFound(f"{pattern!r} is the name of no {_either(wanted)}; {there}")
+        found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
+    if selector.rack:
+        racks = tuple(dict.fromkeys(parties.rack_of.values()))
+        if selector.rack not in racks:
+            raise NotFound(f"{selector.rack!r} is no rack; {_existing(racks)}")
+        found = tuple(name for name in found if parties.rack_of.get(name) == selector.rack)
+    if selector.host_of:
+        found = _hosting(selector.host_of, found, parties, host_of)
+    if not found:
+        raise NotFound(f"no {_either(wanted)} is all of that; leave some of it out")
+    return found
+
+
+def select(
+    selector: Selector,
+    roles: Sequence[PartyRole],
+    parties: Parties,
+    host_of: Mapping[str, str],
+    rng: np.random.Generator,
+    *,
+    barred: frozenset[str] = frozenset(),
+) -> tuple[str, ...]:
+    """Return the targets that ``selector`` draws from its candidates, except those ``barred``.
+
+    Raises ``NotFound`` if there are fewer than it wants.
+    """
+    matches = candidates(selector, roles, parties, host_of)
+    count = size_of(selector, len(matches))
+    found = [name for name in matches if name not in barred]
+    if not found or (selector.count and count > len(found)):
+        busy = [name for name in matches if name in barred]
+        suffer = "already suffers" if len(busy) == 1 else "already suffer"
+        why = f": {', '.join(busy[:NAMED])} {suffer} from a fault that excludes it" if busy else ""
+        raise NotFound(
+            f"{len(found)} of {len(matches)} are available, fewer than the {count} that are "
+            f"wanted{why}"
+        )
+    count = min(count, len(found))
+    drawn = rng.choice(len(found), size=count, replace=False)
+    return tuple(found[place] for place in sorted(drawn.tolist()))
+
+
+def size_of(selector: Selector, found: int) -> int:
+    """Return the number of targets among ``found`` candidates; a share selects at least one."""
+    if selector.count:
+        return selector.count
+    return max(1, math.ceil(selector.share * found)) if selector.share else found
+
+
+def _hosting(
+    vm: str, found: tuple[str, ...], parties: Parties, host_of: Mapping[str, str] | None
+) -> tuple[str, ...]:
+    if vm not in (*parties.names[PartyRole.VM], *parties.guest_clusters):
+        raise NotFound(f"{vm!r} is the name of no VM; {_existing(parties.names[PartyRole.VM])}")
+    if host_of is None:
+        hosts = parties.names[PartyRole.HOST]
+        return tuple(name for name in found if name in hosts or name in parties.host_of)
+    if not host_of.get(vm) and vm in parties.guest_clusters:
+        raise NotFound(f"the guest cluster {vm} has no active member")
+    if not host_of.get(vm):
+        raise NotFound(f"the VM {vm} is on no host")
+    return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])
+
+
+def _either(roles: Sequence[PartyRole]) -> str:
+    return " or ".join("VM" if role is PartyRole.VM else role.replace("_", " ") for role in roles)
+
+
+def _none(roles: Sequence[PartyRole]) -> str:
+    return f"there is none{_why_none(roles)}"
+
+
+def _why_none(roles: Sequence[PartyRole]) -> str:
+    if PartyRole.GATEWAY in roles:
+        return " without clients"
+    if PartyRole.VRM_NODE in roles:
+        return " without 'vrm: {standby: true}' in the datacenter file"
+    if PartyRole.ARRAY_NODE in roles:
+        return " without 'storage: {standby: true}' in the datacenter file"
+    if PartyRole.SITE_GROUP in roles:
+        return " without 'site_groups' in the datacenter file"
+    if PartyRole.SITE in roles:
+        return " without 'second_site' in the datacenter file"
+    of_network = {PartyRole.UPLINK, PartyRole.PHYSICAL_SWITCH}.intersection(roles)
+    return " without 'networks' in the datacenter file" if of_network else ""
+
+
+def _existing(names: Sequence[str]) -> str:
+    """Return a list of existing names for an error message, shortened if it is long."""
+    if len(names) < 2:
+        return f"there is {names[0]}" if names else "there is none"
+    return f"there are {format_names(names, NAMED)}"

@@ -1,0 +1,189 @@
+"""Definition of an experiment: hypotheses, faults with selectors, aborts and expectations."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.chaos.faults.parameters import Parameters
+
+
+class Comparison(StrEnum):
+    """Comparison of a figure with its bound."""
+
+    AT_LEAST = ">="
+    AT_MOST = "<="
+    EQUAL = "=="
+    ABOVE = ">"
+    BELOW = "<"
+
+    @property
+    def wants_more(self) -> bool:
+        """Return whether larger values are better."""
+        return self in (Comparison.AT_LEAST, Comparison.ABOVE)
+
+    def holds(self, value: float, bound: float) -> bool:
+        match self:
+            case Comparison.AT_LEAST:
+                return value >= bound
+            case Comparison.AT_MOST:
+                return value <= bound
+            case Comparison.EQUAL:
+                return value == bound
+            case Comparison.ABOVE:
+                return value > bound
+            case Comparison.BELOW:
+                return value < bound
+
+
+@dataclass(frozen=True, slots=True)
+class Condition:
+    """A figure of ``fusion.chaos.experiment.figures`` with its bound.
+
+    ``pattern`` restricts it to VMs or kinds of alarms; empty for all.
+    """
+
+    figure: str
+    comparison: Comparison
+    bound: float
+    pattern: str = ""
+
+    def __str__(self) -> str:
+        of = f" of {self.pattern}" if self.pattern else ""
+        return f"{self.figure}{of} {self.comparison} {self.bound:g}"
+
+
+class When(StrEnum):
+    """Time at which a hypothesis is checked (the modes of Litmus' probes)."""
+
+    START = "start"  # before the first fault
+    END = "end"  # after all faults have healed
+    EDGE = "edge"  # both
+    CONTINUOUS = "continuous"  # at every measurement
+    ON_CHAOS = "on-chaos"  # at every measurement while a fault lasts
+
+
+@dataclass(frozen=True, slots=True)
+class Hypothesis:
+    """A condition that should hold. It may fail continuously for ``tolerance_s`` before that
+    counts.
+    """
+
+    name: str
+    condition: Condition
+    when: When = When.EDGE
+    tolerance_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class Selector:
+    """Selection of entities: by name, rack or role, or as the host of a VM. All given criteria must
+    match. ``count`` or ``share`` of the matches are drawn from the seed.
+    """
+
+    names: tuple[str, ...] = ()
+    rack: str = ""
+    role: str = ""  # host, array, vrm, vm, gateway, datastore
+    host_of: str = ""  # the host that has this VM when the fault begins
+    count: int = 0  # 0: all
+    share: float = 0.0  # 0: all
+
+
+@dataclass(frozen=True, slots=True)
+class PlannedFault:
+    """A fault that begins ``at_s`` after the first measurement; ``lasts_s`` is 0 for kinds without
+    a duration.
+    """
+
+    name: str
+    kind: FaultKind
+    at_s: float
+    lasts_s: float
+    targets: Selector
+    peers: Selector | None = None  # other ends of a fault of links
+    parameters: Parameters = None  # peers are resolved when it begins
+
+
+#: Requests of operators: about VMs, and about hosts. VMs that have to leave a host migrate.
+MIGRATE, START, HIBERNATE, WAKE = "migrate", "start", "hibernate", "wake"
+VM_ACTIONS = (MIGRATE, START, HIBERNATE, WAKE)
+HOST_ACTIONS = ("power_on", "power_off", "enter_maintenance", "exit_maintenance")
+FAIL_OVER = "fail_over"
+FAIL_BACK = "fail_back"
+GROUP_ACTIONS = (FAIL_OVER, FAIL_BACK)
+EXPAND = "expand"
+EVACUATE = "evacuate"
+DATASTORE_ACTIONS = (EXPAND, EVACUATE)
+MOVE_VOLUME = "move_volume"
+
+
+@dataclass(frozen=True, slots=True)
+class ExperimentStep:
+    """A request of an operator during the run, about ``vms``, ``hosts`` or ``groups``: those of
+    VMs that are copied to another site.
+
+    If it ``may_fail``, its failure is one of the results, and leaves the verdict as it is.
+    """
+
+    at_s: float
+    action: str  # one of ``VM_ACTIONS``, ``HOST_ACTIONS`` or ``GROUP_ACTIONS``
+    vms: Selector | None = None
+    hosts: Selector | None = None
+    may_fail: bool = False
+    groups: Selector | None = None
+    datastores: Selector | None = None  # with one of ``DATASTORE_ACTIONS``
+    devices: tuple[str, ...] = ()  # by which they expand
+    size_bytes: int = 0  # to which they expand
+    to: tuple[str, ...] = ()  # datastores that get volumes
+    volume: int = 0  # index of the one that moves
+
+    @property
+    def targets(self) -> Selector:
+        return self.vms or self.hosts or self.groups or self.datastores or Selector()
+
+    @property
+    def role(self) -> PartyRole:
+        """Kind of its targets."""
+        if self.datastores:
+            return PartyRole.DATASTORE
+        if self.groups:
+            return PartyRole.SITE_GROUP
+        return PartyRole.HOST if self.hosts else PartyRole.VM
+
+
+@dataclass(frozen=True, slots=True)
+class Experiment:
+    """A validated experiment. If it has faults, a control run of the same length without them
+    precedes it.
+
+    Times are emulated seconds: ``settle_s`` before the control, ``duration_s`` from the first
+    measurement to the last, ``look_s`` between two measurements.
+    """
+
+    name: str
+    question: str
+    scenario: str  # a packaged one, or the path of a datacenter file
+    duration_s: float
+    faults: tuple[PlannedFault, ...]
+    hypotheses: tuple[Hypothesis, ...] = ()
+    aborts: tuple[Condition, ...] = ()
+    expectations: tuple[Condition, ...] = ()
+    orders: tuple[ExperimentStep, ...] = ()
+    settle_s: float = 30.0
+    look_s: float = 1.0
+    seed: int = 1
+    random_faults: bool = False  # adds those of the datacenter file, or the usual ones
+    sources: dict[str, str] = field(default_factory=dict)  # SHA-256 of every input, by name
+    live_expectations: tuple[Condition, ...] = ()
+
+    @property
+    def has_faults(self) -> bool:
+        return self.random_faults or bool(self.faults)
+
+    def for_live_world(self) -> Experiment:
+        """Return it with its live expectations, in place of those on the same figures and VMs."""
+        live = self.live_expectations
+        replaced = {(each.figure, each.pattern) for each in live}
+        kept = (each for each in self.expectations if (each.figure, each.pattern) not in replaced)
+        return replace(self, expectations=(*live, *kept), live_expectations=())

@@ -1,0 +1,343 @@
+"""Judges an experiment by its measurements, with a sentence for every finding."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+
+from fusion.availability.services.clients import own_clients
+from fusion.base.names import format_names
+from fusion.chaos.experiment.evidence import (
+    Finding,
+    Judgement,
+    Measurement,
+    ObservedFault,
+    Run,
+    Verdict,
+)
+from fusion.chaos.experiment.formatting import (
+    FigureKey,
+    explain_finding,
+    format_condition,
+    format_seconds,
+)
+from fusion.chaos.experiment.lasting_outages import lasting_outage
+from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
+from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
+
+#: Modes that cover the time before the first fault, and modes that cover the end.
+AT_START = (When.START, When.EDGE, When.CONTINUOUS)
+AT_END = (When.END, When.EDGE)
+
+#: Limit of the VMs that a sentence names.
+NAMED = 5
+
+#: Number of consecutive measurements of which at least one must have a value.
+RECENT = 3
+
+PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
+
+
+def key_of(condition: Condition) -> str:
+    """Return the key of the figure of ``condition`` in measurements and outcomes."""
+    return f"{condition.figure}@{condition.pattern}" if condition.pattern else condition.figure
+
+
+def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
+    """Return the verdict on ``experiment`` from its ``run`` and the ``control`` without faults."""
+    unsteady = unsteady_hypotheses(experiment, run.looks)
+    findings = [
+        *(_of_hypothesis(each, control, run, each in unsteady) for each in experiment.hypotheses),
+        *(_of_expectation(each, control, run) for each in experiment.expectations),
+    ]
+    judgement, why = _overall(experiment, run, findings, unsteady)
+    return Verdict(judgement, why, tuple(findings))
+
+
+def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -> list[Hypothesis]:
+    """Return the hypotheses that do not hold at the first fault, by the measurements ``before`` it.
+    Later ones are ignored. A hypothesis without a value does not hold.
+    """
+    first_s = min((fault.at_s for fault in experiment.faults), default=0.0)
+    early = [look for look in before if look.at_s <= first_s] or list(before[:1])
+    return [
+        hypothesis
+        for hypothesis in experiment.hypotheses
+        if hypothesis.when in AT_START and _at_last(hypothesis, early).failed is not False
+    ]
+
+
+def meets_abort_condition(condition: Condition, look: Measurement) -> bool:
+    """Return whether ``look`` meets an abort condition."""
+    value = look.values.get(key_of(condition))
+    return value is not None and condition.comparison.holds(value, condition.bound)
+
+
+@dataclass(frozen=True, slots=True)
+class _Found:
+    """Result of a hypothesis over some measurements: whether it failed (``None``: unknown), from
+    when, and the value that decided.
+    """
+
+    failed: bool | None
+    value: float | None = None
+    from_s: float = 0.0
+    lasted_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class _Streak:
+    """Consecutive measurements at which a condition did not hold."""
+
+    from_s: float
+    to_s: float  # the next measurement at which it held, or the last one
+    worst: float
+
+
+def _streaks(
+    condition: Condition, looks: Sequence[Measurement], *, blind: bool = False
+) -> list[_Streak]:
+    """Return the periods in which ``condition`` did not hold. Missing values are ignored, unless
+    ``blind``: then it did not hold while at least ``RECENT`` of them are missing in a row.
+    """
+    key, found = key_of(condition), []
+    failing: list[tuple[float, float]] = []
+    missing = _missing(key, looks) if blind else ()
+    for row, look in enumerate(looks):
+        value = look.values.get(key)
+        if value is None and row not in missing:
+            continue
+        if value is None or not condition.comparison.holds(value, condition.bound):
+            failing.append((look.at_s, condition.bound if value is None else value))
+        elif failing:
+            found.append(_streak(condition, failing, look.at_s))
+            failing = []
+    if failing:
+        found.append(_streak(condition, failing, looks[-1].at_s))
+    return found
+
+
+def _missing(key: str, looks: Sequence[Measurement]) -> set[int]:
+    """Return the rows of ``looks`` without a value of ``key`` that are not single exceptions."""
+    rows, run = set[int](), list[int]()
+    for row, look in enumerate([*looks, None]):
+        if look is not None and key not in look.values:
+            run.append(row)
+            continue
+        if len(run) >= RECENT:
+            rows.update(run)
+        run = []
+    return rows
+
+
+def _streak(condition: Condition, failing: list[tuple[float, float]], to_s: float) -> _Streak:
+    worst = max((value for _, value in failing), key=lambda value: abs(value - condition.bound))
+    return _Streak(failing[0][0], to_s, worst)
+
+
+def _too_long(hypothesis: Hypothesis, streak: _Streak) -> bool:
+    return not hypothesis.tolerance_s or streak.to_s - streak.from_s > hypothesis.tolerance_s
+
+
+def _at_last(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> _Found:
+    """Judge by the last of ``looks``. A failure there counts once it exceeds the tolerance."""
+    key = key_of(hypothesis.condition)
+    values = [look.values[key] for look in looks[-RECENT:] if key in look.values]
+    if not values:
+        return _Found(None)
+    value = values[-1]
+    if hypothesis.condition.comparison.holds(value, hypothesis.condition.bound):
+        return _Found(False, value)
+    streak = _streaks(hypothesis.condition, looks)[-1]
+    lasted_s = streak.to_s - streak.from_s
+    return _Found(_too_long(hypothesis, streak), value, streak.from_s, lasted_s)
+
+
+def _throughout(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> _Found:
+    """Judge by all of ``looks``: the longest continuous failure decides. If a period without values
+    could have been one, the result is unknown.
+    """
+    key = key_of(hypothesis.condition)
+    values = [look.values[key] for look in looks if key in look.values]
+    if not values:
+        return _Found(None)
+    longest = _longest(_streaks(hypothesis.condition, looks))
+    if longest is None or not _too_long(hypothesis, longest):
+        possible = _longest(_streaks(hypothesis.condition, looks, blind=True))
+        if possible is not None and _too_long(hypothesis, possible):
+            return _Found(None, None, possible.from_s, possible.to_s - possible.from_s)
+    if longest is None:
+        comparison = hypothesis.condition.comparison
+        return _Found(False, min(values) if comparison.wants_more else max(values))
+    lasted_s = longest.to_s - longest.from_s
+    return _Found(_too_long(hypothesis, longest), longest.worst, longest.from_s, lasted_s)
+
+
+def _longest(streaks: Sequence[_Streak]) -> _Streak | None:
+    return max(streaks, key=lambda streak: streak.to_s - streak.from_s, default=None)
+
+
+def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> _Found:
+    """Check ``hypothesis`` in ``run`` at the times of its mode, relative to ``faults``."""
+    match hypothesis.when:
+        case When.START:
+            first_s = min((fault.began_s for fault in faults), default=0.0)
+            looks = [look for look in run.looks if look.at_s <= first_s]
+            return _at_last(hypothesis, looks or run.looks[:1])
+        case When.END | When.EDGE:
+            return _at_last(hypothesis, run.looks)
+        case When.CONTINUOUS:
+            return _throughout(hypothesis, run.looks)
+        case When.ON_CHAOS:
+            struck = [
+                look
+                for look in run.looks
+                if any(fault.began_s <= look.at_s <= fault.ended_s for fault in faults)
+            ]
+            return _throughout(hypothesis, struck)
+
+
+def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: bool) -> Finding:
+    found = _found(hypothesis, run, run.faults)
+    beside = _found(hypothesis, control, run.faults)
+
+    def finding(judgement: Judgement, sentence: str) -> Finding:
+        return Finding(hypothesis, judgement, sentence, found.value, beside.value)
+
+    if unsteady:
+        return finding(INCONCLUSIVE, "Did not hold before the first fault.")
+    if run.aborted and hypothesis.when in AT_END:
+        return finding(INCONCLUSIVE, "Could not be measured at the end, for there was none.")
+    if found.failed is None:
+        return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}.")
+    if not found.failed:
+        condition = hypothesis.condition
+        at_end = hypothesis.when in AT_END
+        missing = missing_requests(condition, run) or unanswered(condition, run, at_end=at_end)
+        if missing:
+            return finding(INCONCLUSIVE, f"Could not be measured: {missing}.")
+        passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
+        return finding(PASS, f"Held{passing if found.lasted_s else ''}.")
+    failure = (
+        f"Did not hold from {format_seconds(found.from_s)} on for "
+        f"{format_seconds(found.lasted_s)}: "
+        f"it came to {FigureKey.of(hypothesis.condition).shown(found.value)}"
+    )
+    if beside.failed:
+        return finding(INCONCLUSIVE, f"{failure}, but so it does without faults.")
+    return finding(FAIL, f"{failure}.")
+
+
+def _at_what(hypothesis: Hypothesis, found: _Found) -> str:
+    if found.lasted_s:
+        return f" from {format_seconds(found.from_s)} on for {format_seconds(found.lasted_s)}"
+    return " at the end" if hypothesis.when in AT_END else ""
+
+
+def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
+    key, figure = key_of(condition), FigureKey.of(condition)
+    value, beside = run.outcomes.get(key), control.outcomes.get(key)
+    if value is None and _proves_no_alarm(condition, run):
+        value = math.inf
+    shown = f"it was {figure.shown(value)}" if value != math.inf else "none came"
+    lasting = lasting_outage(condition, run)
+    if lasting is not None and (value is None or lasting.lasts_s >= value):
+        value, shown = lasting.lasts_s, f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
+        if (
+            condition.comparison.holds(value, condition.bound)
+            is not condition.comparison.wants_more
+        ):
+            sentence = f"Could not be measured: {shown}."
+            return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+    if value is None:
+        missing = (
+            missing_requests(condition, run)
+            or _unread_ledgers(condition, run)
+            or f"there was none ({figure.meaning})"
+        )
+        sentence = f"Could not be measured: {missing}."
+        return Finding(condition, INCONCLUSIVE, sentence, None, beside)
+    if condition.comparison.holds(value, condition.bound):
+        return Finding(condition, PASS, f"Was met: {shown}.", value, beside)
+    if beside is not None and not condition.comparison.holds(beside, condition.bound):
+        sentence = f"Was not met: {shown}, but {figure.shown(beside)} without faults."
+        return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+    return Finding(condition, FAIL, f"Was not met: {shown}.", value, beside)
+
+
+def _unread_ledgers(condition: Condition, run: Run) -> str:
+    """Return a sentence on the ledgers that a figure of losses needs, if they could not be read or
+    had nothing to lose.
+    """
+    if condition.figure not in OF_LEDGERS:
+        return ""
+    pattern = condition.pattern or "*"
+    ours = own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])
+    durable = condition.figure == "lost_durable_entries"
+    if ours and not any(each.acknowledged and (each.durable or not durable) for each in ours):
+        how = "as on disk " if durable else ""
+        return f"nothing was acknowledged {how}that could be lost"
+    vms = [client.vm for client in ours if client.lost is None]
+    if not vms:
+        return ""
+    return f"at the end no client could read the ledger of {format_names(sorted({*vms}), NAMED)}"
+
+
+def _proves_no_alarm(condition: Condition, run: Run) -> bool:
+    """Return whether ``run`` proves that no alarm was raised, so that the value is not just
+    unknown.
+    """
+    struck = any(fault.observed for fault in run.faults)
+    return condition.figure == "alarm_s" and "alarms" in run.outcomes and struck
+
+
+def _overall(
+    experiment: Experiment, run: Run, findings: Sequence[Finding], unsteady: Sequence[Hypothesis]
+) -> tuple[Judgement, str]:
+    """Return the judgement of the experiment, and the sentence that decided it."""
+    if run.aborted:
+        return Judgement.ABORTED, run.aborted
+    if unsteady:
+        names = ", ".join(hypothesis.name for hypothesis in unsteady)
+        return INCONCLUSIVE, f"There was no steady state before the first fault: {names}."
+    if run.violations:
+        return FAIL, f"An invariant was broken: {run.violations[0]}"
+    for judgement in (FAIL, INCONCLUSIVE):
+        decided = [finding for finding in findings if finding.judgement is judgement]
+        if judgement is INCONCLUSIVE and (doubt := _reason_for_doubt(experiment, run)):
+            return judgement, doubt
+        if decided:
+            more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
+            return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
+    if len(findings) == 1:
+        return PASS, explain_finding(findings[0])
+    return PASS, f"All {len(findings)} hypotheses and expectations held."
+
+
+def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
+    """Return the reason why ``run`` does not show the effect of its faults as planned; empty if it
+    does.
+    """
+    struck = {fault.name: fault for fault in run.faults}
+    for planned in experiment.faults:
+        fault = struck.get(planned.name)
+        if fault is None or not fault.observed or fault.missed:
+            at = f" at {format_names(fault.missed, NAMED)}" if fault and fault.observed else ""
+            why = f": {fault.unseen}" if fault and fault.unseen else ""
+            return f"The fault {planned.name} was not seen to change anything{at}{why}."
+    for fault in run.faults:
+        if fault.unhealed:
+            return f"The fault {fault.name} could not be undone: {fault.unhealed}"
+    undone = [order for order in run.orders if order.problem and not order.may_fail]
+    if undone:
+        first, others = undone[0], len(undone) - 1
+        more = f" ({others} more {'was' if others == 1 else 'were'} not carried out.)"
+        return f"The order to {first} {first.problem}.{more if others else ''}"
+    for condition in experiment.aborts:
+        if not any(key_of(condition) in look.values for look in run.looks):
+            return f"An abort condition was never measured: {format_condition(condition)}."
+    if experiment.random_faults and not any(fault.observed for fault in run.faults):
+        return "The seed drew no fault."
+    return ""

@@ -1,0 +1,162 @@
+"""Faults of guests, which follow their VMs from host to host: one rule for every process that has
+guests.
+
+A fault strikes a VM on the host where its guest works, and waits while it does not work: through
+boots, pauses, hand-overs, failovers and the silence of a host. A crash or a hang strikes each VM
+once. Load, writing and sending last until the fault ends, on every host that gets the VM.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping
+from contextlib import suppress
+from typing import Protocol
+
+from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind, FaultSort
+from fusion.chaos.faults.parameters import ExtraLoad, MemoryHog, NetworkHog
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+from fusion.fleet.view import CODE_OF, FleetView
+from fusion.vms.states import VmState
+
+_STOPPED = CODE_OF[VmState.STOPPED]
+_WORKING = (CODE_OF[VmState.RUNNING], CODE_OF[VmState.MIGRATING])
+
+#: Location of a VM: its host, and its number there.
+Place = tuple[str, int]
+
+
+class GuestControl(Protocol):
+    """Interface of an agent to its guests. A repeated request changes nothing."""
+
+    @property
+    def view(self) -> FleetView: ...
+
+    def crash_guest(self, host: str, vm: int) -> None: ...
+
+    def hang_guest(self, host: str, vm: int) -> None: ...
+
+    def add_load(self, host: str, vm: int, percent: float) -> None: ...
+
+    def hog_memory(self, host: str, vm: int, rate_bytes_s: float) -> None: ...
+
+
+class StruckTargets(Protocol):
+    """Targets that each fault has struck, by its name, shared by all processes."""
+
+    def struck(self, fault: str) -> Collection[str]: ...
+
+    def strike(self, fault: str, target: str) -> None: ...
+
+
+#: Lets a VM, by its number, send more bits per second, until set to 0.
+NetworkLoad = Callable[[int, float], None]
+
+
+class GuestFaults:
+    """Applies faults to the guests of one process, as often as it is called."""
+
+    def __init__(
+        self,
+        guests: GuestControl,
+        marks: StruckTargets,
+        hog_network: NetworkLoad = lambda vm, rate_bps: None,
+    ) -> None:
+        """``hog_network`` is only needed with a distributed switch."""
+        self._guests = guests
+        self._marks = marks
+        self._hog_network = hog_network
+        self._sent: dict[Place, float] = {}  # bits per second that VMs here send more
+        self._loaded: set[str] = set()  # VMs that have had any additional load
+
+    def apply(self, active: Mapping[str, Fault]) -> list[str]:
+        """Apply those of the ``active`` faults that affect guests of this process; return their
+        names.
+
+        A crash or a hang counts once it has struck a guest.
+        """
+        ours = {
+            name: fault for name, fault in active.items() if fault.kind.spec.sort is FaultSort.GUEST
+        }
+        for fault in ours.values():
+            if fault.kind not in GUEST_BREAKDOWNS:
+                self._loaded.update(fault.targets)
+        if not (ours or self._loaded):
+            return []
+        places = self._places(self._loaded.union(*(fault.targets for fault in ours.values())))
+        self._set_loads(ours.values(), places)
+        return [name for name, fault in ours.items() if self._strike_guests(name, fault, places)]
+
+    def _set_loads(self, faults: Iterable[Fault], places: Mapping[str, dict[Place, bool]]) -> None:
+        """Set the additional load, writes and traffic of every guest to the sum of all faults."""
+        loads: defaultdict[str, float] = defaultdict(float)
+        hogs: defaultdict[str, float] = defaultdict(float)
+        sent: defaultdict[str, float] = defaultdict(float)
+        for fault in faults:
+            for vm in fault.targets:
+                match fault.parameters:
+                    case ExtraLoad(percent=percent):
+                        loads[vm] += percent
+                    case MemoryHog(rate_bytes_s=rate_bytes_s):
+                        hogs[vm] += rate_bytes_s
+                    case NetworkHog(rate_bps=rate_bps):
+                        sent[vm] += rate_bps
+        self._set_traffic(sent, places)
+        for vm in sorted(self._loaded & places.keys()):
+            for place in places[vm]:
+                with suppress(FusionError):  # the VM has just left
+                    self._guests.add_load(*place, loads[vm])
+                    self._guests.hog_memory(*place, hogs[vm])
+
+    def _set_traffic(
+        self, sent: Mapping[str, float], places: Mapping[str, dict[Place, bool]]
+    ) -> None:
+        """Set the additional traffic of guests. It ends by itself when a VM leaves its host."""
+        before = self._sent
+        self._sent = {place: rate for vm, rate in sent.items() for place in places.get(vm, ())}
+        here = {place for found in places.values() for place in found}
+        for place in {**before, **self._sent}:
+            rate_bps = self._sent.get(place, 0.0)
+            if place in here and rate_bps != before.get(place, 0.0):
+                self._hog_network(place[1], rate_bps)
+
+    def _strike_guests(
+        self, name: str, fault: Fault, places: Mapping[str, dict[Place, bool]]
+    ) -> bool:
+        """Record the guests that work under ``fault``, and let them crash or hang if that is the
+        fault. Return whether the fault affects this process.
+        """
+        struck, affected = self._marks.struck(name), False
+        for vm in fault.targets:
+            here: Collection[Place] = places.get(vm, {})
+            working = [place for place in here if places[vm][place]]
+            if vm in struck:
+                affected |= bool(here)
+                continue
+            if fault.kind in GUEST_BREAKDOWNS:
+                here = working = [place for place in working if self._break(fault.kind, place)]
+            affected |= bool(here)
+            if working:
+                self._marks.strike(name, vm)
+        return affected
+
+    def _break(self, kind: FaultKind, place: Place) -> bool:
+        crashes = kind is FaultKind.GUEST_CRASH
+        try:
+            (self._guests.crash_guest if crashes else self._guests.hang_guest)(*place)
+        except FusionError:  # the guest does not work yet
+            return False
+        return True
+
+    def _places(self, wanted: Collection[str]) -> dict[str, dict[Place, bool]]:
+        """Return the locations of the ``wanted`` VMs that have not stopped, and whether their
+        guests work.
+        """
+        view = self._guests.view
+        found: defaultdict[str, dict[Place, bool]] = defaultdict(dict)
+        for row, name in enumerate(view.vms.names):
+            if name in wanted and (state := int(view.vms.state[row])) != _STOPPED:
+                place = view.hosts.names[view.vms.host_row[row]], int(view.vms.number[row])
+                found[name][place] = state in _WORKING
+        return dict(found)

@@ -1,0 +1,535 @@
+"""The table of fault kinds.
+
+Each kind is stated once, as a member of ``FaultKind``. Derived from it are the keys of datacenter
+and experiment files, the checks of ``fusion chaos inject``, stored schedules and random faults. A
+new kind needs a member here and its effect. Kinds of one ``FaultSort`` share the code that carries
+them out in each world (``cluster.simulated.chaos`` and ``cluster.tools.chaos.live``).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Self
+
+from fusion.chaos.faults.parameters import (
+    BandwidthLimit,
+    ClockOffset,
+    DatastoreFill,
+    ExtraLoad,
+    FaultParameters,
+    Key,
+    LateActivation,
+    LinkCut,
+    LinkFlapping,
+    LinkImpairment,
+    LostBandwidth,
+    MemoryHog,
+    NetworkHog,
+    StolenCpu,
+    UplinkFlapping,
+    WrongVlan,
+    keys_of,
+)
+
+
+class PartyRole(StrEnum):
+    """Kinds of parties that a fault can strike, and of groups about which operators ask."""
+
+    HOST = "host"
+    ARRAY = "array"
+    VRM = "vrm"
+    VM = "vm"
+    GATEWAY = "gateway"
+    ARBITER = "arbiter"
+    DATASTORE = "datastore"
+    UPLINK = "uplink"
+    PHYSICAL_SWITCH = "physical_switch"
+    VRM_NODE = "vrm_node"
+    ARRAY_NODE = "array_node"
+    SITE = "site"
+    SITE_GROUP = "site_group"
+
+
+#: The ends of links.
+ENDS = (
+    *(PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM, PartyRole.GATEWAY, PartyRole.ARBITER),
+    *(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE),
+)
+
+
+class FaultSort(StrEnum):
+    """Sorts of faults, by what applies them."""
+
+    PROCESS = "process"  # the injector stops and starts processes; each kind has code of its own
+    LINK = "link"  # both ends of the links between parties
+    HOST = "host"  # the agent of a host that stays up, see ``fusion.chaos.faults.hosts``
+    GUEST = "guest"  # the agent that has the VM, see ``fusion.chaos.faults.guests``
+    DATASTORE = "datastore"  # its array
+    UPLINK = "uplink"  # agents, to their part of the switch, see ``fusion.chaos.faults.uplinks``
+    PORT = "port"  # the VRM, to the ports of a VM, see ``fusion.chaos.faults.ports``
+    SITE = "site"  # all of a datacenter, or the line to the other one
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FaultSpec:
+    """Properties of a kind of fault.
+
+    ``in_plans``: datacenter files may have it, so that it is drawn at random. There its keys are
+    ``plan_keys``, by default those of ``parameters``; ``required`` are those without a default.
+    ``example`` has the values of random experiments, as files have them. Kinds ``of_network`` are
+    possible only in datacenters with a distributed switch.
+    """
+
+    effect: str  # a sentence for the docs
+    sort: FaultSort = FaultSort.PROCESS
+    targets: tuple[PartyRole, ...] = (PartyRole.HOST,)
+    parameters: type[FaultParameters] | None = None
+    has_duration: bool = True
+    stops_target: bool = False  # the target can suffer no other fault from then on
+    outlasts_stops: bool = False  # the target can be stopped meanwhile, and is affected afterwards
+    stops_vms: bool = False  # VMs on its targets, or its targets themselves, stop running
+    in_plans: bool = True
+    by_rack: bool = False  # in a plan, a share of the faults can strike whole racks
+    plan_keys: tuple[str, ...] | None = None
+    required: tuple[str, ...] = ()
+    example: Mapping[str, str | int] = field(default_factory=dict)
+    of_network: bool = False
+
+    @property
+    def only_target(self) -> PartyRole | None:
+        """The role of its targets, if every datacenter has just one such party."""
+        (role, *others) = self.targets
+        return role if role in (PartyRole.VRM, PartyRole.GATEWAY) and not others else None
+
+    @property
+    def of_links(self) -> bool:
+        return self.sort is FaultSort.LINK
+
+    @property
+    def keys(self) -> tuple[Key, ...]:
+        """The numbers among its parameters."""
+        return keys_of(self.parameters)
+
+
+class FaultKind(StrEnum):
+    """Kinds of faults. Those of one instant occur in this order."""
+
+    spec: FaultSpec
+
+    def __new__(cls, name: str, spec: FaultSpec | None = None) -> Self:
+        assert spec is not None  # optional only for type checkers, in ``FaultKind("reboot")``
+        member = str.__new__(cls, name)
+        member._value_ = name
+        member.spec = spec
+        return member
+
+    HOST_CRASH = (
+        "host_crash",
+        FaultSpec(
+            effect="a host loses its power with all its VMs, and is switched on again at the end",
+            stops_target=True,
+            stops_vms=True,
+            by_rack=True,
+        ),
+    )
+    HOST_HANG = (
+        "host_hang",
+        FaultSpec(
+            effect="the process of a host stands still, and then continues with everything that "
+            "was queued; hosts of one process hang together",
+            stops_target=True,
+            stops_vms=True,
+        ),
+    )
+    POWER_OFF = (
+        "power_off",
+        FaultSpec(
+            effect="power control switches a host off, and on again at the end",
+            stops_target=True,
+            stops_vms=True,
+            in_plans=False,
+        ),
+    )
+    REBOOT = (
+        "reboot",
+        FaultSpec(
+            effect="a host loses its power with all its VMs, and gets it back at once",
+            has_duration=False,
+            stops_target=True,
+            stops_vms=True,
+        ),
+    )
+    SLOW_HOST = (
+        "slow_host",
+        FaultSpec(
+            sort=FaultSort.HOST,
+            effect="`percent` of the processors of a host are not available to its VMs",
+            parameters=StolenCpu,
+            outlasts_stops=True,
+            example={"percent": 50},
+        ),
+    )
+    CLOCK_OFFSET = (
+        "clock_offset",
+        FaultSpec(
+            sort=FaultSort.HOST,
+            effect="the clock of a host is `offset` ahead or behind",
+            parameters=ClockOffset,
+            outlasts_stops=True,
+            example={"offset": "-30s"},
+        ),
+    )
+    NODE_LOSS = (
+        "node_loss",
+        FaultSpec(
+            effect="the node that carries a host is lost, with all its hosts",
+            stops_target=True,
+            stops_vms=True,
+            in_plans=False,
+        ),
+    )
+    VRM_CRASH = (
+        "vrm_crash",
+        FaultSpec(
+            effect="the process of the VRM dies, and is started again at the end",
+            targets=(PartyRole.VRM,),
+            stops_target=True,
+        ),
+    )
+    ARRAY_CRASH = (
+        "array_crash",
+        FaultSpec(
+            effect="a storage array dies, and comes up at the end with everything that was written "
+            "to it",
+            targets=(PartyRole.ARRAY,),
+            stops_target=True,
+        ),
+    )
+    PARTITION = (
+        "partition",
+        FaultSpec(
+            sort=FaultSort.LINK,
+            effect="links are cut: no message arrives",
+            targets=ENDS,
+            parameters=LinkCut,
+        ),
+    )
+    SLOW_LINK = (
+        "slow_link",
+        FaultSpec(
+            sort=FaultSort.LINK,
+            effect="messages take `latency` longer, and a random time with the mean `jitter`",
+            targets=ENDS,
+            parameters=LinkImpairment,
+            plan_keys=("latency_s", "jitter_s"),
+            required=("latency_s",),
+            example={"latency": "300ms", "jitter": "100ms"},
+        ),
+    )
+    LOSSY_LINK = (
+        "lossy_link",
+        FaultSpec(
+            sort=FaultSort.LINK,
+            effect="shares of the calls never arrive (`loss`), or arrive twice (`duplication`)",
+            targets=ENDS,
+            parameters=LinkImpairment,
+            plan_keys=("loss", "duplication"),
+            example={"loss": "20%", "duplication": "10%"},
+        ),
+    )
+    GUEST_CRASH = (
+        "guest_crash",
+        FaultSpec(
+            sort=FaultSort.GUEST,
+            effect="the guest of a VM dies, and its host boots it again, which takes its `boot` "
+            "time, or responds as its `on_guest_fault` says",
+            targets=(PartyRole.VM,),
+            has_duration=False,
+            stops_vms=True,
+        ),
+    )
+    LOAD_BURST = (
+        "load_burst",
+        FaultSpec(
+            sort=FaultSort.GUEST,
+            effect="the load of a VM rises by `percent` of its vCPUs × MHz, to 100 % at most",
+            targets=(PartyRole.VM,),
+            parameters=ExtraLoad,
+            example={"percent": 60},
+        ),
+    )
+    VRM_HANG = (
+        "vrm_hang",
+        FaultSpec(
+            effect="the process of the VRM stands still",
+            targets=(PartyRole.VRM,),
+            stops_target=True,
+            in_plans=False,
+        ),
+    )
+    BANDWIDTH = (
+        "bandwidth",
+        FaultSpec(
+            sort=FaultSort.LINK,
+            effect="each direction of each link, on each plane, is limited to `bandwidth`, which "
+            "its messages share",
+            targets=ENDS,
+            parameters=BandwidthLimit,
+            example={"bandwidth": "1Mbit/s"},
+        ),
+    )
+    FLAPPING = (
+        "flapping",
+        FaultSpec(
+            sort=FaultSort.LINK,
+            effect="links are cut for `down` and restored for `up`, in turns",
+            targets=ENDS,
+            parameters=LinkFlapping,
+            example={"down": "2s", "up": "4s"},
+        ),
+    )
+    ARRAY_HANG = (
+        "array_hang",
+        FaultSpec(
+            effect="a storage array does not respond, and then continues with everything that was "
+            "queued",
+            targets=(PartyRole.ARRAY,),
+            stops_target=True,
+        ),
+    )
+    GATEWAY_CRASH = (
+        "gateway_crash",
+        FaultSpec(
+            effect="the gateway dies with all clients, and is started again at the end",
+            targets=(PartyRole.GATEWAY,),
+            stops_target=True,
+            in_plans=False,
+        ),
+    )
+    GATEWAY_HANG = (
+        "gateway_hang",
+        FaultSpec(
+            effect="the gateway stands still, with all clients",
+            targets=(PartyRole.GATEWAY,),
+            stops_target=True,
+            in_plans=False,
+        ),
+    )
+    FULL_DATASTORE = (
+        "full_datastore",
+        FaultSpec(
+            sort=FaultSort.DATASTORE,
+            effect="a ballast fills a datastore to `percent` of its capacity",
+            targets=(PartyRole.DATASTORE,),
+            parameters=DatastoreFill,
+        ),
+    )
+    GUEST_MEMORY_HOG = (
+        "guest_memory_hog",
+        FaultSpec(
+            sort=FaultSort.GUEST,
+            effect="a guest writes `rate` more, evenly over the memory that it uses",
+            targets=(PartyRole.VM,),
+            parameters=MemoryHog,
+            example={"rate": "1GB/s"},
+        ),
+    )
+    UPLINK_DOWN = (
+        "uplink_down",
+        FaultSpec(
+            sort=FaultSort.UPLINK,
+            effect="an uplink of a host fails",
+            targets=(PartyRole.UPLINK,),
+            of_network=True,
+        ),
+    )
+    UPLINK_FLAPPING = (
+        "uplink_flapping",
+        FaultSpec(
+            sort=FaultSort.UPLINK,
+            effect="an uplink fails for `down` and works for `up`, in turns",
+            targets=(PartyRole.UPLINK,),
+            parameters=UplinkFlapping,
+            example={"down": "2s", "up": "4s"},
+            of_network=True,
+        ),
+    )
+    SLOW_UPLINK = (
+        "slow_uplink",
+        FaultSpec(
+            sort=FaultSort.UPLINK,
+            effect="`percent` of the bandwidth of an uplink are not available",
+            targets=(PartyRole.UPLINK,),
+            parameters=LostBandwidth,
+            example={"percent": 90},
+            of_network=True,
+        ),
+    )
+    SWITCH_DOWN = (
+        "switch_down",
+        FaultSpec(
+            sort=FaultSort.UPLINK,
+            effect="a physical switch fails, and with it all uplinks that lead there",
+            targets=(PartyRole.PHYSICAL_SWITCH,),
+            of_network=True,
+        ),
+    )
+    LATE_PORTS = (
+        "late_ports",
+        FaultSpec(
+            sort=FaultSort.UPLINK,
+            effect="ports of VMs that start or arrive on a host work only after `delay`",
+            parameters=LateActivation,
+            example={"delay": "5s"},
+            of_network=True,
+        ),
+    )
+    CLOSED_PORT = (
+        "closed_port",
+        FaultSpec(
+            sort=FaultSort.PORT,
+            effect="an operator closes the ports of a VM by mistake",
+            targets=(PartyRole.VM,),
+            of_network=True,
+        ),
+    )
+    WRONG_VLAN = (
+        "wrong_vlan",
+        FaultSpec(
+            sort=FaultSort.PORT,
+            effect="the ports of a VM get the VLAN `vlan`",
+            targets=(PartyRole.VM,),
+            parameters=WrongVlan,
+            of_network=True,
+        ),
+    )
+    BLOCKED_CLIENTS = (
+        "blocked_clients",
+        FaultSpec(
+            sort=FaultSort.PORT,
+            effect="a rule at the ports of a VM refuses its clients",
+            targets=(PartyRole.VM,),
+            of_network=True,
+        ),
+    )
+    GUEST_NETWORK_HOG = (
+        "guest_network_hog",
+        FaultSpec(
+            sort=FaultSort.GUEST,
+            effect="a guest sends `rate` more, to clients",
+            targets=(PartyRole.VM,),
+            parameters=NetworkHog,
+            example={"rate": "10Gbit/s"},
+            of_network=True,
+        ),
+    )
+    GUEST_HANG = (
+        "guest_hang",
+        FaultSpec(
+            sort=FaultSort.GUEST,
+            effect="the guest of a VM hangs; its host detects that after 30 s, and responds as to "
+            "a crash",
+            targets=(PartyRole.VM,),
+            has_duration=False,
+            stops_vms=True,
+        ),
+    )
+    VRM_NODE_CRASH = (
+        "vrm_node_crash",
+        FaultSpec(
+            effect="the process of a node of the VRM dies, active or standby, and is started again "
+            "at the end",
+            targets=(PartyRole.VRM_NODE,),
+            stops_target=True,
+        ),
+    )
+    VRM_NODE_HANG = (
+        "vrm_node_hang",
+        FaultSpec(
+            effect="a node of the VRM, active or standby, stands still",
+            targets=(PartyRole.VRM_NODE,),
+            stops_target=True,
+        ),
+    )
+    VRM_NODE_LOSS = (
+        "vrm_node_loss",
+        FaultSpec(
+            effect="a node of the VRM loses its machine, and gets one with an empty disk at the "
+            "end; a node that alone has all records keeps its disk",
+            targets=(PartyRole.VRM_NODE,),
+            stops_target=True,
+        ),
+    )
+    SITE_LOSS = (
+        "site_loss",
+        FaultSpec(
+            sort=FaultSort.SITE,
+            effect="a whole site loses its power: hosts, arrays and VRM; it returns at the end "
+            "with everything that was written",
+            targets=(PartyRole.SITE,),
+            stops_target=True,
+            stops_vms=True,
+        ),
+    )
+    SITE_PARTITION = (
+        "site_partition",
+        FaultSpec(
+            sort=FaultSort.SITE,
+            effect="the line between both sites is cut; clients and operators reach both",
+            targets=(PartyRole.SITE,),
+        ),
+    )
+    ARRAY_NODE_CRASH = (
+        "array_node_crash",
+        FaultSpec(
+            effect="the process of a node of an array dies, active or standby, and is started "
+            "again at the end",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
+        ),
+    )
+    ARRAY_NODE_HANG = (
+        "array_node_hang",
+        FaultSpec(
+            effect="a node of an array, active or standby, stands still",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
+        ),
+    )
+    ARRAY_NODE_LOSS = (
+        "array_node_loss",
+        FaultSpec(
+            effect="a node of an array loses its machine, and gets one with an empty disk at the "
+            "end; a node that alone has all data keeps its disk",
+            targets=(PartyRole.ARRAY_NODE,),
+            stops_target=True,
+        ),
+    )
+    LOST_LIMITS = (
+        "lost_limits",
+        FaultSpec(
+            sort=FaultSort.HOST,
+            effect="a host forgets the limits of all volumes, until the VRM restores them",
+            has_duration=False,
+        ),
+    )
+
+
+#: The kinds that datacenter files may have.
+PLANNED_KINDS = tuple(kind for kind in FaultKind if kind.spec.in_plans)
+
+#: The kinds that strike each VM once, and end the work of its guest.
+GUEST_BREAKDOWNS = (FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG)
+
+#: The kinds that kill the process of a VRM, an array or the gateway, which starts again afterwards.
+ROLE_CRASHES = (
+    FaultKind.VRM_CRASH,
+    FaultKind.ARRAY_CRASH,
+    FaultKind.GATEWAY_CRASH,
+    FaultKind.VRM_NODE_CRASH,
+    FaultKind.VRM_NODE_LOSS,
+    FaultKind.ARRAY_NODE_CRASH,
+    FaultKind.ARRAY_NODE_LOSS,
+)

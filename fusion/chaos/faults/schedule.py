@@ -1,0 +1,42 @@
+"""Schedules of faults: each with its kind, its targets, its beginning and its duration."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import Parameters
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    """``targets`` (parties, VMs or datastores) suffer ``kind`` for ``lasts_s`` from ``at_s``.
+
+    The duration of a guest crash is the boot time of its guest; a reboot has none.
+    """
+
+    kind: FaultKind
+    at_s: float
+    lasts_s: float
+    targets: tuple[str, ...]
+    parameters: Parameters = None
+
+    @property
+    def ends_s(self) -> float:
+        return self.at_s + self.lasts_s
+
+    def __str__(self) -> str:
+        parameters = f" {self.parameters}" if self.parameters is not None else ""
+        period = f"from {self.at_s:g} s for {self.lasts_s:g} s"
+        return f"{self.kind} of {', '.join(self.targets)}{parameters}, {period}"
+
+
+#: Faults in the order of their beginning.
+Schedule = tuple[Fault, ...]
+
+
+def in_order(faults: Iterable[Fault]) -> Schedule:
+    """Return ``faults`` as a schedule; those of one instant by kind and target."""
+    kinds = list(FaultKind)
+    return tuple(sorted(faults, key=lambda f: (f.at_s, kinds.index(f.kind), f.targets)))

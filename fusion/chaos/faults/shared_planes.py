@@ -1,0 +1,90 @@
+"""Planes that share the network cards of hosts, and fail with them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from fusion.chaos.faults.parameters import PLANES, LinkCut
+from fusion.chaos.faults.uplinks import LinkState, Uplink
+from fusion.networks.switching.config import Wiring
+from fusion.networks.switching.fabric import Fabric
+from fusion.spec import Datacenter, HostSpec
+
+
+class PlaneCut(NamedTuple):
+    """Links that are cut because the network cards of ``hosts`` have no way to their peers."""
+
+    hosts: tuple[str, ...]
+    cut: LinkCut
+
+
+#: Parts of the physical network that a host reaches, each by one of its switches.
+_Reached = tuple[str, ...]
+
+
+def plane_cuts(
+    datacenter: Datacenter, others: tuple[str, ...], state: LinkState
+) -> tuple[PlaneCut, ...]:
+    """Return the links that are cut while the physical network is in ``state``.
+
+    ``others`` are the parties that are no hosts. They are connected to the first physical switch,
+    and so are hosts whose network cards do not carry the plane.
+    """
+    if datacenter.network is None or not (state.shares or state.switches_down):
+        return ()
+    network = _PhysicalNetwork(datacenter.network.wiring, state)
+    return tuple(
+        cut for plane in PLANES for cut in _cuts_of(plane, datacenter.hosts, others, network)
+    )
+
+
+class _PhysicalNetwork:
+    """Parts into which the physical switches that work are connected."""
+
+    def __init__(self, wiring: Wiring, state: LinkState) -> None:
+        self._physical, self._state = wiring.physical, state
+        self._fabric = Fabric()
+        self._fabric.rewire(wiring.physical, wiring.cables)
+        for name in state.switches_down:
+            self._fabric.set_switch(name, False)
+        self._to = {
+            Uplink(host.host, card.nic): card.to for host in wiring.hosts for card in host.uplinks
+        }
+        self.first = self._part(wiring.physical[0])
+
+    def reached(self, host: HostSpec, plane: str) -> _Reached | None:
+        """Return the parts that ``host`` reaches; ``None`` if its cards do not carry the plane."""
+        cards = [Uplink(host.name, nic.name) for nic in host.nics if plane in nic.planes]
+        if not cards:
+            return None
+        working = [card for card in cards if self._state.shares.get(card, 1.0) > 0]
+        parts = (part for card in working for part in self._part(self._to.get(card)))
+        return tuple(sorted(set(parts)))
+
+    def _part(self, switch: str | None) -> _Reached:
+        """Return the part that has ``switch``. A card without one is connected to the first."""
+        if switch is None:
+            return self.first
+        if not self._fabric.works(switch):
+            return ()
+        works, connected = self._fabric.works, self._fabric.connected
+        return (next(one for one in self._physical if works(one) and connected(one, switch)),)
+
+
+def _cuts_of(
+    plane: str, hosts: tuple[HostSpec, ...], others: tuple[str, ...], network: _PhysicalNetwork
+) -> Iterator[PlaneCut]:
+    groups: dict[_Reached, list[str]] = {}
+    outside = list(others)
+    for host in hosts:
+        reached = network.reached(host, plane)
+        (outside if reached is None else groups.setdefault(reached, [])).append(host.name)
+    before = [(network.first, outside)]
+    for reached, group in groups.items():
+        peers = [name for there, names in before if not set(reached) & set(there) for name in names]
+        if not reached and len(group) > 1:
+            peers += group  # they do not reach each other either
+        if peers:
+            yield PlaneCut(tuple(group), LinkCut(peers=tuple(peers), planes=(plane,)))
+        before.append((reached, group))

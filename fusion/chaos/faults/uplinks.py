@@ -1,0 +1,103 @@
+"""Links of hosts and physical switches under faults: one rule for both worlds.
+
+An uplink works while none of its faults takes its link, and has the smallest bandwidth that any of
+them leaves. Of several delays for ports, the longest one counts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.parameters import LateActivation, LostBandwidth, UplinkFlapping
+from fusion.chaos.faults.schedule import Fault
+from fusion.networks.switching.config import Wiring
+from fusion.spec import Datacenter
+
+
+class Uplink(NamedTuple):
+    """Network card of a host. Faults name it ``cna-01.eth0``."""
+
+    host: str
+    nic: str
+
+    def __str__(self) -> str:
+        return f"{self.host}.{self.nic}"
+
+
+def uplinks_of(datacenter: Datacenter) -> dict[str, Uplink]:
+    """Return the uplinks by name; none without a distributed switch."""
+    if datacenter.network is None:
+        return {}
+    found = (Uplink(host.name, nic.name) for host in datacenter.hosts for nic in host.nics)
+    return {str(uplink): uplink for uplink in found}
+
+
+def physical_switches_of(datacenter: Datacenter) -> tuple[str, ...]:
+    """Return the physical switches; none without a distributed switch."""
+    return () if datacenter.network is None else datacenter.network.wiring.physical
+
+
+@dataclass(frozen=True, slots=True)
+class LinkState:
+    """Uplinks, physical switches and hosts that do not work as they should.
+
+    ``shares`` are those of the bandwidth that uplinks have, 0 without a link. An uplink to a
+    physical switch that failed has no link. Ports of VMs that start or arrive on the hosts in
+    ``delays_s`` work only after that time.
+    """
+
+    shares: Mapping[Uplink, float] = field(default_factory=dict)
+    switches_down: tuple[str, ...] = ()
+    delays_s: Mapping[str, float] = field(default_factory=dict)
+
+
+def link_state(
+    faults: Iterable[tuple[Fault, float]], uplinks: Mapping[str, Uplink], wiring: Wiring
+) -> LinkState:
+    """Return the state under ``faults``, each with the time since it began."""
+    shares: dict[Uplink, float] = {}
+    switches_down: dict[str, None] = {}
+    delays_s: dict[str, float] = {}
+    for fault, after_s in faults:
+        if fault.kind is FaultKind.SWITCH_DOWN:
+            switches_down.update(dict.fromkeys(fault.targets))
+        elif isinstance(fault.parameters, LateActivation):
+            for host in fault.targets:
+                delays_s[host] = max(fault.parameters.delay_s, delays_s.get(host, 0.0))
+        elif fault.kind.spec.sort is FaultSort.UPLINK:
+            share = _share(fault, after_s)
+            for name in fault.targets:
+                uplink = uplinks[name]
+                shares[uplink] = min(share, shares.get(uplink, 1.0))
+    for connected in wiring.hosts if switches_down else ():
+        for card in connected.uplinks:
+            if card.to in switches_down:
+                shares[Uplink(connected.host, card.nic)] = 0.0
+    return LinkState(
+        {uplink: share for uplink, share in shares.items() if share < 1.0},
+        tuple(switches_down),
+        delays_s,
+    )
+
+
+def struck_hosts(fault: Fault, uplinks: Mapping[str, Uplink]) -> frozenset[str]:
+    """Return the hosts that ``fault`` strikes; for a physical switch all that have uplinks."""
+    match fault.kind:
+        case FaultKind.LATE_PORTS:
+            return frozenset(fault.targets)
+        case FaultKind.SWITCH_DOWN:
+            return frozenset(uplink.host for uplink in uplinks.values())
+    return frozenset(uplinks[target].host for target in fault.targets if target in uplinks)
+
+
+def _share(fault: Fault, after_s: float) -> float:
+    """Return the share of its bandwidth that ``fault`` leaves an uplink."""
+    match fault.parameters:
+        case LostBandwidth(percent=percent):
+            return 1.0 - percent / 100.0
+        case UplinkFlapping():
+            return 0.0 if fault.parameters.is_down(after_s) else 1.0
+    return 0.0

@@ -1,0 +1,1 @@
+"""Physical hosts: states, processors, memory and devices."""

@@ -1,0 +1,77 @@
+"""Configuration of a guest's memory: its contents and its writes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+#: A page of memory.
+PAGE_BYTES = 4096
+PAGE_BITS = 12
+
+
+class Content(StrEnum):
+    """Content of pages, which decides how far they can be compressed."""
+
+    ZERO = "zero"
+    REPETITIVE = "repetitive"
+    TEXT = "text"
+    CODE = "code"
+    RANDOM = "random"
+
+
+#: Contents by their codes in columns.
+CONTENTS = tuple(Content)
+
+
+@dataclass(frozen=True, slots=True)
+class Mix:
+    """Shares of the pages that are not zero, by content; they add up to 1."""
+
+    repetitive: float = 0.2
+    text: float = 0.3
+    code: float = 0.3
+    random: float = 0.2
+
+
+@dataclass(frozen=True, slots=True)
+class WriteSet:
+    """Pages that a guest writes at random, each with the same probability.
+
+    ``size_bytes`` is the size of the set, ``rate_bytes_s`` the rate of writes with repetitions. Of
+    ``W`` bytes written at ``D`` bytes a second, ``W · (1 − exp(−D·t / W))`` are distinct after
+    ``t`` seconds.
+    """
+
+    size_bytes: int
+    rate_bytes_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class GuestMemory:
+    """Memory of a guest; ``profile`` names the source of the figures.
+
+    ``zero_share`` of the pages are zero. Write sets are disjoint parts of the rest. An idle guest
+    writes at ``idle_share`` of its rates, one that uses all of its vCPUs at the full rates, and
+    between them in proportion. A guest that gets less processor time than it demands writes slower
+    in proportion.
+
+    Of its memory a guest needs ``idle_need`` when it is idle and ``busy_need`` at full load: these
+    pages it touches again and again. The other pages with content are caches and remains.
+
+    ``intensity`` is the share of its processor time for which it waits for memory, if all of that
+    is near (``fusion.hosts.numa``); that of a kernel build by default.
+    """
+
+    profile: str = "none"
+    zero_share: float = 0.5
+    mix: Mix = field(default_factory=Mix)
+    write_sets: tuple[WriteSet, ...] = ()
+    idle_share: float = 1.0
+    idle_need: float = 0.15
+    busy_need: float = 0.4
+    intensity: float = 0.14
+
+    def pace(self, busy: float) -> float:
+        """Return the share of the full rates at which a guest writes that is ``busy``, 0 to 1."""
+        return self.idle_share + (1.0 - self.idle_share) * busy

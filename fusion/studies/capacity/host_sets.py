@@ -1,0 +1,84 @@
+"""Sets of hosts that may be enough for VMs, by their size, those with most room first."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import prod
+
+import numpy as np
+
+from fusion.arrays import Bools, Floats, Ints, some
+from fusion.studies.capacity.units import Units
+
+#: Sets that are compared. Where there are more, hosts are added in one order.
+_MOST_SETS = 4_000
+
+
+class HostSets:
+    """Sets of hosts that have together what ``units`` need.
+
+    They have that also without any ``losses`` of them. Hosts that are equal replace each other.
+    """
+
+    def __init__(self, units: Units, room: Floats, losses: int = 0) -> None:
+        self._needed = units.needs.sum(axis=0)
+        if not losses:
+            room = np.where(units.spare[:, None], 0.0, room)
+        alike = np.column_stack([room, units.masks.T, units.spare])
+        if some(units.shared):
+            alike = np.column_stack([alike, units.rack])
+        _, first, kind = np.unique(alike, axis=0, return_index=True, return_inverse=True)
+        self._rows = [np.flatnonzero(kind.reshape(-1) == each) for each in range(len(first))]
+        self._room, self._losses = room, 0 if (units.pair >= 0).any() else losses
+        count = [len(rows) for rows in self._rows]
+        self._order: Ints | None = None
+        if prod(each + 1 for each in count) > _MOST_SETS:
+            self._order = self._by_cover()
+            return
+        numbers = np.indices([each + 1 for each in count]).reshape(len(count), -1).T
+        shares = self._shares(numbers, room[first])
+        order = np.argsort(-shares, kind="stable")
+        self._numbers = numbers[order[shares[order] >= 1]]
+        self._size: Ints = self._numbers.sum(axis=1)
+
+    def of_size(self, size: int, most: int) -> Sequence[Ints]:
+        """Return up to ``most`` sets of so many hosts."""
+        if self._order is not None:
+            chosen = self._order[:size]
+            left = np.sort(self._room[chosen], axis=0)[: max(size - self._losses, 0)]
+            total = left.sum(axis=0)
+            return [np.sort(chosen)] if (total >= self._needed).all() else []
+        return [
+            np.sort(np.concatenate([rows[:n] for rows, n in zip(self._rows, each, strict=True)]))
+            for each in self._numbers[self._size == size][:most].tolist()
+        ]
+
+    def _shares(self, numbers: Ints, room: Floats) -> Floats:
+        """Return for each set ``[S]``, given its number of hosts of each kind, the least share of a
+        need that it has.
+        """
+        total = numbers @ room
+        for column in range(room.shape[1]) if self._losses else ():
+            order = np.argsort(-room[:, column], kind="stable")
+            number, has = numbers[:, order], room[order, column]
+            before = np.cumsum(number, axis=1) - number
+            total[:, column] -= np.clip(self._losses - before, 0, number) @ has
+        needed = self._needed > 0
+        shares: Floats = (total[:, needed] / self._needed[needed]).min(axis=1, initial=np.inf)
+        return shares
+
+    def _by_cover(self) -> Ints:
+        """Return all hosts, each time that with most of what those before it lack."""
+        needed = np.maximum(self._needed, 1e-9)
+        share, lacking = self._room / needed, np.ones(len(needed))
+        waiting: Bools = np.ones(len(share), dtype=np.bool_)
+        order = []
+        for _ in range(len(share)):
+            if not (lacking > 0).any():
+                lacking = np.ones(len(needed))  # enough together: go on in the same way
+            value = np.minimum(share, lacking).sum(axis=1)
+            row = int(np.where(waiting, value, -1.0).argmax())
+            order.append(row)
+            waiting[row] = False
+            lacking = np.maximum(lacking - share[row], 0.0)
+        return np.array(order, dtype=np.int64)

@@ -1,0 +1,1 @@
+"""VMs: states, rules for their specifications, and their guests."""

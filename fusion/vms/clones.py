@@ -1,0 +1,84 @@
+"""Names and specifications of clones."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from fusion.errors import InvalidInput
+from fusion.spec import VmSpec
+from fusion.storage.attached_volumes import copied_volumes
+from fusion.vms.rules import name_violations
+
+#: Clones of one order.
+MOST = 1_000
+
+
+@dataclass(frozen=True, slots=True)
+class CloneSettings:
+    """Clones that an operator requests. An empty cluster or datastore is that of the source."""
+
+    name: str
+    count: int = 1
+    linked: bool = False
+    start: bool = False
+    cluster: str = ""
+    datastore: str = ""
+
+
+def clone_names(name: str, count: int) -> list[str]:
+    """Return ``name`` for one clone, else ``name-01`` and so on, all of the same length.
+
+    Raises ``InvalidInput``.
+    """
+    if not 0 < count <= MOST:
+        raise InvalidInput(
+            f"count: {count} clones are not possible; give a number from 1 to {MOST}"
+        )
+    width = len(str(count))
+    names = [name] if count == 1 else [f"{name}-{k:0{width}}" for k in range(1, count + 1)]
+    for violation in name_violations(names[-1]):
+        raise InvalidInput(f"{violation.place('clone')}: {violation.sentence}")
+    return names
+
+
+def specs_of_clones(
+    source: VmSpec, wanted: CloneSettings, array: str = "", *, memory: bool = False
+) -> list[VmSpec]:
+    """Return the specifications of clones of ``source``; ``array`` has their datastore, if given.
+
+    They have its processors, memory, load and settings, and any free addresses. Volumes that read
+    the image are thin: the first one of linked clones, or all if they go on from its ``memory``.
+    Raises ``InvalidInput``.
+    """
+    volumes = source.volumes
+    if wanted.datastore:
+        volumes = tuple(replace(each, datastore=wanted.datastore, array=array) for each in volumes)
+    if wanted.linked:
+        linked = len(volumes) if memory else 1
+        thin = (replace(volume, thin=True) for volume in volumes[:linked])
+        volumes = (*thin, *volumes[linked:])
+    common = replace(
+        source,
+        cluster=wanted.cluster or source.cluster,
+        volumes=volumes,
+        vnics=tuple(replace(card, address="", mac="") for card in source.vnics),
+    )
+    return [replace(common, name=name) for name in clone_names(wanted.name, wanted.count)]
+
+
+def spec_to_clone(source: VmSpec, disks: VmSpec, snapshot: int) -> VmSpec:
+    """Return ``source`` for clones, with the volumes that ``disks`` has in a snapshot.
+
+    They are not protected, since each standby takes room on a host. Labels describe the source
+    only.
+    """
+    volumes = copied_volumes(disks, snapshot)
+    return replace(source, volumes=volumes, fault_tolerance=None, labels=())
+
+
+def some_of(names: Sequence[str], shown: int = 3) -> str:
+    """Return the first of ``names``, and the number of the others, for sentences."""
+    if len(names) <= shown + 1:
+        return ", ".join(names)
+    return f"{', '.join(names[:shown])} and {len(names) - shown} more"

@@ -1,0 +1,73 @@
+"""Datacenter files, experiments and traces in the encodings in which people save them."""
+
+import codecs
+from pathlib import Path
+
+import pytest
+
+from cluster.files.datacenter import DatacenterFileError, load
+from cluster.files.datacenter.loader import MAX_FILE_BYTES
+from cluster.files.datacenter.reading.text import decoded
+from cluster.tools.chaos.file import load as load_experiment
+from fusion.errors import InvalidInput
+from fusion.spec import Trace
+
+DATACENTER = """
+datacenter: café
+hosts: [{name: h, cores: 8, mhz: 2600, memory: 64GiB}]
+vms: [{name: v, vcpus: 1, mhz: 1GHz, memory: 1GiB, workload: {kind: trace, file: trace.txt}}]
+""".replace("café", "cafe # café")
+EXPERIMENT = """
+question: What happens in the café?
+datacenter: datacenter.yaml
+duration: 1m
+faults: [{kind: host_crash, at: 5s, lasts: 20s, targets: h}]
+hypotheses: [hosts_normal >= 1]
+"""
+ENCODINGS = {
+    "utf-8": lambda text: text.encode(),
+    "utf-8 with a mark": lambda text: text.encode("utf-8-sig"),
+    "utf-16 little-endian": lambda text: codecs.BOM_UTF16_LE + text.encode("utf-16-le"),
+    "utf-16 big-endian": lambda text: codecs.BOM_UTF16_BE + text.encode("utf-16-be"),
+    "utf-32": lambda text: text.encode("utf-32"),
+}
+
+
+@pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize("encoding", ENCODINGS)
+def test_every_marked_encoding_is_read(tmp_path: Path, encoding: str, line_end: str) -> None:
+    for name, text in (
+        ("datacenter.yaml", DATACENTER),
+        ("experiment.yaml", EXPERIMENT),
+        ("trace.txt", "charge é\n12.5\n40 %\n"),
+    ):
+        (tmp_path / name).write_bytes(ENCODINGS[encoding](text.replace("\n", line_end)))
+    loaded = load_experiment(str(tmp_path / "experiment.yaml"))
+    assert loaded.experiment.question == "What happens in the café?"
+    assert loaded.datacenter.name == "cafe"
+    workload = loaded.datacenter.vms[0].spec.workload
+    assert isinstance(workload, Trace)
+    assert list(workload.samples) == [12.5, 40]
+
+
+@pytest.mark.parametrize(
+    ("content", "sentence"),
+    [
+        ("a\ncafé".encode("latin-1"), "save it as such (line 2 is the first that differs)"),
+        ("abc".encode("utf-16-le"), "if it is in UTF-16, save it with a byte-order mark"),
+        (b"\xff\xfe\x00", "begins as text in UTF-16 and is not"),
+    ],
+)
+def test_what_is_in_no_such_encoding_is_refused(content: bytes, sentence: str) -> None:
+    with pytest.raises(InvalidInput) as refused:
+        decoded(content)
+    assert sentence in str(refused.value)
+
+
+def test_a_file_past_the_limit_is_not_read_to_its_end(tmp_path: Path) -> None:
+    path = tmp_path / "large.yaml"
+    with path.open("wb") as file:
+        file.truncate(MAX_FILE_BYTES * 1000)  # takes no space
+    for loader in (load, load_experiment):
+        with pytest.raises(DatacenterFileError, match=r"is too large; at most 16 MiB are read"):
+            loader(str(path))

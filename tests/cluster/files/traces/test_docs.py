@@ -1,0 +1,26 @@
+"""The page on traces: its example loads, and it has every format and key."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from cluster.files.datacenter import load
+from cluster.files.datacenter.schema.schema import TracesLoad
+from cluster.files.traces.formats import Format
+from tests.cluster.files.traces.files import bitbrains
+
+PAGE = (Path(__file__).parents[4] / "docs" / "traces.md").read_text(encoding="utf-8")
+
+
+def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
+    bitbrains(tmp_path / "fastStorage" / "2013-8", [[(1, 10.0), (1, 20.0)]] * 3)
+    (example,) = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
+    (tmp_path / "example.yaml").write_text(example)
+    assert len(load(str(tmp_path / "example.yaml")).vms) == 3
+
+
+def test_formats_and_keys_are_those_of_the_product() -> None:
+    first_cells = set(re.findall(r"^\| `([^`]+)` \|", PAGE, re.MULTILINE))
+    assert set(Format) <= first_cells
+    assert set(TracesLoad.key_names()) - {"kind"} <= first_cells

@@ -1,0 +1,35 @@
+"""Reports say when services were down or degraded, and because of which group."""
+
+from __future__ import annotations
+
+from cluster.cli.chaos.words import lines_of
+from cluster.tools.chaos.report.page import page
+from cluster.tools.chaos.report.service_lanes import periods
+from tests.support.chaos_evidence import passed, with_services
+
+WHEN = (
+    "from 23s to 26s for 25 % of the users (any <b>web</b>-*), "
+    "from 26s to 41s (any <b>web</b>-*); degraded from 1m to 1m10s (any cache-*)"
+)
+
+
+def test_the_periods_name_the_group_that_was_missing() -> None:
+    shop, login, _ = with_services().run.services
+    assert periods(shop) == WHEN
+    assert periods(login) == ""
+
+
+def test_a_page_shows_services_and_names_stay_text() -> None:
+    markup = page(with_services())
+    assert "1 other answered all the time" in markup
+    assert "any &lt;b&gt;web&lt;/b&gt;-*" in markup
+    assert "<b>" not in markup
+    assert "for a time, probe sent no requests" in markup
+    assert "Services" not in page(passed())
+
+
+def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
+    words = " ".join(" ".join(lines_of(with_services())).split())
+    assert f"shop: down for 15.8s, {WHEN}" in words
+    assert "search: for a time, probe sent no requests" in words
+    assert "login" not in words

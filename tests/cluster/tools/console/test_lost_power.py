@@ -1,0 +1,47 @@
+"""Hosts without power look silent before the VRM has detected it."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+
+import numpy as np
+
+from cluster.telemetry.state_history.frames import Frame
+from cluster.telemetry.state_history.recorder import Look, Recorder
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.states import VmLook
+from cluster.tools.console.live import LivePicture
+from fusion.errors import FusionError
+from tests.support.stand_ins import stands_in_for
+
+
+@stands_in_for(Recorder)
+class Calm:
+    """Sees a host with one VM and a host with two, which always report."""
+
+    camera = SimpleNamespace(forget_before=lambda _: None)
+
+    async def look(self, now_s: float) -> Look:
+        hosts = Frame.empty(2)
+        vms = np.array([0, 1, 1], np.uint16), np.full(3, VmLook.RUNS, np.uint8)
+        seen = Frame(now_s, hosts.host_look, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))
+        return Look(seen, Patch())
+
+
+def test_the_vms_of_hosts_without_power_are_silent() -> None:
+    answers = iter([[], ["b"], None, ["a", "b"], []])
+
+    async def without_power() -> list[str]:
+        if (answer := next(answers)) is None:
+            raise FusionError("the launcher does not answer")
+        return answer
+
+    async def silent_vms() -> list[float]:
+        about = {"hosts": ["a", "b"]}
+        picture = LivePicture(about, Calm(), lambda: 0.0, without_power=without_power)
+        for _ in range(5):
+            await picture.look()
+        return [counts[1 + VmLook.SILENT] for counts in picture.history.counts]
+
+    assert asyncio.run(silent_vms()) == [0, 2, 0, 3, 0]

@@ -1,0 +1,199 @@
+"""Documents of the page become calls of the VRM, and refusals become sentences."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from cluster.frontends.rest.rights import Right
+from cluster.runtime.parties import VRM
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.tools.console.access import Visitor
+from cluster.tools.console.desk import Desk
+from cluster.tools.console.documents import read_document
+from cluster.tools.console.offers import host_offers, vm_offers
+from cluster.tools.console.orders import ORDERS, Away
+from fusion.errors import FusionError, InvalidInput, NotFound
+from fusion.hosts.states import HostState
+from fusion.vms.states import VmState
+from tests.browser.datacenters import halle
+
+ALL = Visitor("ada", frozenset(Right))
+
+
+class Operator:
+    """Sends documents to the desk of a simulated datacenter."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self.world = world
+        self._desk = Desk(world.network("operator").channel(VRM))
+        self._number = 0
+
+    def ask(self, do: str, visitor: Visitor = ALL, **document: object) -> dict:
+        if do in ORDERS:
+            self._number += 1
+            document.setdefault("request", f"request-{self._number}")
+        return self.world.run(self._desk.answer({"do": do, **document}, visitor))
+
+    def wait(self, duration_s: float) -> None:
+        self.world.run_until(self.world.loop.now_s + duration_s)
+
+    def vm(self, name: str) -> dict:
+        return self.ask("vm.look", vm=name)
+
+    def host(self, name: str) -> dict:
+        return self.ask("host.look", host=name)
+
+
+@pytest.fixture(scope="module")
+def operator(tmp_path_factory) -> Iterator[Operator]:
+    """An operator of a datacenter that all tests change."""
+    with SimulatedWorld(halle(tmp_path_factory.mktemp("halle")), seed=1) as world:
+        world.launch()
+        world.run_until(30)
+        yield Operator(world)
+
+
+def test_a_vm_lives_through_all_its_states(operator: Operator) -> None:
+    steps = (
+        ("vm.pause", "paused"),
+        ("vm.resume", "running"),
+        ("vm.hibernate", "hibernated"),
+        ("vm.wake", "running"),
+        ("vm.reboot", "running"),
+        ("vm.force-stop", "stopped"),
+        ("vm.start", "running"),
+        ("vm.stop", "stopped"),
+    )
+    for do, state in steps:
+        assert do in operator.vm("web-01")["offers"]
+        (task,) = operator.ask(do, vm="web-01")["tasks"]
+        assert task["about"] == "web-01"
+        operator.wait(45)
+        assert operator.vm("web-01")["state"] == state, do
+    operator.ask("vm.delete", vm="web-01")
+    with pytest.raises(NotFound, match="web-01"):
+        operator.vm("web-01")
+
+
+def test_a_repeated_order_is_carried_out_once(operator: Operator) -> None:
+    first = operator.ask("vm.migrate", vm="web-02", request="again")
+    operator.wait(20)
+    host = operator.vm("web-02")["host"]
+    assert (
+        operator.ask("vm.migrate", vm="web-02", request="again")["tasks"][0]["id"]
+        == (first["tasks"][0]["id"])
+    )
+    operator.wait(20)
+    assert operator.vm("web-02")["host"] == host
+
+
+def test_a_plan_says_what_a_migration_needs_and_what_prevents_it(operator: Operator) -> None:
+    plan = operator.ask("vm.plan-migration", vm="db-01", host="cna-06")
+    assert plan["destination"] == "cna-06"
+    assert all(check["passed"] for check in plan["checks"])
+    assert plan["forecast"]["duration_s"] > 0
+    here = operator.ask("vm.plan-migration", vm="db-01", host=plan["source"])
+    assert any(check["reason"] for check in here["checks"] if not check["passed"])
+
+
+def test_a_host_is_emptied_and_used_again(operator: Operator) -> None:
+    assert operator.host("cna-05")["vms"]
+    operator.ask("host.enter-maintenance", host="cna-05", vms="migrate")
+    operator.wait(60)
+    assert operator.host("cna-05")["vms"] == 0
+    assert "host.exit-maintenance" in operator.host("cna-05")["offers"]
+    operator.ask("host.exit-maintenance", host="cna-05", bring_back=True)
+    operator.wait(30)
+    assert operator.host("cna-05")["state"] == "normal"
+
+
+def test_snapshots_have_any_name(operator: Operator) -> None:
+    name = "<b>\"before\" & 'after'</b> " + "x" * 20
+    operator.ask("snapshot.create", vm="web-03", name=name, memory=True)
+    operator.wait(30)
+    (snapshot,) = operator.vm("web-03")["snapshots"]
+    assert (snapshot["name"], snapshot["returns"]) == (name, True)
+    operator.ask("snapshot.restore", vm="web-03", name=name)
+    operator.wait(40)
+    operator.ask("snapshot.delete", vm="web-03", name=name)
+    operator.wait(10)
+    assert operator.vm("web-03")["snapshots"] == []
+
+
+def test_a_protected_vm_offers_what_its_standby_allows(operator: Operator) -> None:
+    operator.ask("vm.protect", vm="web-04")
+    operator.wait(30)
+    found = operator.vm("web-04")
+    assert found["standby"]
+    assert {"vm.switch", "vm.unprotect"} <= set(found["offers"])
+    assert not {"vm.protect", "vm.hibernate", "snapshot.create"} & set(found["offers"])
+    operator.ask("vm.unprotect", vm="web-04")
+    operator.wait(10)
+    assert "vm.protect" in operator.vm("web-04")["offers"]
+
+
+@pytest.mark.parametrize(
+    ("document", "reason"),
+    [
+        ({"do": "vm.start"}, "vm: missing"),
+        ({"do": "vm.start", "vm": 5}, "vm: write a text"),
+        ({"do": "vm.start", "vm": "web-05\n"}, "vm: leave out line breaks"),
+        ({"do": "vm.start", "vm": "web-05", "host": "cna-01"}, "host: unknown here; there are vm"),
+        ({"do": "host.power-off", "host": "cna-01", "vms": "eat"}, "vms: write one of refuse,"),
+        ({"do": "alarm.clear", "serials": [True]}, "serials: write a whole number"),
+        ({"do": "alarm.clear", "serials": []}, "serials: write a list"),
+        ({"do": "vm.explode", "vm": "web-05"}, "do: write one of vm.start,"),
+        ({"do": ["vm.start"]}, "do: write one of vm.start,"),
+        ({"do": "network.trace", "source": "a", "destination": "b", "port": 1e9}, "port: write a"),
+    ],
+)
+def test_wrong_documents_are_refused_with_the_field(
+    operator: Operator, document: dict, reason: str
+) -> None:
+    before = operator.vm("web-05")
+    with pytest.raises(InvalidInput) as refusal:
+        operator.world.run(Desk(None).answer({"request": "wrong", **document}, ALL))  # type: ignore[arg-type]
+    assert str(refusal.value).startswith(reason)
+    assert operator.vm("web-05") == before
+
+
+@pytest.mark.parametrize("body", [b"", b"[1]", b"{", b"\xff", b"[" * 60_000, b" " * 70_000])
+def test_what_is_no_document_is_refused(body: bytes) -> None:
+    with pytest.raises(InvalidInput):
+        read_document(body)
+
+
+def test_only_allowed_orders_are_offered_and_carried_out(operator: Operator) -> None:
+    viewer = Visitor("bob", frozenset({Right.VIEW}))
+    offered = operator.ask("orders", viewer)["orders"]
+    assert {"vm.look", "network.trace"} <= set(offered)
+    for do, order in ORDERS.items():
+        if do not in offered:
+            with pytest.raises(FusionError, match=f"lacks the right {order.right}"):
+                operator.ask(do, viewer, vm="web-06")
+
+
+def test_an_order_waits_for_the_vrm_and_then_gives_up(operator: Operator) -> None:
+    operator.world.vrm_process.kill()
+    with pytest.raises(Away, match="does not answer"):
+        operator.ask("vm.stop", vm="web-06", request="later")
+    operator.world.run(operator.world.start_vrm())
+    operator.wait(20)
+    assert operator.ask("vm.stop", vm="web-06", request="later")["tasks"]
+
+
+@pytest.mark.parametrize("state", VmState)
+def test_offers_follow_the_state_of_a_vm(state: VmState) -> None:
+    offers = vm_offers(state, failing_over=False, protected=False)
+    assert len(offers) == len(set(offers))
+    assert ("vm.delete" in offers) == (state in (VmState.STOPPED, VmState.HIBERNATED))
+    assert ("vm.migrate" in offers) == (state is VmState.RUNNING)
+    assert vm_offers(state, failing_over=True, protected=False) == ["vm.stop"]
+
+
+def test_offers_follow_the_state_of_a_host() -> None:
+    assert list(host_offers(HostState.POWERED_OFF, standby=False)) == ["host.power-on"]
+    assert "host.power-off" in host_offers(HostState.POWERED_OFF, standby=True)
+    assert "host.exit-maintenance" in host_offers(HostState.MAINTENANCE, standby=False)

@@ -1,0 +1,111 @@
+"""A forecast from the present state shows what then happens."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import pytest
+
+from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.tools.chaos.simulated_injector import SimulatedInjector
+from cluster.tools.fault_forecast.forecast import Forecast, forecast
+from cluster.tools.fault_forecast.present import ActiveFault
+from fusion.chaos.faults.kinds import FaultKind as K
+from fusion.chaos.faults.parameters import LinkCut
+from fusion.chaos.faults.schedule import Fault
+from tests.cluster.tools.fault_forecast.datacenter import datacenter, read_site
+from tests.support.site import Site, site
+
+INFINITE = float("inf")
+
+
+def fault(kind: K, *targets: str, lasts_s: float = 0.0) -> Fault:
+    peers = ("vrm", "san-1", "gateway", "arbiter", "cna-3", "cna-4", "cna-5")
+    return Fault(kind, 0.0, lasts_s, targets, LinkCut(peers=peers) if kind is K.PARTITION else None)
+
+
+def restarts(there: Site) -> dict[str, float]:
+    """Return when each VM that was restarted ran again."""
+
+    async def asked() -> Sequence[pb.Failover]:
+        return (await there.vrm.ListFailovers(pb.ListFailoversQuery())).failovers
+
+    return {each.vm_name: each.running_s for each in there.world.run(asked()) if each.running_s > 0}
+
+
+def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) -> Forecast:
+    """Begin ``faults`` after each other, at instants; return the forecast of the last one after
+    comparing it with what happens.
+    """
+    with site(datacenter(folder)) as there:
+        there.wait(10.0)
+        injector, zero_s = SimulatedInjector(there.world), there.world.loop.now_s
+        for at_s, earlier in faults[:-1]:
+            there.wait(zero_s + at_s - there.world.loop.now_s)
+            there.world.run(injector.inject(earlier))
+        last_s, last = faults[-1]
+        there.wait(zero_s + last_s - there.world.loop.now_s)
+        active = [ActiveFault(earlier, last_s - at_s) for at_s, earlier in faults[:-1]]
+        began_s, now = there.world.loop.now_s, read_site(there, *(active if known else ()))
+        there.world.run(injector.inject(last))
+        there.wait(60.0)
+        ran_s = {vm: at_s - began_s for vm, at_s in restarts(there).items() if at_s > began_s}
+    found = forecast(now, last)
+    expected = {each.vm: each.runs_after_s for each in found.vms if each.runs_after_s is not None}
+    assert expected.keys() == ran_s.keys()
+    assert expected == pytest.approx(ran_s, abs=2.0)
+    assert found.notes == (
+        () if known else ("cna-1 has been silent for 7 s, and is taken as dead",)
+    )
+    return found
+
+
+def test_a_second_host_dies_while_the_first_is_being_replaced(tmp_path: Path) -> None:
+    first, second = fault(K.HOST_CRASH, "cna-1"), fault(K.HOST_CRASH, "cna-2")
+    found = forecast_in(tmp_path, (0.0, first), (6.0, second))
+    assert {each.vm: each.already for each in found.vms} == {
+        **dict.fromkeys(("web-1", "db-1"), True),
+        **dict.fromkeys(("web-2", "db-2"), False),
+    }
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("first", "after_s", "second", "known"),
+    [
+        (fault(K.HOST_CRASH, "cna-1"), 2.0, fault(K.HOST_CRASH, "cna-2"), True),
+        (fault(K.HOST_CRASH, "cna-1"), 60.0, fault(K.HOST_CRASH, "cna-2"), True),
+        (fault(K.HOST_CRASH, "cna-1"), 6.0, fault(K.HOST_CRASH, "cna-2"), False),
+        (fault(K.HOST_HANG, "cna-1"), 8.0, fault(K.PARTITION, "cna-2"), True),
+        (fault(K.PARTITION, "cna-1"), 30.0, fault(K.HOST_HANG, "cna-2"), True),
+        (fault(K.ARRAY_CRASH, "san-1"), 12.0, fault(K.HOST_CRASH, "cna-2"), True),
+    ],
+)
+def test_second_failures(
+    first: Fault, after_s: float, second: Fault, known: bool, tmp_path: Path
+) -> None:
+    forecast_in(tmp_path, (0.0, first), (after_s, second), known=known)
+
+
+@pytest.mark.long
+def test_vms_wait_for_their_array_and_for_room(tmp_path: Path) -> None:
+    found = forecast_in(tmp_path, (0.0, fault(K.ARRAY_CRASH, "san-1")))
+    assert len(found.vms) == 10
+    assert {each.silent_s for each in found.vms} == {INFINITE}
+    assert {each.why for each in found.vms} == {"it cannot use its volumes"}
+    [shop] = found.services
+    assert shop.lost_s == INFINITE
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("lasts_s", [5.0, 600.0])
+def test_a_host_returns(lasts_s: float, tmp_path: Path) -> None:
+    """A fault that lasts long takes no longer to simulate."""
+    last = fault(K.HOST_CRASH, *(f"cna-{number}" for number in range(1, 6)), lasts_s=lasts_s)
+    with site(datacenter(tmp_path)) as there:
+        now = read_site(there)
+    found = forecast(now, last)
+    assert len(found.vms) == 10
+    assert all(lasts_s < (each.runs_after_s or 0.0) < lasts_s + 30.0 for each in found.vms)
+    assert all(lasts_s < (each.silent_s or 0.0) < lasts_s + 30.0 for each in found.vms)

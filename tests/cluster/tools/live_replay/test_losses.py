@@ -1,0 +1,103 @@
+"""Times for which hosts and the VRM were away, from recorded faults and from events."""
+
+from __future__ import annotations
+
+from cluster.runtime.parties import VRM
+from cluster.simulated.runs.changes import AddedFault
+from cluster.simulated.runs.journal import Journal
+from cluster.simulated.runs.run import run
+from cluster.tools.live_replay.losses import HostEvent, Losses
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut
+from fusion.chaos.faults.schedule import Fault
+from tests.support.ha_world import disk_vm, stored
+from tests.support.small_worlds import small_request
+
+UNTIL_S = 500.0
+
+
+def fault(kind: FaultKind, at_s: float, lasts_s: float, *targets: str) -> Fault:
+    cut = LinkCut(peers=(VRM,)) if kind is FaultKind.PARTITION else None
+    return Fault(kind, at_s, lasts_s, targets, cut)
+
+
+def losses(events: list[tuple[float, str, str]], *faults: Fault) -> Losses:
+    """Return the losses where hosts are silent after 3 heartbeats of 1 s."""
+    facts = stored([disk_vm("web-01")])
+    return Losses(facts, [HostEvent(*event) for event in events], faults, UNTIL_S)
+
+
+def spans(found: Losses) -> list[tuple[str, tuple[str, ...], float, float]]:
+    return [(each.kind.value, each.targets, each.at_s, each.ends_s) for each in found.faults]
+
+
+def test_a_host_is_away_until_it_registers_again() -> None:
+    """Two hosts lost their power together, and one of them took longer to start."""
+    events = [
+        (103.0, "host.disconnected", "a"),
+        (103.1, "host.disconnected", "b"),
+        (125.0, "host.registered", "b"),
+        (131.0, "host.registered", "a"),
+    ]
+    found = losses(events, fault(FaultKind.HOST_CRASH, 100.0, 20.0, "a", "b"))
+    assert spans(found) == [
+        ("host_crash", ("a",), 100.0, 129.0),
+        ("host_crash", ("b",), 100.0, 123.0),
+    ]
+
+
+def test_a_simulated_host_is_back_when_the_live_one_was() -> None:
+    """An operator can start a VM there at once, as in the live datacenter."""
+    hosts = ["cna-01", "cna-02", "cna-03"]
+    events = [(40.0, "host.registered", host) for host in hosts]
+    crashes = losses(events, fault(FaultKind.HOST_CRASH, 20.0, 10.0, *hosts)).faults
+    journal = Journal()
+    changes = [AddedFault(crash) for crash in crashes]
+    run(small_request(for_s=60.0).with_changes(changes), journal=journal)
+    back_s = [
+        event.time_s
+        for event in journal.last(1000)
+        if event.facts.get("kind") == "host.registered" and event.time_s > 20.0
+    ]
+    assert len(back_s) == len(hosts)
+    assert all(39.0 <= each <= 40.01 for each in back_s)
+
+
+def test_a_death_without_a_fault_is_a_crash() -> None:
+    events = [(103.0, "host.disconnected", "a"), (160.0, "host.registered", "a")]
+    assert spans(losses(events)) == [("host_crash", ("a",), 100.0, 158.0)]
+
+
+def test_a_host_that_never_returned_is_away_beyond_the_end() -> None:
+    ((_, _, at_s, ends_s),) = spans(losses([(103.0, "host.disconnected", "a")]))
+    assert (at_s, ends_s > UNTIL_S) == (100.0, True)
+
+
+def test_a_silence_is_no_death() -> None:
+    events = [(103.0, "host.disconnected", "a"), (110.0, "host.reconnected", "a")]
+    found = losses(events)
+    assert found.faults == []
+    assert [*found.unexplained] == [
+        "a fell silent without a fault, first at 103.0 s, as on a busy machine"
+    ]
+    cut = fault(FaultKind.PARTITION, 99.0, 10.0, "a")
+    explained = losses(events, cut)
+    assert (explained.faults, [*explained.unexplained]) == ([cut], [])
+
+
+def test_a_lost_node_is_the_crash_of_each_of_its_hosts() -> None:
+    events = [(103.0, "host.disconnected", "a"), (103.5, "host.disconnected", "b")]
+    found = losses(events, fault(FaultKind.NODE_LOSS, 100.0, 50.0, "a"))
+    assert [(kind, targets) for kind, targets, *_ in spans(found)] == [
+        ("host_crash", ("a",)),
+        ("host_crash", ("b",)),
+    ]
+
+
+def test_the_vrm_is_away_until_its_restart() -> None:
+    crash = fault(FaultKind.VRM_CRASH, 100.0, 5.0, VRM)
+    events = [(109.0, "vrm.restarted", ""), (300.0, "vrm.restarted", "")]
+    assert spans(losses(events, crash)) == [
+        ("vrm_crash", (VRM,), 100.0, 109.0),
+        ("vrm_crash", (VRM,), 297.0, 300.0),
+    ]

@@ -1,0 +1,65 @@
+"""Experiments that a survey writes have the datacenter that it simulated."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from cluster.files import datacenter as datacenter_file
+from cluster.files.datacenter import scenarios
+from cluster.tools.chaos.file import load
+from cluster.tools.survey.failures import failures_of
+from cluster.tools.survey.files import Origin, experiment_file
+from cluster.tools.survey.harm import Case, Harm, Result
+from cluster.tools.survey.services import services_of
+from cluster.tools.survey.survey import Finding
+from fusion.availability.services.clients import with_service_clients
+from fusion.availability.services.outages import Step
+
+TRACED = """
+hosts: [{name: "h{}", count: 2, cores: 8, mhz: 2600, memory: 32GiB, rack: "2024"}]
+seed: 7
+vms:
+  - {name: "web-{}", count: 3, vcpus: 1, mhz: 2000, memory: 2GiB, workload:
+      {kind: trace, file: load.txt}}
+  - {name: web-db, vcpus: 1, mhz: 2000, memory: 2GiB}
+clients: [{vms: [web-1, web-3, web-db], every: 3s}]
+"""
+
+
+def check(source: str, folder: Path, datasets: Path | None = None) -> None:
+    """Check that an experiment for each failure has the datacenter of the survey."""
+    written = datacenter_file.load(source, datasets=datasets)
+    surveyed = services_of(written)
+    origin = Origin(source, surveyed, bool(written.services), datasets)
+    watched = replace(surveyed, clients=with_service_clients((), surveyed.services))
+    name = surveyed.services[0].name
+    failures = list(failures_of(watched, surveyed.services))
+    for failure in {each.kind: each for each in failures}.values():
+        case = Case.of(failure, 40.0)
+        harm = Harm(20.0, steps=(Step(2.0, 22.0, 0.0, "any"),))
+        finding = Finding(Result(case, {name: harm}), name, 1, 20.0, 1)
+        path = folder / "finding.yaml"
+        path.write_text(experiment_file(1, origin, finding), encoding="utf-8")
+        loaded = load(str(path))
+        assert loaded.datacenter == watched
+        [fault] = loaded.experiment.faults
+        assert [replace(fault, name="")] == [replace(each, name="") for each in case.faults()]
+        assert loaded.experiment.expectations[0].pattern == name
+
+
+@pytest.mark.parametrize("scenario", ["demo", "ha", "seeds", "pairs"])
+def test_packaged_scenarios(scenario: str, tmp_path: Path) -> None:
+    assert scenario in scenarios()
+    check(scenario, tmp_path)
+
+
+def test_traces_in_another_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in ("files", "traces", "out"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "files" / "shop.yaml").write_text(TRACED, encoding="utf-8")
+    (tmp_path / "traces" / "load.txt").write_text("10\n90\n", encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    check("files/shop.yaml", tmp_path / "out", Path("traces"))

@@ -1,0 +1,79 @@
+"""Surveys of datacenters without redundancy, or with something unusual."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.trials import trials
+from cluster.tools.survey.weak_spots import explain, weak_spots
+from tests.support.single_role import alone
+
+HOST = {"name": "h{}", "cores": 8, "mhz": 2600, "memory": "32GiB"}
+VM = {"vcpus": 1, "mhz": 2000, "memory": "4GiB", "boot": "5s"}
+
+
+def surveyed(folder: Path, tree: dict[str, object], pairs: int = 6) -> dict[str, str]:
+    """Return the reasons of the weak spots of ``tree``, by failure and service."""
+    file, found = folder / "odd.yaml", folder / "found.json"
+    file.write_text(yaml.safe_dump({"datacenter": "odd", **tree}), encoding="utf-8")
+    alone(write_reasons, file, pairs, found)
+    reasons: dict[str, str] = json.loads(found.read_text(encoding="utf-8"))
+    return reasons
+
+
+def write_reasons(file: Path, pairs: int, found: Path) -> None:
+    with trials(datacenter_file.load(str(file)), str(file), 1) as run:
+        survey = Survey(run)
+        survey.try_singles()
+        assert survey.complete
+        assert not any(result.problem for result in run.known.values())
+        enough = len(run.known) + pairs
+        survey.try_pairs(lambda: len(run.known) >= enough)
+        reasons = {
+            f"{finding.result.case}: {finding.service}": explain(survey, finding)
+            for finding in weak_spots(survey)
+        }
+    found.write_text(json.dumps(reasons), encoding="utf-8")
+
+
+@pytest.mark.long
+def test_a_single_host(tmp_path: Path) -> None:
+    tree = {
+        "hosts": [{**HOST, "name": "h1"}],
+        "vms": [{**VM, "name": "web"}],
+        "services": [{"name": "shop", "needs": [{"all": "web"}]}],
+    }
+    assert surveyed(tmp_path, tree)["host h1 dies: shop"] == "no host of cluster default is left"
+
+
+@pytest.mark.long
+def test_services_that_share_vms(tmp_path: Path) -> None:
+    tree = {
+        "hosts": [{**HOST, "count": 2}],
+        "vms": [{**VM, "name": "db", "ha": False, "initial_host": "h1"}, {**VM, "name": "web"}],
+        "services": [
+            {"name": "shop", "needs": [{"all": "web"}, {"all": "db"}]},
+            {"name": "office", "needs": [{"all": "db"}]},
+        ],
+    }
+    found = surveyed(tmp_path, tree)
+    why = "db is not restarted elsewhere: high availability is off for db"
+    assert found["host h1 dies: shop"] == found["host h1 dies: office"] == why
+
+
+@pytest.mark.long
+def test_a_host_that_power_management_has_to_switch_on(tmp_path: Path) -> None:
+    tree = {
+        "clusters": [{"name": "default", "power_management": True}],
+        "hosts": [{**HOST, "name": "h1"}, {**HOST, "name": "h2", "start": False, "boot": "30s"}],
+        "vms": [{**VM, "name": "web", "initial_host": "h1"}],
+        "services": [{"name": "shop", "needs": [{"all": "web"}], "objective": "99.99%"}],
+    }
+    found = surveyed(tmp_path, tree, pairs=0)
+    assert not any("nothing replaces it" in why for why in found.values())

@@ -1,0 +1,70 @@
+"""Weaknesses that were put into datacenters are among the first ten weak spots, with the reason."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.trials import trials
+from cluster.tools.survey.weak_spots import explain, weak_spots
+from tests.support.single_role import alone
+
+FILES = Path(__file__).parent / "weaknesses"
+
+#: Pairs that are tried at most; those that look harmful come first.
+PAIRS = 25
+
+#: By file: a service, what breaks it, and words of the reason.
+PLANNED = {
+    "bank": [
+        ("ledger", "rack r1 loses power", "2 of the 3 VMs"),
+        ("payments", "host b2 dies", "all VMs of pay-* are on host b2"),
+        ("fraud", "host big dies", "no other host is large enough"),
+        ("core", "host a3 dies", "boots for 240 s"),
+        ("fraud", "host big is isolated", "isolation_response is leave-running"),
+    ],
+    "clinic": [
+        ("images", "host n1 dies", "it needs a GPU t4"),
+        ("login", "host n2 dies", "high availability is off for login"),
+        ("records", "array old dies", "all VMs of records-*"),
+        ("records", "rack r1 loses power", "all VMs of records-*"),
+        ("labs", "uplink n6.eth0 fails", "has no other uplink"),
+    ],
+    "factory": [
+        ("scada", "host h1 dies", "it needs field"),
+        ("gate", "dies", "high availability is off for cluster edge"),
+        ("erp", "host h5 dies", "while other VMs restart"),
+        ("shop", "", "where its users do not reach it"),
+        ("mes", "host h4 dies", "rule licensed"),
+    ],
+}
+
+
+@pytest.mark.long
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("name", PLANNED)
+def test_planned_weaknesses_are_among_the_first_ten(name: str) -> None:
+    alone(find_planned_weaknesses, name, patience_s=500.0)
+
+
+def find_planned_weaknesses(name: str) -> None:
+    file = str(FILES / f"{name}.yaml")
+    with trials(datacenter_file.load(file), file, 2) as run:
+        survey = Survey(run)
+        survey.try_singles()
+        enough = len(run.known) + PAIRS
+        survey.try_pairs(lambda: len(run.known) >= enough)
+        found = weak_spots(survey)
+        first = list(dict.fromkeys(finding.result.case for finding in found))[:10]
+        spots = [
+            (finding.service, str(finding.result.case), explain(survey, finding))
+            for finding in found
+            if finding.result.case in first
+        ]
+    for service, failure, why in PLANNED[name]:
+        assert any(
+            service == spot[0] and failure in spot[1] and why in spot[2] for spot in spots
+        ), (service, failure, why, spots)

@@ -1,0 +1,117 @@
+"""Present states of services agree with the outages that are calculated afterwards."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from fusion.availability.services.outages import outages
+from fusion.availability.services.present import ServiceCourse, ServiceState, State
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+
+END_S = 100.0
+VMS = ("vm-1", "vm-2", "vm-3", "vm-4")
+LEAST = {GroupKind.ANY: 1, GroupKind.PRIMARY: 1, GroupKind.AT_LEAST: 2}
+
+
+@st.composite
+def groups(draw) -> ServiceGroup:
+    kind = draw(st.sampled_from([kind for kind in GroupKind if kind is not GroupKind.SERVICE]))
+    vms = tuple(draw(st.lists(st.sampled_from(VMS), min_size=2, unique=True)))
+    least = {GroupKind.ALL: len(vms), GroupKind.MAJORITY: len(vms) // 2 + 1}.get(kind)
+    takeover_s, over = draw(st.sampled_from([0.0, 3.0, 20.0])), draw(st.sampled_from(["", "calls"]))
+    return ServiceGroup(kind, "vm-*", vms, least or LEAST[kind], takeover_s, over)
+
+
+@st.composite
+def estates(draw) -> list[ServiceSpec]:
+    """Return services, each of which can need those before it."""
+    services: list[ServiceSpec] = []
+    for number in range(draw(st.integers(1, 3))):
+        needs = draw(st.lists(groups(), min_size=1, max_size=3))
+        if services and draw(st.booleans()):
+            other = draw(st.sampled_from(services)).name
+            needs.append(ServiceGroup(GroupKind.SERVICE, other, service=other))
+        wants = draw(st.lists(groups(), max_size=1))
+        services.append(ServiceSpec(f"s{number}", tuple(needs), tuple(wants)))
+    return services[::-1]
+
+
+@st.composite
+def silences(draw) -> dict[tuple[str, str], list[tuple[float, float]]]:
+    """Return when VMs are silent. They answer at first, and some never again."""
+    found = {}
+    for vm in VMS:
+        for over in ("", "calls"):
+            edges = draw(st.lists(st.integers(1, 99), unique=True, max_size=6))
+            at_s = [*map(float, sorted(edges)), *([math.inf] if len(edges) % 2 else [])]
+            found[vm, over] = list(zip(at_s[::2], at_s[1::2], strict=True))
+    return found
+
+
+@given(estates(), silences(), st.lists(st.floats(0.0, END_S), max_size=20), st.floats(0.0, 5.0))
+def test_states_agree_with_outages(services, silent, looks, delay_s) -> None:
+    """Silences are known ``delay_s`` late, and their ends only once they have ended."""
+    course = ServiceCourse(services)
+    states = course.begin(0.0)
+    for now_s in [*sorted(looks), END_S + delay_s]:
+        known = {
+            key: [(a, b if b <= now_s else math.inf) for a, b in periods if a + delay_s <= now_s]
+            for key, periods in silent.items()
+        }
+        states = course.advance(states, known, max(now_s - delay_s, states.at_s))
+    expected = outages(services, silent, END_S)
+    for name, outage in expected.items():
+        found = states.services[name]
+        assert bool(found.reason) == bool(found.silent)
+        assert found.lost_s == pytest.approx(outage.lost_s, abs=1e-6)
+        last = outage.steps[-1] if outage.steps else None
+        if last is not None and last.to_s == END_S:
+            assert (found.share, found.reason) == (pytest.approx(last.share), last.reason)
+            assert found.state is (State.PARTLY_DOWN if last.share else State.DOWN)
+        else:
+            assert found.state in (State.UP, State.DEGRADED)
+
+
+def web(takeover_s: float = 0.0) -> ServiceGroup:
+    return ServiceGroup(GroupKind.ANY, "web-*", ("web-1", "web-2"), 1, takeover_s)
+
+
+def after(services: list[ServiceSpec], silent: dict[str, tuple[float, float]], *looks: float):
+    """Return the state of the first service at the last of ``looks``; all VMs answer at 0."""
+    course = ServiceCourse(services)
+    states = course.advance(course.begin(0.0), {}, 1.0)
+    periods = {(vm, ""): [period] for vm, period in silent.items()}
+    for at_s in looks:
+        states = course.advance(states, periods, at_s)
+    return states.services[services[0].name]
+
+
+def test_a_takeover_ends_an_outage_and_silence_of_all_lasts() -> None:
+    shop = [ServiceSpec("shop", (web(takeover_s=5.0),))]
+    found = after(shop, {"web-1": (10.0, math.inf)}, 12.0)
+    assert (found.state, found.share, found.lasts) == (State.PARTLY_DOWN, 0.5, False)
+    found = after(shop, {"web-1": (10.0, math.inf), "web-2": (14.0, math.inf)}, 12.0, 30.0)
+    assert (found.state, found.since_s, found.lasts) == (State.DOWN, 10.0, True)
+    assert (found.reason, found.silent) == ("any web-*", ("web-1", "web-2"))
+
+
+def test_only_wanted_vms_degrade() -> None:
+    shop = [ServiceSpec("shop", (web(),), (ServiceGroup(GroupKind.ANY, "cache", ("cache",)),))]
+    found = after(shop, {"cache": (10.0, math.inf)}, 20.0)
+    assert (found.state, found.since_s, found.silent) == (State.DEGRADED, 10.0, ("cache",))
+    assert found.lost_s == 0.0
+
+
+def test_a_service_counts_once_it_has_answered() -> None:
+    shop = [ServiceSpec("shop", (ServiceGroup(GroupKind.ALL, "web-*", ("web-1", "web-2"), 2),))]
+    course = ServiceCourse(shop)
+    boots = {("web-2", ""): [(0.0, 20.0)], ("web-1", ""): [(0.0, 15.0), (40.0, 45.0)]}
+    states = course.advance(course.begin(0.0), boots, 10.0)
+    assert states.services["shop"].state is State.UNKNOWN
+    assert states.services["shop"].silent == ("web-1", "web-2")
+    states = course.advance(states, boots, 50.0)
+    assert states.services["shop"] == ServiceState(State.UP, 45.0, lost_s=5.0)

@@ -1,0 +1,67 @@
+"""Arrays in pairs under random faults, and planted bugs that the invariants have to find."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+from functools import partial
+
+import pytest
+
+from cluster.simulated.chaos import FaultRunner
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut
+from fusion.chaos.faults.schedule import Fault
+from tests.support.array_pair_bugs import BUGS
+from tests.support.array_pair_trial import run_array_trial
+from tests.support.array_pairs import small_paired
+from tests.support.site import site
+from tests.support.trial import trials
+from tests.support.vrm_pair_bugs import without
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(trials(2)))
+def test_random_faults_of_nodes_hosts_and_links(seed: int) -> None:
+    trial = run_array_trial(seed)
+    assert not trial.found, "\n".join([trial.found, *trial.history])
+
+
+def violated(bug: Callable[[], AbstractContextManager[object]]) -> set[str]:
+    """Return the invariants that break if the active node is cut off, and restarts meanwhile."""
+    with bug(), site(small_paired()) as there:
+        now_s, cut = there.world.loop.now_s, LinkCut(peers=("san-1-b", "arbiter"))
+        faults = (
+            Fault(FaultKind.PARTITION, now_s + 1.0, 8.0, ("san-1-a",), cut),
+            Fault(FaultKind.ARRAY_NODE_CRASH, now_s + 6.0, 0.5, ("san-1-a",)),
+        )
+        there.world.spawn(FaultRunner(there.world, faults).run())
+        there.wait(12.0)
+        return {violation.invariant for violation in there.finish()}
+
+
+def test_without_a_bug_nothing_is_found() -> None:
+    assert violated(nullcontext) == set()
+
+
+@pytest.mark.parametrize(
+    ("bug", "invariant"),
+    [
+        ("blocks-stay", "2 (durable)"),
+        ("epochs-stay", "1 (epochs of arrays)"),
+        ("serves-at-once", "2 (shown writes)"),
+        ("reply-after-ack", "2 (durable)"),
+        ("lease", "1 (one active node of an array)"),
+        ("promise", "1 (one active node of an array)"),
+        ("store-before-ack", "2 (durable)"),
+    ],
+)
+def test_a_planted_bug_is_found(bug: str, invariant: str) -> None:
+    assert invariant in violated(BUGS.get(bug, partial(without, bug)))
+
+
+def test_a_standby_that_differs_is_found_without_a_takeover() -> None:
+    with BUGS["epochs-stay"](), site(replace(small_paired(), clients=())) as there:
+        there.wait(2.0)
+        assert [each.invariant for each in there.finish()] == ["2 (equal nodes of an array)"]

@@ -1,0 +1,137 @@
+"""Lists of all hosts for clients of libvirt, under faults and orders."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import ClassVar
+
+import pytest
+
+from cluster.frontends.libvirt.emulated.hosts import EmulatedHosts
+from cluster.frontends.libvirt.emulated.manager import Manager
+from cluster.frontends.libvirt.emulated.roll import Roll
+from cluster.frontends.libvirt.machines import Machine, State
+from cluster.roles.agent.agent import Agent
+from cluster.simulated.invariants.invariant import Invariant
+from cluster.simulated.invariants.scene import HostProcess, Scene
+from cluster.simulated.invariants.violation import Report
+from cluster.simulated.operators.fault_tolerance_orders import PAIRS
+from tests.simulated.bugs.replacing import replaced
+from tests.support import fault_tolerance_trial, hibernation_trial
+from tests.support.trial import (
+    STORED_PLAN,
+    run_trial,
+    seeds_from,
+    small_datacenter,
+    stored_datacenter,
+    trials,
+)
+
+
+class Lists(Invariant):
+    """A VM runs in one list at most, and in the end each is in exactly one."""
+
+    name: ClassVar[str] = "libvirt"
+
+    def __init__(self) -> None:
+        self._served: dict[Agent, EmulatedHosts] = {}
+        self._ran: set[str] = set()
+
+    def check(self, scene: Scene, report: Report) -> None:
+        for process in scene.processes():
+            if process.agent is not None and process.agent not in self._served:
+                self._served[process.agent] = self._serve(scene, process)
+        running: dict[str, str] = {}
+        for host, machine in self._listed(scene):
+            if machine.state is State.RUNNING:
+                if machine.name in running:
+                    text = f"{machine.name} runs in the lists of {running[machine.name]} and {host}"
+                    report(machine.name, text=text)
+                running[machine.name] = host
+        self._ran.update(running)
+
+    def _serve(self, scene: Scene, process: HostProcess) -> EmulatedHosts:
+        world, specs = scene.world, [scene.hosts[row] for row in process.rows.tolist()]
+        numbers = iter(range(1 << 30))
+        manager = Manager(
+            world.network("operator"),
+            world.loop,
+            clock=world.clock,
+            speed=1.0,
+            new_id=lambda: f"{process.name}-{next(numbers)}",
+        )
+        assert process.agent is not None
+        hosts = EmulatedHosts(process.agent, specs, "trial", manager, loop=world.loop)
+        hosts.begin()
+        world.spawn(hosts.keep_asking())
+        return hosts
+
+    def _listed(self, scene: Scene) -> list[tuple[str, Machine]]:
+        """Return all VMs in the lists of hosts that answer."""
+        return [
+            (host.name, machine)
+            for process in scene.processes()
+            if process.agent is not None and process.answers
+            for host in self._served[process.agent].hosts
+            for machine in host.machines().values()
+        ]
+
+    def finish(self, scene: Scene, report: Report) -> None:
+        if not scene.settled or scene.facts is None:
+            return
+        places: dict[str, list[str]] = {}
+        for host, machine in self._listed(scene):
+            places.setdefault(machine.name, []).append(host)
+        for name in self._ran.intersection(vm.spec.name for vm in scene.facts.vms()):
+            listed = places.get(name, [])
+            if len(listed) != 1:
+                report(name, text=f"{name} is in the lists of {listed or 'no host'}")
+
+
+@pytest.mark.parametrize("seed", seeds_from(1, 3))
+def test_each_vm_is_in_one_list(seed: int) -> None:
+    assert run_trial(seed, small_datacenter(), also=[Lists]).found == ""
+
+
+@pytest.mark.parametrize("seed", seeds_from(1001, 3))
+def test_each_vm_with_volumes_is_in_one_list(seed: int) -> None:
+    datacenter = stored_datacenter(hosts_per_actor=1 + 2 * (seed % 2))
+    assert run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists]).found == ""
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(2001, 2001 + trials(2)))
+def test_each_vm_that_hibernates_is_in_one_list(seed: int) -> None:
+    trial = run_trial(
+        seed,
+        hibernation_trial.hibernating_datacenter(),
+        plan=hibernation_trial.PLAN,
+        gap_s=hibernation_trial.GAP_S,
+        kinds=hibernation_trial.KINDS,
+        also=[Lists],
+    )
+    assert trial.found == ""
+    assert trial.outcomes["hibernate", "OK"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(3001, 3001 + trials(2)))
+def test_each_protected_vm_is_in_one_list(seed: int) -> None:
+    datacenter = fault_tolerance_trial.pair_datacenter(seed)
+    plan = fault_tolerance_trial.PLAN
+    trial = run_trial(seed, datacenter, plan=plan, gap_s=2.0, kinds=PAIRS, aimed=True, also=[Lists])
+    assert trial.found == ""
+    assert trial.shots, "no pair was disturbed"
+
+
+@contextmanager
+def keeps_vms_that_left() -> Iterator[None]:
+    """Plant a bug: hosts list VMs that run elsewhere."""
+    with replaced(Roll, "_leave", lambda _: lambda roll, number: None):
+        yield
+
+
+def test_a_vm_in_two_lists_is_detected() -> None:
+    found = run_trial(1, stored_datacenter(), also=[Lists], bug=keeps_vms_that_left).found
+    assert "runs in the lists of" in found

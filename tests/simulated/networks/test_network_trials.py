@@ -1,0 +1,34 @@
+"""Invariants hold under many faults of the network at once, and all of them end completely."""
+
+from __future__ import annotations
+
+from unittest.mock import patch
+
+import pytest
+
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.faults.uplinks import LinkState
+from tests.support.switched_datacenter import switched_trial
+from tests.support.trial import run_trial, trials
+from tests.support.two_uplinks import NETWORK_PLAN, with_two_uplinks
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+def test_everything_works_again_after_overlapping_faults_of_the_network(seed: int) -> None:
+    shared = ("management", "storage") if seed % 2 else ()
+    datacenter = with_two_uplinks(switched_trial(), ("management",), shared)
+    left: list[object] = []
+
+    def close(world: SimulatedWorld) -> None:
+        agents = [world.agent(host.name) for host in datacenter.hosts]
+        left.extend(agent.networks.links.state for agent in agents if agent is not None)
+        left.append(dict(world.vrm.facts.network.mistakes.by_vm))  # type: ignore[union-attr]
+        usual_close(world)
+
+    usual_close = SimulatedWorld.close
+    with patch.object(SimulatedWorld, "close", close):
+        trial = run_trial(seed, datacenter, plan=NETWORK_PLAN, aimed=seed % 3 == 0)
+    assert not trial.found
+    assert [each for each in left if each not in (LinkState(), {})] == []
+    assert len(left) > len(datacenter.hosts)

@@ -1,0 +1,75 @@
+"""Two sites under random faults and orders, and bugs that their invariants have to find."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+
+import pytest
+
+from fusion.chaos.faults.kinds import FaultKind
+from tests.support import copy_bugs, site_bugs
+from tests.support.paired_sites import PairedSite, paired_sites, small_shop
+from tests.support.site_trial import run_site_trial
+from tests.support.trial import seeds_from
+
+
+@pytest.mark.parametrize("seed", seeds_from(2, 3))
+def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
+    trial = run_site_trial(seed)
+    assert trial.found == ""
+    assert trial.recoveries.total() > 1
+
+
+@pytest.mark.long
+def test_a_run_may_end_at_any_instant_of_a_copy() -> None:
+    with paired_sites() as (paris, _lyon):
+        paris.wait(paris.group().next_s - 0.003)
+        for _ in range(60):
+            paris.wait(0.001)
+            paris._watch.finish(-math.inf)
+        assert paris.group().age_s < 0.1
+
+
+def planned(paris: PairedSite, lyon: PairedSite) -> None:
+    paris.wait(3.0)
+    lyon.end(lyon.fail_over())
+
+
+def lost(paris: PairedSite, lyon: PairedSite) -> None:
+    paris.strike(FaultKind.SITE_LOSS, "paris", 10.0)
+    with paris.world.site_line.cut():
+        lyon.fail_over(force=True)
+        paris.wait(55.0)
+
+
+def cut(paris: PairedSite, lyon: PairedSite) -> None:
+    with paris.world.site_line.cut():
+        lyon.end(lyon.fail_over(force=True))
+
+
+def copied(paris: PairedSite, lyon: PairedSite) -> None:
+    lyon.await_copy()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("bug", "course", "found"),
+    [
+        (site_bugs.returning_sites_do_not_ask, lost, "runs at both sites"),
+        (site_bugs.overtaken_sites_go_on, cut, "runs at the site that does not serve"),
+        (site_bugs.last_changes_left_behind, planned, "is not in"),
+        (site_bugs.steps_in_reverse, planned, "boots before db has worked"),
+        (copy_bugs.volumes_left_out, copied, "is not in the copy of"),
+    ],
+)
+def test_planted_bugs_are_found(
+    bug: Callable[[], AbstractContextManager[None]],
+    course: Callable[[PairedSite, PairedSite], None],
+    found: str,
+) -> None:
+    clients = [{"vms": ["db", "web-2"], "every": "500ms"}]
+    with bug(), paired_sites(small_shop(clients=clients), checked=False) as (paris, lyon):
+        course(paris, lyon)
+        assert any(found in each.text for each in paris.finish(settled=True))

@@ -1,0 +1,68 @@
+"""VMs that fit on another platform start there, in its simulation."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from cluster.files.datacenter.loader import load
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.studies.relocation import relocation_of
+from fusion.errors import InvalidInput
+from fusion.spec import Datacenter
+from fusion.studies.capacity.limits import UNLIMITED, Limits
+from fusion.studies.relocation.result import Relocation
+from tests.support.generated_estates import LAUNCH_S, generated
+from tests.support.site import Site
+
+#: Seeds of the datacenter to which the others move.
+_THERE = 100_000
+
+
+def _relocated(seed: int, folder: Path) -> Relocation | None:
+    """Return the move of a generated estate to another; None if a file is refused."""
+    limits = UNLIMITED if seed % 3 else Limits(memory=0.8, vcpus_per_core=2)
+    try:
+        files = [_loaded(seed, folder), _loaded(_THERE + seed, folder)]
+        return relocation_of(*files, (), 1 + seed % 4, 3600.0, limits=limits)[0]
+    except InvalidInput:
+        return None
+
+
+def _loaded(seed: int, folder: Path) -> Datacenter:
+    file = folder / f"{seed}.yaml"
+    file.write_text(json.dumps(generated(seed)), encoding="utf-8")
+    return load(str(file))
+
+
+def _hosts(found: Relocation) -> dict[str, str]:
+    """Return the hosts on which the VMs of the new datacenter start."""
+    site = Site(SimulatedWorld(found.datacenter, 1))
+    site.world.launch()
+    site.wait(LAUNCH_S)
+    with site.world:
+        return {name: vm.host for name, vm in site.vms().items()}
+
+
+# 2 leaves no VM out, 59 has rules on both sides, and 194 VMs with GPUs and standbys.
+@pytest.mark.parametrize("seed", [2, 59, 194])
+def test_vms_start_on_the_hosts_that_were_found(seed: int, tmp_path: Path) -> None:
+    found = _relocated(seed, tmp_path)
+    assert found is not None
+    planned = {vm.spec.name: vm.initial_host for vm in found.datacenter.vms if vm.at_launch}
+    assert _hosts(found) == planned
+
+
+@pytest.mark.long
+def test_many_vms_start_on_the_hosts_that_were_found(tmp_path: Path) -> None:
+    moved = left_out = 0
+    for seed in range(200, 300):
+        if (found := _relocated(seed, tmp_path)) is None:
+            continue
+        planned = {vm.spec.name: vm.initial_host for vm in found.datacenter.vms if vm.at_launch}
+        assert _hosts(found) == planned, seed
+        moved += found.fits
+        left_out += not found.fits
+    assert min(moved, left_out) > 5
