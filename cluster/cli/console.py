@@ -62,21 +62,21 @@ def console(
             return 0
         _show({"url": run.console_url, "datacenter": run.datacenter}, browser=browser, json=json)
         return 0
-    from cluster.tools.console.shelf import Shelf
+    from cluster.tools.console.catalog import RunCatalog
 
-    shelf = Shelf([Path(name) for name in names])
+    catalog = RunCatalog([Path(name) for name in names])
     if to is not None:
         from cluster.tools.console.single_file import page_of
 
-        _write(page_of(shelf.open_runs()).encode(), shelf.shown, to, force=force, json=json)
+        _write(page_of(catalog.open_runs()).encode(), catalog.shown, to, force=force, json=json)
         return 0
     from cluster.tools.console import recorded
 
     def ready(url: str) -> None:
-        _show({"url": url, "runs": shelf.shown}, browser=browser, json=json)
+        _show({"url": url, "runs": catalog.shown}, browser=browser, json=json)
         output.note("The page answers until Ctrl-C")
 
-    recorded.serve(shelf, ready)
+    recorded.serve(catalog, ready)
     return 0
 
 

@@ -19,7 +19,7 @@ from typing import Any, Union, get_args, get_origin, get_type_hints
 
 from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
-from fusion.availability.second_site import SecondSite, SiteGroup
+from fusion.availability.sites import SecondSite, SiteGroup
 from fusion.chaos.faults.distributions import Duration
 from fusion.chaos.faults.kinds import PLANNED_KINDS
 from fusion.chaos.faults.plan import Between, FaultPlan, plan_fields, plan_values, recurrence

@@ -17,7 +17,7 @@ class Recording(Protocol):
         ...
 
 
-class BoxFiles(Protocol):
+class BlackBoxFiles(Protocol):
     """Files of one process, with those that its earlier incarnations left."""
 
     def follow(self, recording: Recording) -> None:

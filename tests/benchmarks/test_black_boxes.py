@@ -18,8 +18,8 @@ import pytest
 
 import cluster
 from cluster.files.datacenter import load
-from cluster.roles.agent.black_box import build
-from cluster.roles.agent.black_box.recorder import Recorder
+from cluster.roles.agent.black_boxes import build
+from cluster.roles.agent.black_boxes.recorder import Recorder
 from cluster.roles.storage.black_boxes import ArrayBlackBoxes
 from cluster.rpc.v1.storage_pb2 import RenewRequest
 from cluster.simulated.invariants import Watch

@@ -24,7 +24,7 @@ from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
-from cluster.tools.console.live import LivePicture
+from cluster.tools.console.live import LiveState
 from fusion.spec import Datacenter
 
 HOSTS, VMS, LOOKS = 1000, 10_000, 120
@@ -57,7 +57,7 @@ async def _follow(address: str, pages: int) -> tuple[float, float]:
     async with grpc.aio.insecure_channel(
         address, [("grpc.max_receive_message_length", 64 << 20)]
     ) as channel:
-        picture = LivePicture(
+        picture = LiveState(
             {"hosts": [host.name for host in hosts]}, Recorder(channel, datacenter), lambda: 0.0
         )
         await picture.look()  # with all names

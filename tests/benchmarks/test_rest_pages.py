@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from cluster.live.api import login
 from cluster.live.run.run_state import RunState
+from cluster.live.servers import login
 from tests.benchmarks.launched import Measured, launched
 
 VMS, ROWS = 1_000, 100

@@ -13,10 +13,10 @@ from types import SimpleNamespace
 import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame
-from cluster.telemetry.state_history.recorder import Look
+from cluster.telemetry.state_history.recorder import StateSample
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.app import build
-from cluster.tools.console.live import LivePicture
+from cluster.tools.console.live import LiveState
 from tests.browser.server import Server
 
 #: Updates that may wait for a page.
@@ -53,8 +53,8 @@ class Feeder:
             "clusters": ["production"],
             "cluster": ["production"] * hosts,
         }
-        self.camera = SimpleNamespace(forget_before=lambda _: None)
-        self.picture = LivePicture(about, self, lambda: float(self._sent))
+        self.sampler = SimpleNamespace(forget_before=lambda _: None)
+        self.picture = LiveState(about, self, lambda: float(self._sent))
         self.server = Server(lambda access: build(self.picture, access))
         self.send(1)
 
@@ -67,7 +67,7 @@ class Feeder:
         """Instant of the last update."""
         return self._sent - 1
 
-    async def look(self, now_s: float) -> Look:
+    async def look(self, now_s: float) -> StateSample:
         """Return the next update, as a recorder does."""
         self._sent += 1
         sample = self._sent % SAMPLES
@@ -78,7 +78,7 @@ class Feeder:
         if self._sent % self._event_every == 0:
             event = [now_s, "info", "host.reconnected", f"host-{sample + 1:04d}", "is back"]
             patch.logs["events"] = [event]
-        return Look(
+        return StateSample(
             Frame(now_s, host_look, host_load, self._homes, vm_look, vm_load, host_load), patch
         )
 

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 import grpc
 
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import VRM
@@ -18,8 +18,8 @@ from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.injector import Health
 from cluster.tools.chaos.live.fault_service import StartedFault, running_vms
-from cluster.tools.console.desk import Desk
-from cluster.tools.console.faults import FaultDesk
+from cluster.tools.console.dispatcher import RequestDispatcher
+from cluster.tools.console.faults import FaultRequests
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import ENDS, FaultKind
@@ -155,7 +155,7 @@ def _fields(parameters: Any) -> dict[str, Any]:
     return {name: getattr(parameters, name) for name in parameters.__dataclass_fields__}
 
 
-def desk_of(world: SimulatedWorld) -> tuple[Desk, FaultDesk]:
+def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
-    faults = FaultDesk(SimulatedFaults(world), 0.0, 1.0, world.loop.time)  # type: ignore[arg-type]
-    return Desk(WorldChannel(world), faults), faults
+    faults = FaultRequests(SimulatedFaults(world), 0.0, 1.0, world.loop.time)  # type: ignore[arg-type]
+    return RequestDispatcher(WorldChannel(world), faults), faults

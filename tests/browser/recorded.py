@@ -11,12 +11,12 @@ from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
-from cluster.simulated.runs.pictures import Pictures
 from cluster.simulated.runs.run import RunRequest
+from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.app import build
+from cluster.tools.console.catalog import RunCatalog
 from cluster.tools.console.recorded import routes
-from cluster.tools.console.shelf import Shelf
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill
 from fusion.chaos.faults.schedule import Fault
@@ -41,7 +41,7 @@ def record(folder: Path, datacenter: Datacenter, faults: tuple[Fault, ...] = FAU
     with (
         silence(),
         SimulatedWorld(datacenter, seed=1) as world,
-        Pictures(folder, request) as pictures,
+        HistoryObserver(folder, request) as pictures,
     ):
         vrm = vrm_pb2_grpc.VrmStub(world.network("operator").channel(VRM))
 
@@ -65,8 +65,8 @@ def record(folder: Path, datacenter: Datacenter, faults: tuple[Fault, ...] = FAU
 @contextmanager
 def served(*folders: Path) -> Iterator[str]:
     """Serve the runs in ``folders``; yield the address of their page."""
-    shelf = Shelf(folders)
-    server = Server(lambda access: build(None, access, routes(shelf)))
+    catalog = RunCatalog(folders)
+    server = Server(lambda access: build(None, access, routes(catalog)))
     try:
         yield server.url
     finally:

@@ -17,12 +17,12 @@ from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.recorder import Recorder, about
 from cluster.tools.console.app import build
-from cluster.tools.console.live import LivePicture
+from cluster.tools.console.live import LiveState
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
-from tests.browser.orders import desk_of
+from tests.browser.orders import dispatcher_of
 from tests.browser.server import Server
 
 T = TypeVar("T")
@@ -39,10 +39,10 @@ class LiveDatacenter:
         self.world = SimulatedWorld(datacenter, seed)
         self._vrm = PresentVrm()
         recorder = Recorder(self._vrm, datacenter)
-        desk, faults = desk_of(self.world)
+        dispatcher, faults = dispatcher_of(self.world)
         facts = {**about(datacenter, "live"), "orders": True}
-        self.picture = LivePicture(facts, recorder, self.world.loop.time, faults.read)
-        orders = {"/orders": desk.handle}
+        self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)
+        orders = {"/orders": dispatcher.handle}
         self.server = Server(lambda access: build(self.picture, access, orders=orders))
         self._second = 0
         self.simulate(self.world.launch)

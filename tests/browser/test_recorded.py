@@ -12,8 +12,8 @@ from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
 from cluster.tools.console.app import build
+from cluster.tools.console.catalog import RunCatalog
 from cluster.tools.console.recorded import routes
-from cluster.tools.console.shelf import Shelf
 from cluster.tools.console.single_file import page_of
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
@@ -39,7 +39,7 @@ def runs(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def served(runs: Path) -> Iterator[Server]:
-    server = Server(lambda access: build(None, access, routes(Shelf([runs / "long"]))))
+    server = Server(lambda access: build(None, access, routes(RunCatalog([runs / "long"]))))
     yield server
     server.close()
 
@@ -57,7 +57,7 @@ def test_a_run_is_compared_with_another_of_its_folder(page: Page, served: Server
 
 def test_one_file_opens_without_a_server(page: Page, runs: Path, tmp_path: Path) -> None:
     file = tmp_path / "run.html"
-    file.write_text(page_of(Shelf([runs / "long", runs / NAME]).open_runs()), encoding="utf-8")
+    file.write_text(page_of(RunCatalog([runs / "long", runs / NAME]).open_runs()), encoding="utf-8")
     page.open(file.as_uri(), "runs?at=15")
     page.shows("No VM has lost its host in either run.")
     page.shows(NAME, "main")
@@ -73,7 +73,7 @@ def test_a_branch_begins_where_it_leaves_its_original(page: Page, tmp_path: Path
     for name, changes in (("run", ()), (NAME, (crash,))):
         record(request.with_changes(changes), tmp_path / name, origin)
     file = tmp_path / "run.html"
-    file.write_text(page_of(Shelf([tmp_path / "run", tmp_path / NAME]).open_runs()), "utf-8")
+    file.write_text(page_of(RunCatalog([tmp_path / "run", tmp_path / NAME]).open_runs()), "utf-8")
     page.open(file.as_uri())
     page.shows("The same run until 09:00:12.")
     page.shows(f"Then {NAME}: added {crash.fault}.")
@@ -84,7 +84,7 @@ def test_a_branch_begins_where_it_leaves_its_original(page: Page, tmp_path: Path
 
 def test_a_run_of_a_released_version_says_what_it_lacks(page: Page, tmp_path: Path) -> None:
     file = tmp_path / "run.html"
-    file.write_text(page_of(Shelf([RELEASED]).open_runs()), encoding="utf-8")
+    file.write_text(page_of(RunCatalog([RELEASED]).open_runs()), encoding="utf-8")
     page.open(file.as_uri(), "map")
     page.shows("3 VMs run", "header")
     page.show("moves")

@@ -22,7 +22,7 @@ import pytest
 from cluster.cli.main import run
 from cluster.files.datacenter import load
 from cluster.live.launch.raised_alerts import raised_alerts
-from cluster.live.run.experiment_book import ExperimentBook
+from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import find
 from cluster.telemetry.observe.alerts import alerts
@@ -132,7 +132,7 @@ def story(up: Launched) -> Story:
     others = sorted({"cna-01", "cna-02", "cna-03"} - {host_of["big"]})
     migrate(up, prometheus, "big", others[0])
     lost = next(host for name, host in host_of.items() if host != others[0] and name != "big")
-    with ExperimentBook(Path(up.state.folder)).running("told-of"):
+    with ExperimentRegistry(Path(up.state.folder)).running("told-of"):
         alarm = lose_and_return(up, prometheus, lost)
     return Story(up, prometheus, began_s, lost, alarm)
 

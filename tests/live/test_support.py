@@ -17,8 +17,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.live.api import login
 from cluster.live.console import token
+from cluster.live.servers import login
 from tests.support.live_launch import Launched, brought_up, eventually, free_address
 
 pytestmark = [pytest.mark.live, pytest.mark.long]

@@ -109,7 +109,7 @@ class FaultTolerance(Model):
     RULES: ClassVar = {
         "output-after-ack": Rule(
             "answers leave after the acknowledgement of their checkpoint",
-            "fusion/availability/fault_tolerance/primary.py:PrimaryCourse.may_leave",
+            "fusion/availability/fault_tolerance/primary.py:PrimaryStateMachine.may_leave",
         ),
         "buffer-reads": Rule(
             "answers to reads are output like any other",
@@ -148,7 +148,7 @@ class FaultTolerance(Model):
         ),
         "alone-after-grant": Rule(
             "the primary goes on alone after the grant, not after the request",
-            "fusion/availability/fault_tolerance/primary.py:PrimaryCourse.decide",
+            "fusion/availability/fault_tolerance/primary.py:PrimaryStateMachine.decide",
         ),
         "own-epochs": Rule(
             "the epochs for 'alone' and for 'taken over' differ",
@@ -186,7 +186,7 @@ class FaultTolerance(Model):
         ),
         "stop-acking": Rule(
             "a standby that asked for the takeover acknowledges nothing more",
-            "fusion/availability/fault_tolerance/standby.py:StandbyCourse.receive",
+            "fusion/availability/fault_tolerance/standby.py:StandbyStateMachine.receive",
         ),
         "epoch-per-standby": Rule(
             "another standby gets its right through a new epoch",
@@ -195,7 +195,7 @@ class FaultTolerance(Model):
         ),
         "arm-complete": Rule(
             "a standby gets its right only when it has all that was released",
-            "fusion/availability/fault_tolerance/primary.py:PrimaryCourse.change_to_pair",
+            "fusion/availability/fault_tolerance/primary.py:PrimaryStateMachine.change_to_pair",
             "reprotect",
         ),
         "stop-alone": Rule(

@@ -18,11 +18,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, NamedTuple
 
-from fusion.policy import vrm_pair as rules
-from fusion.policy.vrm_pair import ACTIVE, Change, PairRole, Seat, Term
+from fusion.policy import active_standby as rules
+from fusion.policy.active_standby import ACTIVE, Change, NodeState, PairRole, Term
 from tests.protocol_models.engine import Model, Rule, Step, put
 
-PURE = "fusion/policy/vrm_pair.py:"
+PURE = "fusion/policy/active_standby.py:"
 NAMES = "x", "y"
 LEASE_S = 1.0
 
@@ -54,7 +54,7 @@ class Node(NamedTuple):
 
     up: bool
     log: str
-    seat: Seat
+    node_state: NodeState
     rebooted: bool = False
 
 
@@ -115,12 +115,12 @@ class VrmPair(Model):
     RULES: ClassVar = {
         "reply-after-ack": Rule(
             "replies leave when the standby has all that was committed before",
-            "cluster/roles/active_standby/held.py:HeldNetwork.serve",
+            "cluster/roles/active_standby/gated_seams.py:HeldNetwork.serve",
             "crashes",
         ),
         "command-after-ack": Rule(
             "so do commands to hosts",
-            "cluster/roles/active_standby/held.py:HeldChannel",
+            "cluster/roles/active_standby/gated_seams.py:HeldChannel",
             "commands",
         ),
         "lease": Rule(
@@ -163,7 +163,7 @@ class VrmPair(Model):
         ),
         "note-request": Rule(
             "a node stores its request to the witness before it sends it",
-            "cluster/roles/active_standby/seat_store.py:SeatStore.set",
+            "cluster/roles/active_standby/node_state_store.py:NodeStateStore.set",
             "everything",
         ),
         "repeat-grant": Rule(
@@ -265,9 +265,9 @@ class VrmPair(Model):
     def first(self) -> State:
         c = self.config
         terms = (Term(),) if c.launch else (Term(), Term(1, "x"))
-        active = Node(True, "0", Seat(PairRole.PAIRED, 1))
-        standby = Node(True, "0", Seat(PairRole.STANDBY, 1, promise_end_s=LEASE_S))
-        empty = Node(True, "", Seat())
+        active = Node(True, "0", NodeState(PairRole.PAIRED, 1))
+        standby = Node(True, "0", NodeState(PairRole.STANDBY, 1, promise_end_s=LEASE_S))
+        empty = Node(True, "", NodeState())
         return State(
             terms=terms,
             nodes=(empty, empty) if c.launch else (active, standby),
@@ -289,31 +289,34 @@ class VrmPair(Model):
 
     def may_act(self, node: Node, records: int) -> bool:
         """Return whether a message may leave that depends on the first ``records``."""
-        seat, now_s = node.seat, 0.0
-        if seat.role is PairRole.ARMING and not self.has["hold-while-arming"]:
-            seat = seat._replace(role=PairRole.ALONE)
+        node_state, now_s = node.node_state, 0.0
+        if node_state.role is PairRole.ARMING and not self.has["hold-while-arming"]:
+            node_state = node_state._replace(role=PairRole.ALONE)
         if not (self.has["lease"] and self.config.clocks):
             now_s = -1.0
-        return node.up and rules.may_act(seat, records, now_s)
+        return node.up and rules.may_act(node_state, records, now_s)
 
     def acts(self, node: Node) -> bool:
         return self.may_act(node, len(node.log))
 
-    def accepted(self, node: Node, term: int, *, snapshot: bool) -> Seat | None:
+    def accepted(self, node: Node, term: int, *, snapshot: bool) -> NodeState | None:
         """Return the state of the other node after it has stored what it was sent."""
-        seat = node.seat if self.has["stop-acking"] else node.seat._replace(asked=None)
-        return rules.accept(seat, term, 0.0, LEASE_S, snapshot=snapshot) if node.up else None
+        node_state = (
+            node.node_state if self.has["stop-acking"] else node.node_state._replace(asked=None)
+        )
+        return rules.accept(node_state, term, 0.0, LEASE_S, snapshot=snapshot) if node.up else None
 
     def follows(self, other: Node, node: Node) -> bool:
         """Return whether ``other`` acknowledges what the active ``node`` sends."""
         return (
             self.config.link
-            and self.accepted(other, rules.standby_term(node.seat), snapshot=False) is not None
+            and self.accepted(other, rules.standby_term(node.node_state), snapshot=False)
+            is not None
             and (node.log.startswith(other.log) or not self.has["no-gaps"])
         )
 
     def may_join(self, other: Node, term: int) -> bool:
-        return other.up and rules.accept(other.seat, term, 0, 1, snapshot=True) is not None
+        return other.up and rules.accept(other.node_state, term, 0, 1, snapshot=True) is not None
 
     def violation(self, s: State) -> str:
         if not self.config.clocks:
@@ -329,10 +332,12 @@ class VrmPair(Model):
     def rests(self, s: State) -> bool:
         """Return whether one node is active for good, with a standby if there can be one."""
         for node, other in (s.nodes, s.nodes[::-1]):
-            if node.seat.role is PairRole.ALONE and self.acts(node):
+            if node.node_state.role is PairRole.ALONE and self.acts(node):
                 return not other.up or not self.config.link
-            settled = not (node.seat.asked or other.seat.asked) or not self.config.witness
-            paired = node.seat.role is PairRole.PAIRED and self.acts(node)
+            settled = (
+                not (node.node_state.asked or other.node_state.asked) or not self.config.witness
+            )
+            paired = node.node_state.role is PairRole.PAIRED and self.acts(node)
             if paired and settled and self.follows(other, node):
                 return True
         return False
@@ -345,7 +350,7 @@ class VrmPair(Model):
             if not node.up:
                 yield from self.restarts(s, index)
                 continue
-            if node.seat.role in ACTIVE:
+            if node.node_state.role in ACTIVE:
                 yield from self.work(s, index)
                 yield from self.changes(s, index)
                 yield from self.records(s, index)
@@ -360,14 +365,14 @@ class VrmPair(Model):
     def with_node(self, s: State, index: int, node: Node) -> State:
         return s._replace(nodes=put(s.nodes, index, node))
 
-    def with_seat(self, s: State, index: int, seat: Seat) -> State:
-        return self.with_node(s, index, s.nodes[index]._replace(seat=seat))
+    def with_node_state(self, s: State, index: int, node_state: NodeState) -> State:
+        return self.with_node(s, index, s.nodes[index]._replace(node_state=node_state))
 
     def work(self, s: State, index: int) -> Iterator[Step]:
         """Orders are committed, and answers and commands leave."""
         node, name = s.nodes[index], NAMES[index]
         order = next((order for order in self.config.orders if order not in node.log), "")
-        if order and not node.seat.quiet:
+        if order and not node.node_state.quiet:
             changed = self.with_node(s, index, node._replace(log=node.log + order))
             yield Step(f"{name} commits order {order}", changed, False)
         if self.may_act(node, len(node.log) if self.has["reply-after-ack"] else 0):
@@ -389,29 +394,33 @@ class VrmPair(Model):
     def changes(self, s: State, index: int) -> Iterator[Step]:
         """The active node gives up its standby, or gets one."""
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[index]
-        seat = node.seat
-        if seat.asked:
+        node_state = node.node_state
+        if node_state.asked:
             return
-        if seat.role is PairRole.PAIRED:
+        if node_state.role is PairRole.PAIRED:
             asking = self.ask(s, index, Change.ALONE)
             if not self.has["alone-after-grant"]:
-                early = asking.nodes[index].seat._replace(role=PairRole.ALONE, term=seat.term + 1)
-                asking = self.with_seat(asking, index, early)
+                early = asking.nodes[index].node_state._replace(
+                    role=PairRole.ALONE, term=node_state.term + 1
+                )
+                asking = self.with_node_state(asking, index, early)
             follows = self.follows(other, node)
             yield from self.doubt(f"{name} asks to go on alone", s, asking, not follows)
-        elif seat.role is PairRole.ALONE:
-            if self.config.link and self.may_join(other, seat.term + 1):
-                state = self.with_seat(s, index, rules.arm(seat))
+        elif node_state.role is PairRole.ALONE:
+            if self.config.link and self.may_join(other, node_state.term + 1):
+                state = self.with_node_state(s, index, rules.arm(node_state))
                 if not self.has["arm-complete"]:  # it has its right before it has the records
-                    early = other.seat._replace(role=PairRole.STANDBY, term=seat.term + 1)
-                    state = self.with_seat(state, 1 - index, early)
+                    early = other.node_state._replace(
+                        role=PairRole.STANDBY, term=node_state.term + 1
+                    )
+                    state = self.with_node_state(state, 1 - index, early)
                 yield Step(f"{name} stores that it gets a standby", state, True)
         else:
             relied_on = (s.shown, *(each.log for each in (s.carried_out, *s.commands)))
-            if seat.stored >= max(1, *map(len, relied_on)) or not self.has["arm-complete"]:
+            if node_state.stored >= max(1, *map(len, relied_on)) or not self.has["arm-complete"]:
                 state = self.ask(s, index, Change.PAIR)
                 yield Step(f"{name} asks for a term with a standby", state, True)
-            back = self.with_seat(s, index, rules.disarm(seat))
+            back = self.with_node_state(s, index, rules.disarm(node_state))
             yield from self.doubt(f"{name} gives up the new standby", s, back, not other.up)
 
     def doubt(self, label: str, s: State, after: State, justified: bool) -> Iterator[Step]:
@@ -422,29 +431,33 @@ class VrmPair(Model):
             yield Step(f"{label}, by mistake", after._replace(doubts=s.doubts - 1), False)
 
     def ask(self, s: State, index: int, change: Change) -> State:
-        seat = s.nodes[index].seat
-        request = seat.term, NAMES[index], change is not Change.PAIR
-        asking = self.with_seat(s, index, rules.ask(seat, change))
+        node_state = s.nodes[index].node_state
+        request = node_state.term, NAMES[index], change is not Change.PAIR
+        asking = self.with_node_state(s, index, rules.ask(node_state, change))
         return asking._replace(requests=s.requests | {request})
 
     def records(self, s: State, index: int) -> Iterator[Step]:
         """Records and heartbeats reach the other node, and its acknowledgement returns."""
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[1 - index]
-        seat, term = node.seat, rules.standby_term(node.seat)
-        if seat.role is not PairRole.ALONE and not seat.quiet and self.follows(other, node):
+        node_state, term = node.node_state, rules.standby_term(node.node_state)
+        if (
+            node_state.role is not PairRole.ALONE
+            and not node_state.quiet
+            and self.follows(other, node)
+        ):
             missing = node.log[len(other.log) :]
             log = other.log + (missing if self.has["no-gaps"] else missing[-1:])
             state = self.acknowledged(s, 1 - index, term, log, len(node.log), snapshot=False)
             yield Step(f"{name} stores {log!r}, acknowledges and promises", state, True)
-        arming = seat.role is PairRole.ARMING and self.config.link
-        new = other.seat.role is PairRole.JOINING or other.seat.term < term
+        arming = node_state.role is PairRole.ARMING and self.config.link
+        new = other.node_state.role is PairRole.JOINING or other.node_state.term < term
         if arming and new and self.may_join(other, term):
             state = s._replace(snapshot=Snapshot(index, term, node.log))
             yield Step(f"{name} asks for a snapshot", state, True)
         if s.ack and s.ack[:2] == (term, generation(node.log)):
-            promised = other.seat.promise_end_s > 0 or not self.has["lease-from-sending"]
-            learnt = rules.learn(seat, s.ack.records, 0.0 if promised else -LEASE_S, LEASE_S)
-            state = self.with_seat(s, index, learnt)
+            promised = other.node_state.promise_end_s > 0 or not self.has["lease-from-sending"]
+            learnt = rules.learn(node_state, s.ack.records, 0.0 if promised else -LEASE_S, LEASE_S)
+            state = self.with_node_state(s, index, learnt)
             yield Step(f"{NAMES[index]} gets the acknowledgement", state, True)
 
     def acknowledged(
@@ -454,7 +467,7 @@ class VrmPair(Model):
         accepted = self.accepted(s.nodes[index], term, snapshot=snapshot)
         assert accepted is not None
         if not self.has["stop-acking"]:
-            accepted = accepted._replace(asked=s.nodes[index].seat.asked)
+            accepted = accepted._replace(asked=s.nodes[index].node_state.asked)
         # The last record of a store is of the run that sent it.
         ack = Ack(term, generation(log), records)
         return self.with_node(s, index, Node(True, log, accepted))._replace(ack=ack)
@@ -462,41 +475,43 @@ class VrmPair(Model):
     def takeover(self, s: State, index: int) -> Iterator[Step]:
         """The promise of the standby ends, and it asks for the role."""
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[index]
-        seat = node.seat
-        if seat.promise_end_s > 0 or other.seat.lease_end_s > 0:
-            ended = self.with_seat(s, index, seat._replace(promise_end_s=0.0))
-            ended = self.with_seat(ended, 1 - index, other.seat._replace(lease_end_s=0.0))
+        node_state = node.node_state
+        if node_state.promise_end_s > 0 or other.node_state.lease_end_s > 0:
+            ended = self.with_node_state(s, index, node_state._replace(promise_end_s=0.0))
+            ended = self.with_node_state(
+                ended, 1 - index, other.node_state._replace(lease_end_s=0.0)
+            )
             renewed = (
                 other.up
-                and other.seat.role in (PairRole.PAIRED, PairRole.ARMING)
-                and not other.seat.quiet
+                and other.node_state.role in (PairRole.PAIRED, PairRole.ARMING)
+                and not other.node_state.quiet
                 and self.follows(node, other)
             )
             yield from self.doubt(f"the promise of {name} ends", s, ended, not renewed)
         if not (self.config.witness or not self.has["read-first"]):
             return
         present = s.terms[-1]
-        if self.has["read-first"] and not seat.asked:
-            read = rules.resolve(seat, name, present)
-            if read != seat:
-                state = self.with_seat(s, index, read)
+        if self.has["read-first"] and not node_state.asked:
+            read = rules.resolve(node_state, name, present)
+            if read != node_state:
+                state = self.with_node_state(s, index, read)
                 yield Step(f"{name} reads in the record that its term has ended", state, True)
                 return
         elif not self.has["read-first"]:
-            present = present._replace(number=seat.term)
-        if rules.may_take(seat, present, 0.0 if self.has["promise"] else LEASE_S):
+            present = present._replace(number=node_state.term)
+        if rules.may_take(node_state, present, 0.0 if self.has["promise"] else LEASE_S):
             if self.has["ask-witness"]:
                 yield Step(f"{name} asks for the role", self.ask(s, index, Change.TAKE), True)
             else:
-                granted = Term(seat.term + 1, name, alone=True)
-                taken = rules.resolve(rules.ask(seat, Change.TAKE), name, granted)
-                state = self.with_node(s, index, self.begun(node._replace(seat=taken), index))
+                granted = Term(node_state.term + 1, name, alone=True)
+                taken = rules.resolve(rules.ask(node_state, Change.TAKE), name, granted)
+                state = self.with_node(s, index, self.begun(node._replace(node_state=taken), index))
                 yield Step(f"{name} takes the role", state, True)
 
     def begun(self, node: Node, index: int) -> Node:
         """A run of the VRM begins on the store of a node."""
         log = node.log + str(index) if self.has["run-generation"] else node.log
-        return Node(True, log, rules.begin_run(node.seat))
+        return Node(True, log, rules.begin_run(node.node_state))
 
     def witness(self, s: State) -> Iterator[Step]:
         """The witness answers a request."""
@@ -513,54 +528,65 @@ class VrmPair(Model):
     def answers(self, s: State, index: int) -> Iterator[Step]:
         """A node gets the answer to its request: the present record, or an earlier one."""
         node, name = s.nodes[index], NAMES[index]
-        seat = node.seat
-        if not seat.asked:
+        node_state = node.node_state
+        if not node_state.asked:
             return
-        for term in dict.fromkeys(s.terms[seat.term + 1 : seat.term + 2] + s.terms[-1:]):
-            after = rules.resolve(seat, name, term)
-            if after == seat:
+        for term in dict.fromkeys(
+            s.terms[node_state.term + 1 : node_state.term + 2] + s.terms[-1:]
+        ):
+            after = rules.resolve(node_state, name, term)
+            if after == node_state:
                 continue
             if after.role is PairRole.JOINING:
                 if not self.has["refused-rejoins"]:
-                    after = seat._replace(asked=None)
-                yield Step(f"{name} is refused", self.with_seat(s, index, after), True)
+                    after = node_state._replace(asked=None)
+                yield Step(f"{name} is refused", self.with_node_state(s, index, after), True)
                 continue
-            granted = node._replace(seat=after)
-            if seat.asked is Change.TAKE:
+            granted = node._replace(node_state=after)
+            if node_state.asked is Change.TAKE:
                 granted = self.begun(granted, index)
             state = self.with_node(s, index, granted)
             yield Step(f"{name} gets its grant: {after.role}", state, True)
             if not self.has["repeat-grant"] and not s.failed:
-                refused = Seat(term=seat.term, promise_end_s=seat.promise_end_s)
-                state = self.with_seat(s, index, refused)._replace(failed=True)
+                refused = NodeState(term=node_state.term, promise_end_s=node_state.promise_end_s)
+                state = self.with_node_state(s, index, refused)._replace(failed=True)
                 yield Step(f"{name} misses its grant, asks again and is refused", state, False)
 
     def switchover(self, s: State, index: int) -> Iterator[Step]:
         """An operator has the active node release its role."""
         node, name = s.nodes[index], NAMES[index]
-        seat = node.seat
-        if s.switches and seat.role is PairRole.PAIRED and not seat.asked and self.acts(node):
-            quiet = rules.release(seat) if self.has["quiet-first"] else seat
-            state = self.with_seat(s, index, quiet)._replace(
-                release=(seat.term, generation(node.log)), switches=s.switches - 1
+        node_state = node.node_state
+        if (
+            s.switches
+            and node_state.role is PairRole.PAIRED
+            and not node_state.asked
+            and self.acts(node)
+        ):
+            quiet = rules.release(node_state) if self.has["quiet-first"] else node_state
+            state = self.with_node_state(s, index, quiet)._replace(
+                release=(node_state.term, generation(node.log)), switches=s.switches - 1
             )
             yield Step(f"{name} releases the role", state, False)
-        if seat.quiet and not self.has["release-final"]:
-            state = self.with_seat(s, index, seat._replace(quiet=False))
+        if node_state.quiet and not self.has["release-final"]:
+            state = self.with_node_state(s, index, node_state._replace(quiet=False))
             yield Step(f"{name} waited in vain, and goes on", state, False)
 
     def deliveries(self, s: State) -> Iterator[Step]:
         """Releases, snapshots and commands arrive, perhaps late."""
         for index, node in enumerate(s.nodes):
-            standby = node.up and node.seat.role is PairRole.STANDBY and node.seat.promise_end_s > 0
+            standby = (
+                node.up
+                and node.node_state.role is PairRole.STANDBY
+                and node.node_state.promise_end_s > 0
+            )
             if s.release is None or not standby:
                 continue
             term, run = s.release
             if not self.has["terms-in-messages"]:
-                term, run = node.seat.term, generation(node.log)
-            free = rules.end_promise(node.seat, term)
-            if free != node.seat and run == generation(node.log):
-                state = self.with_seat(s, index, free)
+                term, run = node.node_state.term, generation(node.log)
+            free = rules.end_promise(node.node_state, term)
+            if free != node.node_state and run == generation(node.log):
+                state = self.with_node_state(s, index, free)
                 yield Step(f"{NAMES[index]} gets the release of the role", state, True)
         if s.snapshot and self.config.link:
             yield from self.join(s, s.snapshot)
@@ -587,7 +613,7 @@ class VrmPair(Model):
         """A snapshot arrives, perhaps when its sender has gone on alone."""
         index = 1 - snapshot.sender
         node = s.nodes[index]
-        new = node.seat.role is PairRole.JOINING or node.seat.term < snapshot.term
+        new = node.node_state.role is PairRole.JOINING or node.node_state.term < snapshot.term
         if not (new and self.may_join(node, snapshot.term)):
             return
         log = snapshot.log
@@ -602,23 +628,30 @@ class VrmPair(Model):
 
     def faults(self, s: State, index: int) -> Iterator[Step]:
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[index]
-        seat, log = node.seat, node.log
+        node_state, log = node.node_state, node.log
         if s.crashes:
-            if seat.role is PairRole.STANDBY and not self.has["store-before-ack"]:
+            if node_state.role is PairRole.STANDBY and not self.has["store-before-ack"]:
                 log = log[:-1]
-            if seat.role is PairRole.ARMING and not self.has["intent-first"]:
-                seat = seat._replace(role=PairRole.ALONE, asked=None)
+            if node_state.role is PairRole.ARMING and not self.has["intent-first"]:
+                node_state = node_state._replace(role=PairRole.ALONE, asked=None)
             if not self.has["note-request"]:
-                seat = seat._replace(asked=None)
+                node_state = node_state._replace(asked=None)
             # Its promise remains until it ends, although the node will not remember it.
-            down = Seat(seat.role, seat.term, seat.asked, promise_end_s=seat.promise_end_s)
+            down = NodeState(
+                node_state.role,
+                node_state.term,
+                node_state.asked,
+                promise_end_s=node_state.promise_end_s,
+            )
             state = self.with_node(s, index, Node(False, log, down))
             state = self.without_calls(state._replace(crashes=s.crashes - 1), index)
             yield Step(f"{name} dies", state, False)
         if s.losses and (self.may_lose_one(node, other) or self.may_lose_one(other, node)):
-            gone = Node(False, "", Seat(promise_end_s=seat.promise_end_s))
+            gone = Node(False, "", NodeState(promise_end_s=node_state.promise_end_s))
             if self.config.reboots and len(node.log) > 1:
-                gone = Node(False, node.log[:-1], seat._replace(lease_end_s=0.0), rebooted=True)
+                gone = Node(
+                    False, node.log[:-1], node_state._replace(lease_end_s=0.0), rebooted=True
+                )
             state = self.with_node(s, index, gone)._replace(losses=s.losses - 1)
             state = self.without_calls(state, index)
             lost = "its last record" if gone.rebooted else "its store"
@@ -632,42 +665,48 @@ class VrmPair(Model):
 
     def may_lose_one(self, node: Node, other: Node) -> bool:
         """Return whether the pair reports that either node may be lost."""
-        paired = node.seat.role is PairRole.PAIRED and self.acts(node)
-        return paired and self.follows(other, node) and not (node.seat.asked or other.seat.asked)
+        paired = node.node_state.role is PairRole.PAIRED and self.acts(node)
+        return (
+            paired
+            and self.follows(other, node)
+            and not (node.node_state.asked or other.node_state.asked)
+        )
 
     def restarts(self, s: State, index: int) -> Iterator[Step]:
         """A node starts again. That heals where the other one cannot go on without it."""
         node, other, name = s.nodes[index], s.nodes[1 - index], NAMES[index]
-        seat, has_store = node.seat, bool(node.log)
+        node_state, has_store = node.node_state, bool(node.log)
         present = s.terms[-1]
         if node.rebooted and self.has["distrust-reboot"]:
-            seat = rules.distrust(seat)
+            node_state = rules.distrust(node_state)
         node = node._replace(rebooted=False)
         if not has_store and not self.has["store-proves-role"] and present.holder == name:
-            seat, has_store = Seat(PairRole.PAIRED, present.number), True
+            node_state, has_store = NodeState(PairRole.PAIRED, present.number), True
         lease_s = LEASE_S if self.has["restart-promise"] else 0.0
-        up = node._replace(up=True, seat=rules.restart(seat, 0.0, lease_s, has_store=has_store))
-        if up.seat.role in ACTIVE:
+        up = node._replace(
+            up=True, node_state=rules.restart(node_state, 0.0, lease_s, has_store=has_store)
+        )
+        if up.node_state.role in ACTIVE:
             up = self.begun(up, index)
         else:  # the lease of the other node depends on the last promise, which may end earlier
-            promise_end_s = node.seat.promise_end_s
-            if up.seat.role is PairRole.STANDBY:
-                promise_end_s = min(promise_end_s, up.seat.promise_end_s)
-            up = up._replace(seat=up.seat._replace(promise_end_s=promise_end_s))
+            promise_end_s = node.node_state.promise_end_s
+            if up.node_state.role is PairRole.STANDBY:
+                promise_end_s = min(promise_end_s, up.node_state.promise_end_s)
+            up = up._replace(node_state=up.node_state._replace(promise_end_s=promise_end_s))
         needed = not other.up or not self.can_go_on(s, 1 - index)
         yield Step(f"{name} starts again", self.with_node(s, index, up), needed)
 
     def can_go_on(self, s: State, index: int) -> bool:
         """Return whether a node is, or can become, active without the other one."""
-        seat, present = s.nodes[index].seat, s.terms[-1]
+        node_state, present = s.nodes[index].node_state, s.terms[-1]
         if present.number == 0:
             return True
-        if seat.role is PairRole.JOINING:
+        if node_state.role is PairRole.JOINING:
             return False
         if present.holder == NAMES[index]:
             return True
-        standby = seat.role is PairRole.STANDBY
-        return standby and seat.term == present.number and not present.alone
+        standby = node_state.role is PairRole.STANDBY
+        return standby and node_state.term == present.number and not present.alone
 
     # --- equal states
 
@@ -678,8 +717,8 @@ class VrmPair(Model):
             if live != s.requests:
                 s = s._replace(requests=live)
         if s.ack and not any(
-            node.seat.role in (PairRole.PAIRED, PairRole.ARMING)
-            and s.ack[:2] == (rules.standby_term(node.seat), generation(node.log))
+            node.node_state.role in (PairRole.PAIRED, PairRole.ARMING)
+            and s.ack[:2] == (rules.standby_term(node.node_state), generation(node.log))
             for node in s.nodes
         ):
             s = s._replace(ack=None)

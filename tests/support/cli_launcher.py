@@ -16,10 +16,10 @@ from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
-from cluster.live.api import login
 from cluster.live.run import processes
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState
+from cluster.live.servers import login
 
 
 def tell(progress: LaunchProgress) -> None:

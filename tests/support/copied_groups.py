@@ -15,7 +15,7 @@ from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.parties import VRM, at_site
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.availability.second_site import LineSpec, SecondSite
+from fusion.availability.sites import LineSpec, SecondSite
 from fusion.spec import ClientSpec, Datacenter, Durability, VmSpec
 from fusion.vms.guest.ledger import encoded
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored

@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from cluster.live.actors.stores import LiveStores
-from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.annotations.store import AnnotationStore
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.networks.build import build
 from cluster.roles.vrm.tasks.store import VrmStore
@@ -36,7 +36,7 @@ def served_networks(
         for vm in core.inventory.create([(planned.spec, "") for planned in facts.vms]):
             if vm.name != "db":
                 core.inventory.assign(vm, core.inventory.hosts[vm.number % 3])
-        networks = build(core, facts, AnnotationBook(store))
+        networks = build(core, facts, AnnotationStore(store))
         add_services(server, networks.service)
 
     monkeypatch.setenv("FUSION_HOME", str(folder))

@@ -6,7 +6,7 @@ from collections.abc import Coroutine
 from dataclasses import replace
 from typing import Any
 
-from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.annotations.store import AnnotationStore
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.build import Networks, build
@@ -56,7 +56,7 @@ class VrmNetworks:
         self._store = VrmStore.open(SimulatedStores(self._disk), _raise)
         clock: Any = StoppedClock()
         self.core = Core.open(self.facts, self._store, clock, _raise)  # type: ignore[arg-type]
-        self.annotations = AnnotationBook(self._store)
+        self.annotations = AnnotationStore(self._store)
         self.networks: Networks = build(self.core, self.facts, self.annotations)
 
     def restart(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import AbstractContextManager, suppress
 from unittest import mock
 
-from cluster.roles.active_standby import copying, seat_store
+from cluster.roles.active_standby import copying, node_state_store
 from cluster.runtime.parties import VRM_NODES
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.base import seeds
@@ -35,7 +35,7 @@ def disk_of(world: SimulatedWorld, node: str) -> dict[str, bytes]:
     """Return all stores of a node as they are now."""
     assert world.vrm_pair is not None
     stores = world.vrm_pair.processes[node].stores
-    return {name: stores.image(name) for name in (world.vrm_pair.store, seat_store.NAME)}
+    return {name: stores.image(name) for name in (world.vrm_pair.store, node_state_store.NAME)}
 
 
 async def return_with(

@@ -19,7 +19,7 @@ from cluster.runtime.parties import ARBITER, VRM, VRM_NODES
 from cluster.simulated.invariants import Violation
 from cluster.simulated.network.wires import Quality
 from cluster.simulated.operators.vrm_pair_orders import AcceptedOrders
-from fusion.policy.vrm_pair import PairRole, Seat
+from fusion.policy.active_standby import NodeState, PairRole
 from fusion.spec import Datacenter
 from tests.support.site import Site, site
 from tests.support.small_worlds import small_datacenter
@@ -44,11 +44,11 @@ class PairSite:
         self._numbers = count(1)
         self._cuts: list[tuple[str, str]] = []
 
-    def seat(self, node: str) -> Seat:
-        return self.pair.nodes[node].seat
+    def node_state(self, node: str) -> NodeState:
+        return self.pair.nodes[node].node_state
 
     def role(self, node: str) -> PairRole:
-        return self.seat(node).role
+        return self.node_state(node).role
 
     def state(self) -> PairState:
         return self.world.run(self.client.state(ask_witness=True))

@@ -19,7 +19,7 @@ from cluster.cli.terminal import output
 from cluster.files import datacenter as datacenter_file
 from cluster.live.launch import ray_address
 from cluster.live.run import processes
-from cluster.live.run.experiment_book import ExperimentBook
+from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.tools.chaos.file import Loaded
@@ -138,7 +138,7 @@ def carry_out_live(
                     else f"{len(choice.missing)} clients are"
                 )
                 note(f"{more} added to it until the experiment ends")
-            with ExperimentBook(Path(run.folder)).running(loaded.experiment.name):
+            with ExperimentRegistry(Path(run.folder)).running(loaded.experiment.name):
                 evidence = await carry_out(
                     loaded,
                     run,

@@ -11,8 +11,8 @@ from cluster.cli.terminal.console_page import saved_page
 from cluster.cli.terminal.exits import Unreachable
 from cluster.files.output_files import write_text
 from cluster.live.run.run_state import RunState
-from cluster.tools.chaos.pictures import CONTROL, DISTURBED
 from cluster.tools.chaos.report import write
+from cluster.tools.chaos.state_history import CONTROL, DISTURBED
 from fusion.chaos.experiment.evidence import Evidence, World
 from fusion.errors import InvalidInput, Refused
 
@@ -25,19 +25,19 @@ SEEN_S = 3.0
 class RunPage:
     """The page, once the run is over; ``text`` is empty if there is none."""
 
-    def __init__(self, albums: Path | None) -> None:
+    def __init__(self, history_files: Path | None) -> None:
         #: Folder for pictures of simulated runs; ``None`` if nobody wants the page.
-        self.albums = albums
+        self.history_files = history_files
         self.text = ""
 
-    def read_albums(self) -> None:
+    def read_history_files(self) -> None:
         """Make the page of a simulated experiment, with its control."""
-        from cluster.tools.console.shelf import read
+        from cluster.tools.console.catalog import read
         from cluster.tools.console.single_file import page_of
 
         runs = {}
         for name in (DISTURBED, CONTROL):
-            if self.albums and (folder := self.albums / name).is_dir():
+            if self.history_files and (folder := self.history_files / name).is_dir():
                 try:
                     runs[name] = read(folder)
                 except InvalidInput:  # the disk was full
@@ -47,7 +47,7 @@ class RunPage:
 
     def ask_console(self, run: RunState) -> None:
         """Get the page from the console of ``run``, which still runs."""
-        if self.albums is not None:
+        if self.history_files is not None:
             with suppress(Unreachable, Refused):  # the report is complete without it
                 self.text = saved_page(run).decode()
 

@@ -7,8 +7,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from cluster.files.output_files import write_text
-from cluster.telemetry.state_history.album import FRAMES, TABLES
-from cluster.tools.console.shelf import Recording, Shelf, is_run
+from cluster.telemetry.state_history.history_file import FRAMES, TABLES
+from cluster.tools.console.catalog import Recording, RunCatalog, is_run
 from cluster.tools.console.single_file import page_of
 from fusion.errors import InvalidInput
 
@@ -28,11 +28,11 @@ def write_runs(run: Path, branches: Sequence[Path], at_s: float, folder: Path) -
     sizes = [_size(each / name) for each in folders for name in (FRAMES, TABLES)]
     if len(folders) < 2 or sum(sizes) > MOST_BYTES:
         return ""
-    shelf = Shelf(folders)
+    catalog = RunCatalog(folders)
     found: dict[str, Recording] = {}
-    for each in shelf.list()[: len(folders)]:
+    for each in catalog.list()[: len(folders)]:
         with suppress(InvalidInput):  # its branch ended early
-            found[each["key"]] = shelf.run(each["key"])
+            found[each["key"]] = catalog.run(each["key"])
     write_text(folder / NAME, page_of(found))
     return f"{NAME}#runs?at={at_s:g}"
 

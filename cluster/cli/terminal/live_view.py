@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.text import Text
 
-from cluster.cli.terminal.live_feed import NOT_RUNNING, Picture, keep_current, picture_of
+from cluster.cli.terminal.live_feed import NOT_RUNNING, ReceivedState, keep_current, picture_of
 from cluster.cli.terminal.rows import host_state
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
 from cluster.live.run.run_state import RunState
@@ -48,7 +48,7 @@ def _ascii(console: Console) -> bool:
     return console.options.ascii_only
 
 
-def frame(picture: Picture, width: int, height: int, *, ascii_only: bool = False) -> Text:
+def frame(picture: ReceivedState, width: int, height: int, *, ascii_only: bool = False) -> Text:
     """Return the picture as at most ``height`` lines of at most ``width`` cells."""
     top = [*_header(picture, width), Text()]
     top += _clusters(picture, width, ascii_only)
@@ -65,7 +65,7 @@ def frame(picture: Picture, width: int, height: int, *, ascii_only: bool = False
     return Text("\n").join(lines[-height:])
 
 
-def _header(picture: Picture, width: int) -> list[Text]:
+def _header(picture: ReceivedState, width: int) -> list[Text]:
     title = Text.assemble(
         (f" {picture.datacenter} ", "bold reverse"),
         f"  up {format_duration(picture.now_s)}",
@@ -81,7 +81,7 @@ def _header(picture: Picture, width: int) -> list[Text]:
     return [Text.assemble(title, " " * gap, where), *console, metrics]
 
 
-def _clusters(picture: Picture, width: int, ascii_only: bool) -> list[Text]:
+def _clusters(picture: ReceivedState, width: int, ascii_only: bool) -> list[Text]:
     clusters = picture.clusters
     name_width = _name_width([cluster.name for cluster in clusters], "CLUSTER")
     # Besides the bars: margin, name, hosts, two percentages with their capacities, and gaps.
@@ -113,7 +113,7 @@ def _clusters(picture: Picture, width: int, ascii_only: bool) -> list[Text]:
     return lines
 
 
-def _vms(picture: Picture) -> Text:
+def _vms(picture: ReceivedState) -> Text:
     counts = {state: count for state, count in picture.vm_states.items() if count}
     states = sorted(counts.items(), key=lambda item: (-item[1], item[0]))
     line = Text.assemble((" VMs  ", "bold"), f"{sum(picture.vm_states.values())}: ")
@@ -193,7 +193,7 @@ def _host(host: vrm.Host, name_width: int, column_width: int, ascii_only: bool) 
     return line
 
 
-def _events(picture: Picture, room: int) -> list[Text]:
+def _events(picture: ReceivedState, room: int) -> list[Text]:
     if room < 2:
         return []
     latest = list(picture.events)[-(room - 1) :]
@@ -210,7 +210,7 @@ def _events(picture: Picture, room: int) -> list[Text]:
     return lines
 
 
-def _footer(picture: Picture) -> Text:
+def _footer(picture: ReceivedState) -> Text:
     silent_s = picture.silent_s
     if silent_s > SILENCE_SHOWN_S:
         since = f"the VRM has not answered for {silent_s:.0f} s; this is the last known state"

@@ -14,7 +14,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
 from cluster.roles.active_standby.switchover import PairClient, PairState
 from cluster.rpc.v1 import replicas_pb2 as pb
-from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.units import format_count
 
 T = TypeVar("T")

@@ -73,7 +73,7 @@ def load(
     datacenter = checked.expand()
     if checked.file.second_site is None:
         return datacenter
-    from cluster.files.datacenter.second_site import with_second_site
+    from cluster.files.datacenter.sites import with_second_site
 
     return with_second_site(
         datacenter,

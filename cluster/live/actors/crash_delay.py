@@ -9,7 +9,7 @@ import time
 
 import structlog
 
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.fault_watch import POLL_S
 from fusion.chaos.faults.kinds import ROLE_CRASHES
 from fusion.errors import FusionError
@@ -17,7 +17,7 @@ from fusion.errors import FusionError
 log = structlog.get_logger()
 
 
-def wait_for_crash_faults(book: FaultBook, name: str) -> None:
+def wait_for_crash_faults(book: FaultRegistry, name: str) -> None:
     """Block until no active crash fault targets the process ``name``."""
     logged = False
     while _is_crashed(book, name):
@@ -27,7 +27,7 @@ def wait_for_crash_faults(book: FaultBook, name: str) -> None:
         time.sleep(POLL_S)
 
 
-def _is_crashed(book: FaultBook, name: str) -> bool:
+def _is_crashed(book: FaultRegistry, name: str) -> bool:
     try:
         written = book.faults()
     except FusionError as damage:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Sequence
 
 from cluster.live.network.fault_totals import FaultTotals
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from fusion.chaos.faults.guests import StruckTargets
 from fusion.chaos.faults.parameters import DatastoreFill
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from fusion.chaos.faults import guests
 from fusion.chaos.faults.guests import GuestControl, NetworkLoad, StruckTargets
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Protocol
 
 from cluster.live.network.fault_totals import FaultTotals
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from fusion.chaos.faults.hosts import HOST_EFFECTS, HostControl, total
 from fusion.chaos.faults.kinds import FaultKind
 

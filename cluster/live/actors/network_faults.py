@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cached_property
 from typing import Protocol
 
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.runtime.parties import ARBITER, GATEWAY, VRM
 from fusion.chaos.faults.guests import StruckTargets
 from fusion.chaos.faults.kinds import FaultKind, FaultSort

@@ -8,7 +8,7 @@ from __future__ import annotations
 import secrets
 from pathlib import Path
 
-from cluster.live.api import private_files
+from cluster.live.servers import private_files
 
 _FILE = "console-token"
 

@@ -12,8 +12,8 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.network.cables import Cables
 from cluster.live.network.server import LiveServer
 from cluster.live.run.cabling import CABLES
-from cluster.live.run.experiment_book import ExperimentBook
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.experiment_registry import ExperimentRegistry
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
@@ -58,13 +58,13 @@ class OwnServices:
     def watch_cables(self, cables: Cables | None) -> None:
         """Apply faults to the links of namespaces, if there are any, until the launch ends."""
         if cables is not None:
-            self._fault_watch = FaultWatch(FaultBook(self._record.folder), CABLES)
+            self._fault_watch = FaultWatch(FaultRegistry(self._record.folder), CABLES)
             self._fault_watch.follow(cables.apply)
             self._fault_watch.start()
 
 
 def serve_metrics(layout: ProcessLayout, record: RunRecord) -> None:
     """Serve metrics on the experiments of this machine, from a process that no fault affects."""
-    book = ExperimentBook(record.folder)
+    book = ExperimentRegistry(record.folder)
     metrics = ExperimentMetrics(record.state.datacenter, book.names)
     Exporter(f"{LOOPBACK}:{layout.launcher_metrics_port}", [metrics])

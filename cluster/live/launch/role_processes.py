@@ -11,8 +11,8 @@ from typing import Any
 
 import structlog
 
+from cluster.live.actors.active_standby import ArrayNodeActor, VrmNodeActor
 from cluster.live.actors.actors import ArrayActor, ChassisActor, GatewayActor, VrmActor
-from cluster.live.actors.pair_nodes import ArrayNodeActor, VrmNodeActor
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import ChassisProcess

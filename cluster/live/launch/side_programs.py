@@ -8,8 +8,6 @@ from urllib.parse import urljoin
 
 import structlog
 
-from cluster.live.api.alarm_forwarder import forwarder_program
-from cluster.live.api.program import api_program, api_url
 from cluster.live.console import token as console_token
 from cluster.live.console.place import Place
 from cluster.live.console.program import console_program, console_url
@@ -18,6 +16,8 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.processes import alive
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.servers.alarm_forwarder import forwarder_program
+from cluster.live.servers.program import api_program, api_url
 from cluster.runtime.parties import VRM
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs

@@ -8,7 +8,7 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
 from cluster.roles.active_standby.witness import WitnessService
-from fusion.policy.vrm_pair import Term
+from fusion.policy.active_standby import Term
 
 
 class Terms:

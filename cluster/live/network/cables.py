@@ -9,7 +9,7 @@ import structlog
 
 from cluster.live.run import netns
 from cluster.live.run.cabling import Cabling
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.layout import ProcessLayout
 from cluster.runtime.parties import ARBITER, BMC
 from fusion.errors import FusionError, InvalidInput

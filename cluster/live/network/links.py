@@ -16,7 +16,7 @@ import grpc
 
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.link_direction import PeerLink
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.runtime.network import Plane
 from fusion.chaos.faults.parameters import (
     BandwidthLimit,

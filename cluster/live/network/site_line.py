@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.link_direction import PeerLink
 from cluster.live.network.links import ProcessLinks, Sharing
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.run_state import read
 from cluster.live.run.site_record import other_site, site_record, update_site_record
@@ -76,7 +76,7 @@ class LinksWithSiteLine(ProcessLinks):
 
 def _is_cut(folder: Path) -> bool:
     try:
-        faults = FaultBook(folder).faults()
+        faults = FaultRegistry(folder).faults()
     except FusionError:  # the watch of all other faults logs the damage
         return False
     return any(each.fault.kind is FaultKind.SITE_PARTITION and not each.over for each in faults)

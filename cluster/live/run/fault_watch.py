@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 
 import structlog
 
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
@@ -26,7 +26,7 @@ FaultHandler = Callable[[Sequence[WrittenFault]], Sequence[WrittenFault]]
 class FaultWatch:
     """Passes the active faults to the handlers of one process, at regular intervals."""
 
-    def __init__(self, book: FaultBook, name: str) -> None:
+    def __init__(self, book: FaultRegistry, name: str) -> None:
         """``name`` is that of the process."""
         self.book = book
         self._name = name

@@ -6,7 +6,7 @@ from io import SEEK_END
 from typing import BinaryIO
 
 from cluster.rpc.v1 import replicas_pb2
-from fusion.policy.vrm_pair import Switchover
+from fusion.policy.active_standby import Switchover
 
 #: Size of the parts of a copy: small enough that answers and commands pass between them.
 PART_BYTES = 1 << 20

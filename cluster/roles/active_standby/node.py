@@ -15,9 +15,9 @@ from prometheus_client.registry import Collector
 from cluster.roles.active_standby.disks import disk_error
 from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_service import NodeService
+from cluster.roles.active_standby.node_state_store import NodeStateStore, ignore
 from cluster.roles.active_standby.replica import Replica
 from cluster.roles.active_standby.replication import Replication
-from cluster.roles.active_standby.seat_store import SeatStore, ignore
 from cluster.roles.active_standby.witness import WitnessClient
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import replicas_pb2 as pb
@@ -27,9 +27,9 @@ from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.role import Role
 from cluster.runtime.stores import CopiedStores
-from cluster.telemetry.metrics.pair_nodes import NodeMetrics, NodeView
-from fusion.policy import vrm_pair
-from fusion.policy.vrm_pair import ACTIVE, Change, PairRole, Seat, Switchover
+from cluster.telemetry.metrics.active_standby import NodeMetrics, NodeView
+from fusion.policy import active_standby
+from fusion.policy.active_standby import ACTIVE, Change, NodeState, PairRole, Switchover
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()
@@ -117,7 +117,7 @@ class PairNode:
         self._lost_role = lost_role
         self._boot = boot
         self._stubs = Stubs(network, VrmNodeStub)
-        self._seats: SeatStore | None = None
+        self._node_states: NodeStateStore | None = None
         self._replication: Replication | None = None  # while the role runs
         self._waits = Waits(clock.now)
         self._disk_error = ""
@@ -129,39 +129,40 @@ class PairNode:
         self.since_s = 0.0
 
     @property
-    def seat(self) -> Seat:
+    def node_state(self) -> NodeState:
         """Present state of the node."""
-        return self._seats.seat if self._seats is not None else Seat()
+        return self._node_states.node_state if self._node_states is not None else NodeState()
 
     @property
     def last_switchover(self) -> Switchover:
         """The latest one that this node has stored."""
-        return self._seats.last if self._seats is not None else Switchover()
+        return self._node_states.last if self._node_states is not None else Switchover()
 
     def describe(self) -> pb.NodeRole:
         """Return the role of the node, for operators."""
-        seat, replication, replica = self.seat, self._replication, self.replica
+        node_state, replication, replica = self.node_state, self._replication, self.replica
         missing, lag_s = replication.lag() if replication is not None else (0, 0.0)
         role = pb.NodeRole(
             role=self._role_word(),
-            term=seat.term,
+            term=node_state.term,
             missing=missing,
             lag_s=lag_s,
             since_s=self.since_s,
             last_switchover=pb.Switchover(**self.last_switchover._asdict()),
             disk_error=self._disk_error,
             serves=replication is not None and replication.serves,
-            waits=seat.role in ACTIVE and not vrm_pair.may_act(seat, 0, self._clock.now()),
+            waits=node_state.role in ACTIVE
+            and not active_standby.may_act(node_state, 0, self._clock.now()),
         )
-        if replica is not None and seat.role not in ACTIVE:
+        if replica is not None and node_state.role not in ACTIVE:
             role.generation, role.stored = replica.generation, replica.stored
             role.disk_error = self._disk_error or replica.disk_error
         return role
 
     def _role_word(self) -> str:
-        seat = self.seat
-        if not seat.quiet:
-            return seat.role
+        node_state = self.node_state
+        if not node_state.quiet:
+            return node_state.role
         if self._replication is not None:
             return "released"
         return "failed" if self._disk_error else "starting"
@@ -173,7 +174,7 @@ class PairNode:
     def _view(self) -> NodeView:
         role, replication = self.describe(), self._replication
         return NodeView(
-            role=self.seat.role,
+            role=self.node_state.role,
             term=role.term,
             missing=role.missing,
             lag_s=role.lag_s,
@@ -186,30 +187,35 @@ class PairNode:
 
     def release(self) -> bool:
         """Begin a planned switchover; return False without a standby that can take over."""
-        seats = self._seats
-        if seats is None or self._replication is None:
+        node_states = self._node_states
+        if node_states is None or self._replication is None:
             return False
-        if seats.seat.role is not PairRole.PAIRED or seats.seat.asked is not None:
+        if (
+            node_states.node_state.role is not PairRole.PAIRED
+            or node_states.node_state.asked is not None
+        ):
             return False
-        seats.set(vrm_pair.release(seats.seat))
+        node_states.set(active_standby.release(node_states.node_state))
         return True
 
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled, as the active node or as the other one."""
-        seats = self._seats = SeatStore.open(self._stores)
+        node_states = self._node_states = NodeStateStore.open(self._stores)
         lease_s, now_s = self._times.lease_s, self._clock.now()
         has_store = self._has_store()
-        seats.set(vrm_pair.restart(seats.seat, now_s, lease_s, has_store=has_store))
+        node_states.set(
+            active_standby.restart(node_states.node_state, now_s, lease_s, has_store=has_store)
+        )
         witness = WitnessClient(
             self._names.pair,
             self._names.node,
-            seats,
+            node_states,
             self._network,
             self._clock,
             interval_s=self._times.interval_s,
         )
         replica = self.replica = Replica(
-            self._names.store, self._stores, seats, self._clock, lease_s
+            self._names.store, self._stores, node_states, self._clock, lease_s
         )
         service = NodeService(self.describe, self.release, self._ask_other, witness.read)
         server = await self._network.serve(
@@ -219,50 +225,70 @@ class PairNode:
             serving()
             while True:
                 try:
-                    await self._take_part(seats, witness, replica)
+                    await self._take_part(node_states, witness, replica)
                 except Exception as error:
                     self._disk_error = disk_error(error)
                     if not self._disk_error:
                         raise
-                await self._stand_aside(seats)
+                await self._stand_aside(node_states)
         finally:
             await server.stop()
-            seats.close()
+            node_states.close()
 
-    async def _take_part(self, seats: SeatStore, witness: WitnessClient, replica: Replica) -> None:
-        await self._check_store(seats, witness)
+    async def _take_part(
+        self, node_states: NodeStateStore, witness: WitnessClient, replica: Replica
+    ) -> None:
+        await self._check_store(node_states, witness)
         while True:
-            if seats.seat.role in ACTIVE:
+            if node_states.node_state.role in ACTIVE:
                 try:
-                    await self._act(seats, witness, planned=replica.was_released)
+                    await self._act(node_states, witness, planned=replica.was_released)
                 finally:
                     replica.forget()
             else:
-                await self._follow(seats, witness, replica)
+                await self._follow(node_states, witness, replica)
 
-    async def _stand_aside(self, seats: SeatStore) -> None:
+    async def _stand_aside(self, node_states: NodeStateStore) -> None:
         """Be silent after a failed write, until a standby has had the time to take over."""
         log.error("the disk of the node fails", node=self._names.node, error=self._disk_error)
         lease_s = self._times.lease_s
-        seats.set(vrm_pair.restart(seats.seat, self._clock.now(), lease_s, has_store=True))
+        node_states.set(
+            active_standby.restart(
+                node_states.node_state, self._clock.now(), lease_s, has_store=True
+            )
+        )
         await self._clock.sleep(lease_s + 2 * self._times.interval_s)
 
-    async def _check_store(self, seats: SeatStore, witness: WitnessClient) -> None:
+    async def _check_store(self, node_states: NodeStateStore, witness: WitnessClient) -> None:
         """Give up the role if the stores are older than the pair's records, or may be."""
-        if seats.boot != self._boot and seats.seat.asked is None:  # no grant can be under way
-            seats.set(vrm_pair.distrust(seats.seat))
-        rebooted = seats.boot != self._boot and seats.seat.role is not PairRole.JOINING
-        if rebooted or seats.seat.role in ACTIVE:
+        if (
+            node_states.boot != self._boot and node_states.node_state.asked is None
+        ):  # no grant can be under way
+            node_states.set(active_standby.distrust(node_states.node_state))
+        rebooted = (
+            node_states.boot != self._boot and node_states.node_state.role is not PairRole.JOINING
+        )
+        if rebooted or node_states.node_state.role in ACTIVE:
             present, other = await asyncio.gather(witness.read(), self._ask_other())
             # Only the witness can stop a node that needs no acknowledgements.
-            while present is None and (rebooted or seats.seat.role is not PairRole.PAIRED):
+            while present is None and (
+                rebooted or node_states.node_state.role is not PairRole.PAIRED
+            ):
                 await self._clock.sleep(self._times.interval_s / 4)
                 present = await witness.read()
-            seat = vrm_pair.distrust(seats.seat) if rebooted else seats.seat
-            if seat.role in ACTIVE and other is not None and _has_more(other, seat, seats.sent):
-                seat = Seat(term=seat.term)
-            seats.set(seat)
-        seats.set_boot(self._boot)
+            node_state = (
+                active_standby.distrust(node_states.node_state)
+                if rebooted
+                else node_states.node_state
+            )
+            if (
+                node_state.role in ACTIVE
+                and other is not None
+                and _has_more(other, node_state, node_states.sent)
+            ):
+                node_state = NodeState(term=node_state.term)
+            node_states.set(node_state)
+        node_states.set_boot(self._boot)
 
     async def _ask_other(self, ask_witness: bool = False) -> pb.NodeRole | None:
         """Return the role of the other node; ``None`` without an answer."""
@@ -281,18 +307,20 @@ class PairNode:
         finally:
             connection.close()
 
-    async def _follow(self, seats: SeatStore, witness: WitnessClient, replica: Replica) -> None:
+    async def _follow(
+        self, node_states: NodeStateStore, witness: WitnessClient, replica: Replica
+    ) -> None:
         """Store the records of the active node, until this one gets its role."""
         replica.begin()
         # At the launch, the first node is to get the role if it runs.
         yields = self._names.node > self._names.other
         self.since_s, self._disk_error = self._clock.now(), ""
         try:
-            while seats.seat.role not in ACTIVE:
-                if seats.seat.asked:
+            while node_states.node_state.role not in ACTIVE:
+                if node_states.node_state.asked:
                     await witness.resolve()
                     continue
-                left_s = seats.seat.promise_end_s - self._clock.now()
+                left_s = node_states.node_state.promise_end_s - self._clock.now()
                 if left_s > 0:
                     replica.released.clear()
                     with suppress(TimeoutError):
@@ -303,22 +331,28 @@ class PairNode:
                 if present and not present.number and yields:
                     yields = False
                     await self._clock.sleep(self._times.interval_s)
-                elif present and vrm_pair.may_take(seats.seat, present, self._clock.now()):
-                    seats.set(vrm_pair.ask(seats.seat, Change.TAKE))
+                elif present and active_standby.may_take(
+                    node_states.node_state, present, self._clock.now()
+                ):
+                    node_states.set(active_standby.ask(node_states.node_state, Change.TAKE))
                 else:
                     await self._clock.sleep(self._times.interval_s)
         finally:
             replica.end()
 
-    async def _act(self, seats: SeatStore, witness: WitnessClient, *, planned: bool) -> None:
+    async def _act(
+        self, node_states: NodeStateStore, witness: WitnessClient, *, planned: bool
+    ) -> None:
         """Run the role until the other node is active."""
-        if seats.last.target != self._names.node:
+        if node_states.last.target != self._names.node:
             now_s = self._clock.now()
-            seats.set_last(seats.last.followed_by(self._names.node, now_s, planned=planned))
-        seats.set(vrm_pair.begin_run(seats.seat))
+            node_states.set_last(
+                node_states.last.followed_by(self._names.node, now_s, planned=planned)
+            )
+        node_states.set(active_standby.begin_run(node_states.node_state))
         replication = Replication(
             self._names.other,
-            seats,
+            node_states,
             self._network,
             self._clock,
             stores=self._stores,
@@ -335,26 +369,28 @@ class PairNode:
 
         def serving() -> None:
             replication.serves, self._disk_error = True, ""
-            if seats.announced < seats.last.total and isinstance(role, RecordsTakeovers):
-                role.note_takeover(seats.last)
-                seats.set_announced()
+            if node_states.announced < node_states.last.total and isinstance(
+                role, RecordsTakeovers
+            ):
+                role.note_takeover(node_states.last)
+                node_states.set_announced()
 
-        def follow_seat() -> None:
-            replication.follow_seat()
+        def follow_node_state() -> None:
+            replication.follow_node_state()
             changed.set()
 
         async def consult() -> None:
-            while seats.seat.role in ACTIVE:
+            while node_states.node_state.role in ACTIVE:
                 changed.clear()
                 await witness.resolve()
-                if seats.seat.quiet:  # the other node may be active by now
+                if node_states.node_state.quiet:  # the other node may be active by now
                     await witness.read()
                     await self._clock.sleep(self._times.interval_s / 4)
                 else:
                     await changed.wait()
             raise _RoleLost
 
-        seats.changed, self._replication = follow_seat, replication
+        node_states.changed, self._replication = follow_node_state, replication
         try:
             async with asyncio.TaskGroup() as work:
                 work.create_task(role.run(serving))
@@ -368,10 +404,12 @@ class PairNode:
             if others is not None:
                 raise others from None
         finally:
-            seats.changed, self._replication = ignore, None
+            node_states.changed, self._replication = ignore, None
 
 
-def _has_more(other: pb.NodeRole, seat: Seat, sent: tuple[int, int]) -> bool:
+def _has_more(other: pb.NodeRole, node_state: NodeState, sent: tuple[int, int]) -> bool:
     """Return whether the ``other`` node has records of this one that its stores lack."""
-    follows = other.role == PairRole.STANDBY and other.term == vrm_pair.standby_term(seat)
+    follows = other.role == PairRole.STANDBY and other.term == active_standby.standby_term(
+        node_state
+    )
     return follows and (other.generation, other.stored) > sent

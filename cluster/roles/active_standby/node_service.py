@@ -8,7 +8,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.rpc.v1 import replicas_pb2_grpc
 from fusion.errors import Refused
-from fusion.policy.vrm_pair import PairRole, Term
+from fusion.policy.active_standby import PairRole, Term
 
 NO_STANDBY = "there is no standby that could take over"
 

@@ -9,13 +9,13 @@ from typing import NamedTuple
 
 from cluster.roles.active_standby import transactions
 from cluster.roles.active_standby.disks import disk_error
-from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.stores import CopiedStores
-from fusion.policy import vrm_pair
-from fusion.policy.vrm_pair import Switchover
+from fusion.policy import active_standby
+from fusion.policy.active_standby import Switchover
 
 
 class _Collected(NamedTuple):
@@ -33,11 +33,16 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
     """
 
     def __init__(
-        self, name: str, stores: CopiedStores, seats: SeatStore, clock: Clock, lease_s: float
+        self,
+        name: str,
+        stores: CopiedStores,
+        node_states: NodeStateStore,
+        clock: Clock,
+        lease_s: float,
     ) -> None:
         self._name = name
         self._stores = stores
-        self._seats = seats
+        self._node_states = node_states
         self._clock = clock
         self._lease_s = lease_s
         self._connection: sqlite3.Connection | None = None
@@ -81,7 +86,8 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
             accepted=accepted,
             stored=self.stored,
             start=self._start,
-            can_join=self._connection is not None and self._seat(request, joins=True) is not None,
+            can_join=self._connection is not None
+            and self._node_state(request, joins=True) is not None,
         )
 
     @unary
@@ -92,8 +98,10 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
     @unary
     async def Release(self, request: replicas_pb2.ReleaseRequest) -> replicas_pb2.ReleaseReply:
         if request.generation == self.generation:
-            self._seats.set(vrm_pair.end_promise(self._seats.seat, request.term))
-            self.was_released = request.term == self._seats.seat.term
+            self._node_states.set(
+                active_standby.end_promise(self._node_states.node_state, request.term)
+            )
+            self.was_released = request.term == self._node_states.node_state.term
             self.released.set()
         return replicas_pb2.ReleaseReply()
 
@@ -109,9 +117,13 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
                 raise
             return False
 
-    def _seat(self, request: replicas_pb2.StoreRequest, *, joins: bool) -> vrm_pair.Seat | None:
+    def _node_state(
+        self, request: replicas_pb2.StoreRequest, *, joins: bool
+    ) -> active_standby.NodeState | None:
         now_s = self._clock.now()
-        return vrm_pair.accept(self._seats.seat, request.term, now_s, self._lease_s, snapshot=joins)
+        return active_standby.accept(
+            self._node_states.node_state, request.term, now_s, self._lease_s, snapshot=joins
+        )
 
     def _collect(self, part: replicas_pb2.CopyPart) -> bool:
         """Add ``part`` to the copy; return False if that has to begin again."""
@@ -131,14 +143,16 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
     def _accept(self, connection: sqlite3.Connection, request: replicas_pb2.StoreRequest) -> bool:
         """Store the records or the copy of ``request``, then promise; return False if refused."""
         copied = request.copy if request.HasField("copy") else None
-        seat = self._seat(request, joins=copied is not None and copied.joins)
-        if seat is None:
+        node_state = self._node_state(request, joins=copied is not None and copied.joins)
+        if node_state is None:
             return False
         if copied is not None:
             if copied.start != self._start or not self._replace(request.generation, copied):
                 return False
             last = copied.last_switchover
-            self._seats.set_last(Switchover(*(getattr(last, key) for key in Switchover._fields)))
+            self._node_states.set_last(
+                Switchover(*(getattr(last, key) for key in Switchover._fields))
+            )
             self.disk_error = ""
         else:
             follows = self.generation and request.generation == self.generation
@@ -149,7 +163,7 @@ class Replica(replicas_pb2_grpc.ReplicaServicer):
                 transactions.repeat(connection, new)
                 self.stored += len(new)
                 self.disk_error = ""
-        self._seats.set(seat)
+        self._node_states.set(node_state)
         self.was_released = False
         return True
 

@@ -13,15 +13,15 @@ import grpc
 from cluster.roles.active_standby.copying import StoreCopy
 from cluster.roles.active_standby.disks import disk_error
 from cluster.roles.active_standby.gate import Gate, Waits
-from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.stores import CopiedStores
-from fusion.policy import vrm_pair
-from fusion.policy.vrm_pair import LONGEST_PAUSE, Change, PairRole
+from fusion.policy import active_standby
+from fusion.policy.active_standby import LONGEST_PAUSE, Change, PairRole
 
 #: Most transactions of one message, and the size after which it gets no more.
 AT_ONCE = 1000
@@ -47,7 +47,7 @@ class _Attempts:
             self._failed_s = now_s
         if start == self._start and now_s < self._failed_s + self._pause_s:
             return False
-        self._pause_s = vrm_pair.next_pause_s(self._pause_s, self._interval_s, self._lease_s)
+        self._pause_s = active_standby.next_pause_s(self._pause_s, self._interval_s, self._lease_s)
         self._start, self._failed_s = start, None
         return True
 
@@ -66,7 +66,7 @@ class Replication:
     def __init__(
         self,
         other: str,
-        seats: SeatStore,
+        node_states: NodeStateStore,
         network: Network,
         clock: Clock,
         *,
@@ -79,7 +79,7 @@ class Replication:
         self._other = other
         self._name = name  # of the database
         self._stores = stores
-        self._seats = seats
+        self._node_states = node_states
         self._stubs = Stubs(network, replicas_pb2_grpc.ReplicaStub)
         self._clock = clock
         self.note_standby: Callable[[bool], None] = lambda _: None
@@ -98,7 +98,7 @@ class Replication:
         self._answered_s = clock.now()
         self._part_answered_s = clock.now()
         self._attempts = _Attempts(interval_s, lease_s)
-        self._role = seats.seat.role
+        self._role = node_states.node_state.role
         self._quiet = False
         # Records when the node began to arm, or fell silent. Nothing has left that depends on
         # later ones, unless the standby has them; under load there are always some.
@@ -107,26 +107,30 @@ class Replication:
 
     def lag(self) -> tuple[int, float]:
         """Return the number of records that a standby lacks, and the age of the first of them."""
-        seat = self._seats.seat
-        if seat.role is not PairRole.PAIRED:
+        node_state = self._node_states.node_state
+        if node_state.role is not PairRole.PAIRED:
             return 0, 0.0
         try:
             age_s = self._clock.now() - self._missing[0][0]
         except IndexError:  # not tested before, since the thread of metrics calls this, too
             age_s = 0.0
-        return max(self.gate.records - seat.stored, 0), age_s
+        return max(self.gate.records - node_state.stored, 0), age_s
 
     def follow(self, store: LoggedStore) -> None:
         """Send the transactions of ``store``, the database of the role, from now on."""
         self._store = store
         store.committed = self._add
 
-    def follow_seat(self) -> None:
+    def follow_node_state(self) -> None:
         """Let messages pass that may leave now, and act on another role without delay."""
         self.gate.update()
-        seat = self._seats.seat
-        if seat.quiet != self._quiet or seat.role is not self._role:
-            self._role, self._quiet, self._needed = seat.role, seat.quiet, self.gate.records
+        node_state = self._node_states.node_state
+        if node_state.quiet != self._quiet or node_state.role is not self._role:
+            self._role, self._quiet, self._needed = (
+                node_state.role,
+                node_state.quiet,
+                self.gate.records,
+            )
             self._wanted.set()
 
     def _add(self, transaction: Transaction) -> None:
@@ -138,7 +142,7 @@ class Replication:
         self._wanted.set()
 
     def _may_act(self, records: int) -> bool:
-        return vrm_pair.may_act(self._seats.seat, records, self._clock.now())
+        return active_standby.may_act(self._node_states.node_state, records, self._clock.now())
 
     async def run(self) -> None:
         """Send everything to the standby, and get one where there is none."""
@@ -149,13 +153,13 @@ class Replication:
 
     async def _run(self) -> None:
         while True:
-            seat = self._seats.seat
-            self._note_role(seat.role)
+            node_state = self._node_states.node_state
+            self._note_role(node_state.role)
             if self._copy is not None and not self._copy.is_sent:
                 await self._send_part(self._copy)
-            elif seat.role is PairRole.ALONE:
+            elif node_state.role is PairRole.ALONE:
                 await self._find_standby()
-            elif seat.quiet and self._has_needed():
+            elif node_state.quiet and self._has_needed():
                 await self._release()
             else:
                 await self._update_standby()
@@ -177,11 +181,18 @@ class Replication:
         # Records collect behind a copy, so that is not kept for a node that has fallen silent.
         if self._copy is None or self._clock.now() - self._part_answered_s >= self._lease_s:
             self._drop_copy()
-        reply = await self._send(replicas_pb2.StoreRequest(term=self._seats.seat.term + 1))
-        if reply is None or not reply.can_join or not self.gate.records or self._seats.seat.asked:
+        reply = await self._send(
+            replicas_pb2.StoreRequest(term=self._node_states.node_state.term + 1)
+        )
+        if (
+            reply is None
+            or not reply.can_join
+            or not self.gate.records
+            or self._node_states.node_state.asked
+        ):
             await self._clock.sleep(self._interval_s)
         elif self._copy is not None and self._copy.start == reply.start:
-            self._seats.set(vrm_pair.arm(self._seats.seat))
+            self._node_states.set(active_standby.arm(self._node_states.node_state))
             self._answered_s = self._clock.now()
         elif self._attempts.begin(reply.start, self._clock.now()):
             await self._begin_copy(reply.start)
@@ -197,7 +208,7 @@ class Replication:
             database = await self._stores.copy(self._name)
         except Exception as error:
             # A node that is alone goes on, even if its disk has no room for a copy.
-            if self._seats.seat.role is not PairRole.ALONE or not disk_error(error):
+            if self._node_states.node_state.role is not PairRole.ALONE or not disk_error(error):
                 raise
             self._drop_copy()
             return
@@ -210,7 +221,7 @@ class Replication:
 
     def _has_needed(self) -> bool:
         """Return whether the other node has all on which an answer or a command has depended."""
-        return self._stores_records() and self._seats.seat.stored >= self._needed
+        return self._stores_records() and self._node_states.node_state.stored >= self._needed
 
     def _drop_copy(self) -> None:
         self._close_copy()
@@ -245,7 +256,7 @@ class Replication:
         self._wanted.clear()
         sent_s, request = self._clock.now(), self._next_request()
         if self._copied:
-            self._seats.set_sent(self.gate.generation, self.gate.records)
+            self._node_states.set_sent(self.gate.generation, self.gate.records)
         reply = await self._send(request)
         if reply is not None and reply.accepted:
             self._note_stored(request, reply.stored, sent_s)
@@ -266,21 +277,24 @@ class Replication:
         """
         failed = self._copy is not None
         self._drop_copy()
-        if self._seats.seat.role is PairRole.ARMING and self._seats.seat.asked is None:
-            self._seats.set(vrm_pair.disarm(self._seats.seat))
+        if (
+            self._node_states.node_state.role is PairRole.ARMING
+            and self._node_states.node_state.asked is None
+        ):
+            self._node_states.set(active_standby.disarm(self._node_states.node_state))
         elif start and not failed:
             await self._begin_copy(start)
             return
         await self._clock.sleep(self._interval_s / 4)
 
     def _next_request(self) -> replicas_pb2.StoreRequest:
-        seat, records = self._seats.seat, self.gate.records
+        node_state, records = self._node_states.node_state, self.gate.records
         request = replicas_pb2.StoreRequest(
-            term=vrm_pair.standby_term(seat), generation=self.gate.generation
+            term=active_standby.standby_term(node_state), generation=self.gate.generation
         )
         if self._copy is not None:
-            joins = seat.role is PairRole.ARMING
-            request.copy.CopyFrom(self._copy.describe(joins=joins, last=self._seats.last))
+            joins = node_state.role is PairRole.ARMING
+            request.copy.CopyFrom(self._copy.describe(joins=joins, last=self._node_states.last))
             return request
         request.first = records - len(self._missing) + 1
         size = 0
@@ -298,28 +312,30 @@ class Replication:
         while self._missing and self.gate.records - len(self._missing) < stored:
             self._missing.popleft()
         self._answered_s = self._clock.now()
-        seat = self._seats.seat
-        if seat.role is not PairRole.ALONE and request.term == vrm_pair.standby_term(seat):
-            self._seats.set(vrm_pair.learn(seat, stored, sent_s, self._lease_s))
+        node_state = self._node_states.node_state
+        if node_state.role is not PairRole.ALONE and request.term == active_standby.standby_term(
+            node_state
+        ):
+            self._node_states.set(active_standby.learn(node_state, stored, sent_s, self._lease_s))
 
     def _decide(self) -> None:
         """Go on alone where the standby is silent; complete the pair when it has everything."""
-        seat = self._seats.seat
-        if seat.asked is not None:
+        node_state = self._node_states.node_state
+        if node_state.asked is not None:
             return
         silent = self._clock.now() - self._answered_s >= self._lease_s / 2
-        if silent and seat.role is PairRole.PAIRED:
-            self._seats.set(vrm_pair.ask(seat, Change.ALONE))
-        elif silent and seat.role is PairRole.ARMING:
+        if silent and node_state.role is PairRole.PAIRED:
+            self._node_states.set(active_standby.ask(node_state, Change.ALONE))
+        elif silent and node_state.role is PairRole.ARMING:
             self._drop_copy()
-            self._seats.set(vrm_pair.disarm(seat))
-        elif seat.role is PairRole.ARMING and self._has_needed():
-            self._seats.set(vrm_pair.ask(seat, Change.PAIR))
+            self._node_states.set(active_standby.disarm(node_state))
+        elif node_state.role is PairRole.ARMING and self._has_needed():
+            self._node_states.set(active_standby.ask(node_state, Change.PAIR))
 
     async def _release(self) -> None:
         """Let the standby take over at once; without it, the node asks to go on alone."""
-        seat = self._seats.seat
-        request = replicas_pb2.ReleaseRequest(term=seat.term, generation=self.gate.generation)
+        node_state = self._node_states.node_state
+        request = replicas_pb2.ReleaseRequest(term=node_state.term, generation=self.gate.generation)
         with suppress(grpc.aio.AioRpcError):
             await self._stubs[self._other].Release(request, timeout=self._interval_s)
         await self._clock.sleep(self._interval_s / 4)

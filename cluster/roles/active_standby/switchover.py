@@ -15,7 +15,7 @@ from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Stubs
 from fusion.errors import Refused
-from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.policy.active_standby import ACTIVE, PairRole
 
 #: Time limits for an answer of a node, for a node that is about to join, and for a switchover.
 ANSWER_S, JOIN_S, SWITCH_S = 2.0, 15.0, 30.0

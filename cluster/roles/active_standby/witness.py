@@ -7,14 +7,14 @@ from collections.abc import Callable
 
 import grpc
 
-from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import ARBITER
-from fusion.policy import vrm_pair
-from fusion.policy.vrm_pair import Change, Term
+from fusion.policy import active_standby
+from fusion.policy.active_standby import Change, Term
 
 
 class WitnessService(replicas_pb2_grpc.WitnessServicer):
@@ -32,7 +32,7 @@ class WitnessService(replicas_pb2_grpc.WitnessServicer):
     @unary
     async def Change(self, request: replicas_pb2.ChangeTermRequest) -> replicas_pb2.Term:
         present = self.terms[request.pair]
-        term = vrm_pair.decide(present, request.replaced, request.holder, alone=request.alone)
+        term = active_standby.decide(present, request.replaced, request.holder, alone=request.alone)
         if term != present:
             self._store(request.pair, term)
             self.terms[request.pair] = term
@@ -40,13 +40,13 @@ class WitnessService(replicas_pb2_grpc.WitnessServicer):
 
 
 class WitnessClient:
-    """Requests of ``node`` of a ``pair`` to the witness; its seat follows the answers."""
+    """Requests of ``node`` of a ``pair`` to the witness; its node state follows the answers."""
 
     def __init__(
         self,
         pair: str,
         node: str,
-        seats: SeatStore,
+        node_states: NodeStateStore,
         network: Network,
         clock: Clock,
         *,
@@ -54,13 +54,13 @@ class WitnessClient:
     ) -> None:
         self._pair = pair
         self._node = node
-        self._seats = seats
+        self._node_states = node_states
         self._stubs = Stubs(network, replicas_pb2_grpc.WitnessStub)
         self._clock = clock
         self._interval_s = interval_s
 
     async def read(self) -> Term | None:
-        """Return the record, which the seat has followed; ``None`` without an answer."""
+        """Return the record, which the node state has followed; ``None`` without an answer."""
         request = replicas_pb2.ReadTermRequest(pair=self._pair)
         try:
             answer = await self._stubs[ARBITER].Read(request, timeout=self._interval_s)
@@ -69,11 +69,11 @@ class WitnessClient:
         return self._follow(answer)
 
     async def resolve(self) -> None:
-        """Repeat the request of the seat until it is answered."""
-        while asked := self._seats.seat.asked:
+        """Repeat the request of the node state until it is answered."""
+        while asked := self._node_states.node_state.asked:
             request = replicas_pb2.ChangeTermRequest(
                 pair=self._pair,
-                replaced=self._seats.seat.term,
+                replaced=self._node_states.node_state.term,
                 holder=self._node,
                 alone=asked is not Change.PAIR,
             )
@@ -86,5 +86,7 @@ class WitnessClient:
 
     def _follow(self, answer: replicas_pb2.Term) -> Term:
         term = Term(answer.number, answer.holder, answer.alone)
-        self._seats.set(vrm_pair.resolve(self._seats.seat, self._node, term))
+        self._node_states.set(
+            active_standby.resolve(self._node_states.node_state, self._node, term)
+        )
         return term

@@ -10,7 +10,7 @@ import grpc
 import structlog
 
 from cluster.roles.agent import vm_network
-from cluster.roles.agent.black_box import build as black_box
+from cluster.roles.agent.black_boxes import build as black_boxes
 from cluster.roles.agent.fault_tolerance.pairs import AgentPairs
 from cluster.roles.agent.fault_tolerance.stream import follow_over
 from cluster.roles.agent.guest_clusters import build as guest_clusters
@@ -59,7 +59,7 @@ from cluster.roles.agent.volumes.service import HostMoves
 from cluster.rpc.services import Services, add_services
 from cluster.rpc.v1 import images_pb2_grpc
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
-from cluster.runtime.black_box_files import BoxFiles
+from cluster.runtime.black_box_files import BlackBoxFiles
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.role import Endpoint
@@ -100,7 +100,7 @@ class Agent:
         network: Network,
         surroundings: Surroundings = NOTHING_AROUND,
         first_heartbeat_s: float = 0.0,
-        box_files: BoxFiles | None = None,
+        box_files: BlackBoxFiles | None = None,
     ) -> None:
         self.counters = AgentCounters()
         names = [spec.name for spec, _ in hosts]
@@ -133,7 +133,7 @@ class Agent:
         self.copies = VmCopies(self._host_group, dated, clock)
         disk_loads = self._build_storage(arrays, connectivity)
         if box_files is not None:
-            black_box.build(
+            black_boxes.build(
                 box_files,
                 self._host_group,
                 copies=self.copies,

@@ -22,7 +22,7 @@ from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
 from cluster.telemetry.metrics.discovery import Target, discovery
 from cluster.telemetry.metrics.vrm import VrmMetrics, VrmView
-from fusion.policy.vrm_pair import Switchover
+from fusion.policy.active_standby import Switchover
 from fusion.spec import Datacenter
 
 #: Opens the VRM's database; the function is called after a failed write.

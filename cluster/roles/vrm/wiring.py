@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from cluster.roles.vrm import recovery
-from cluster.roles.vrm.accounts.book import AccountBook
 from cluster.roles.vrm.accounts.service import AccountsService
+from cluster.roles.vrm.accounts.store import AccountStore
 from cluster.roles.vrm.agents import agents
 from cluster.roles.vrm.agents.host_notices import HostNotices
 from cluster.roles.vrm.agents.registry import Registry
 from cluster.roles.vrm.agents.reports import Reports
 from cluster.roles.vrm.alarms import build as alarms
-from cluster.roles.vrm.annotations.book import AnnotationBook
 from cluster.roles.vrm.annotations.service import AnnotationsService
+from cluster.roles.vrm.annotations.store import AnnotationStore
 from cluster.roles.vrm.api.host_memory import HostMemoryClient
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.api.observation import Observation
@@ -95,7 +95,7 @@ class Wiring:
         self._placer = placement.build(core, policies)
         self.liveness = Liveness(core, detector=detector)
         self._agents = agents.build(core, datacenter, network, lost=self.liveness.disconnect)
-        annotated = AnnotationBook(core.store)
+        annotated = AnnotationStore(core.store)
         self._networks = networks.build(core, datacenter, annotated)
         networks.serve(core, datacenter, network, self._networks)
         services.build(core, datacenter)
@@ -270,7 +270,7 @@ class Wiring:
         )
         core.published.serve(
             self._build_service(datacenter, endpoint, world, network),
-            AccountsService(AccountBook(store, clock)),
+            AccountsService(AccountStore(store, clock)),
             AnnotationsService(annotated, resync.wait),
             self._build_registry(detector),
         )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager
 
+from cluster.simulated.chaos.active_standby import NodeFaults
 from cluster.simulated.chaos.machines import ArrayCrashes, SimulatedHangs
-from cluster.simulated.chaos.pairs import NodeFaults
 from cluster.simulated.world.world import SimulatedWorld
 
 

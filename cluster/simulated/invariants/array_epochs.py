@@ -13,7 +13,7 @@ from cluster.roles.active_standby.gate import Gate
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.active_standby import SimulatedPair
 from fusion.arrays import Ints, places
 from fusion.vms.states import vm_id
 

@@ -53,5 +53,7 @@ def check_standby_arrays(scene: Scene, report: Report) -> None:
     """Report arrays that have not got their standby back."""
     for name, pair in scene.world.storage.pairs.items():
         if not pair.paired:
-            roles = ", ".join(f"{node} is {its.seat.role}" for node, its in pair.nodes.items())
+            roles = ", ".join(
+                f"{node} is {its.node_state.role}" for node, its in pair.nodes.items()
+            )
             report(name, text=f"{name} has no standby: {roles}, and the witness has {pair.term}")

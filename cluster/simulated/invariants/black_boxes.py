@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from cluster.roles.agent.agent import Agent
-from cluster.roles.agent.black_box.recorder import Recorder
+from cluster.roles.agent.black_boxes.recorder import Recorder
 from cluster.roles.vrm.availability.black_box_log import KEPT
 from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
 from cluster.roles.vrm.inventory.failover_log import Cause

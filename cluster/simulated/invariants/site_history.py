@@ -11,7 +11,7 @@ from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from cluster.simulated.invariants.scene import Scene
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 
 
 class Period(NamedTuple):

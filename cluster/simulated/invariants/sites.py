@@ -12,7 +12,7 @@ from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import groups_at, takeovers_at
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.policy.site_groups import start_steps
 from fusion.policy.sites import SiteRole
 from fusion.spec import Datacenter

@@ -74,5 +74,5 @@ def check_standby_vrm(scene: Scene, report: Report) -> None:
     """Report a VRM that has not got its standby back."""
     pair = scene.world.vrm_pair
     if pair is not None and not pair.paired:
-        roles = ", ".join(f"{name} is {node.seat.role}" for name, node in pair.nodes.items())
+        roles = ", ".join(f"{name} is {node.node_state.role}" for name, node in pair.nodes.items())
         report(text=f"the VRM has no standby: {roles}, and the witness has {pair.term}")

@@ -10,7 +10,7 @@ from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, SITE_MARK
 from cluster.simulated.network.fabric import Fabric, Route
 from cluster.simulated.network.wires import LinkKey, Quality, Wires
-from fusion.availability.second_site import LineSpec
+from fusion.availability.sites import LineSpec
 from fusion.errors import NotFound
 
 #: Parties that are at neither site. They have the delay of the line, and none of its faults.

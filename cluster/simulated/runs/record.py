@@ -11,9 +11,9 @@ from cluster.files.output_files import Unwritten
 from cluster.simulated.runs.journal import Journal
 from cluster.simulated.runs.manifest import write_manifest
 from cluster.simulated.runs.outcome import RunOutcome
-from cluster.simulated.runs.pictures import Pictures
 from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.run import RunObserver, RunRequest, never, run
+from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.runs.tables import Tables
 from fusion.errors import InvalidInput, Refused
 
@@ -67,14 +67,14 @@ class Recording:
         self._folder = folder
         self._files = ExitStack()
         self._tables = self._files.enter_context(Tables(folder, request))
-        self._pictures = self._files.enter_context(Pictures(folder, request))
+        self._pictures = self._files.enter_context(HistoryObserver(folder, request))
         self.observers: tuple[RunObserver, ...] = (self._tables, self._pictures)
         self.write_event = self._tables.write_event
 
     def pause(self) -> None:
         """Write what is buffered, and nothing more until ``go_on``."""
         self._tables.close()
-        self._pictures.album.close()
+        self._pictures.history_file.close()
 
     def go_on(self, folder: Path, request: RunRequest, facts: Mapping[str, str]) -> None:
         """Continue in the new ``folder`` with copies of the files, for another ``request``.
@@ -93,7 +93,7 @@ class Recording:
         """Write the manifest after the other files; return ``outcome``, with the reason if the
         record is incomplete.
         """
-        if problem := self._tables.problem or self._pictures.album.problem:
+        if problem := self._tables.problem or self._pictures.history_file.problem:
             return replace(outcome, unwritten=str(problem))
         try:
             write_manifest(request, outcome, self._tables.period_s, self._folder, origin)

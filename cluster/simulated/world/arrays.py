@@ -17,7 +17,7 @@ from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
 from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
-from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.active_standby import SimulatedPair
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.base import seeds
 from fusion.errors import FusionError

@@ -12,7 +12,7 @@ from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import RunFailed, VirtualLoop
 from cluster.simulated.time.party import PARTY, Party
-from cluster.simulated.world.box_files import SimulatedBoxFiles
+from cluster.simulated.world.black_box_files import SimulatedBoxFiles
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.errors import FusionError
 

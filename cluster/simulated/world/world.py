@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 import grpc
 
 from cluster.roles.active_standby.gate import Gate
-from cluster.roles.active_standby.held import HeldPower
+from cluster.roles.active_standby.gated_seams import HeldPower
 from cluster.roles.active_standby.node import PairTimes
 from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
 from cluster.roles.active_standby.witness import WitnessService
@@ -36,15 +36,15 @@ from cluster.simulated.network.wires import Quality, Wires
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.trace import Trace
+from cluster.simulated.world.active_standby import SimulatedPair
 from cluster.simulated.world.arrays import SimulatedArrays
-from cluster.simulated.world.pair import SimulatedPair
 from cluster.simulated.world.policies import WorldPolicies
 from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
-from fusion.availability.second_site import SecondSite
 from fusion.availability.services.spec import vms_of
+from fusion.availability.sites import SecondSite
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError

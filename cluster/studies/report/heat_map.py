@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from cluster.files.reports.charts.elements import Markup, element
 from fusion.chaos.experiment.formatting import format_count
-from fusion.studies.courses import OFF, Course
+from fusion.studies.time_series import OFF, TimeSeries
 
 #: Colours at 0, 50 and 100 %, also in the style sheet. The lightness rises, so that they can be
 #: told apart without colour vision.
@@ -21,7 +21,7 @@ _LEAST_HEIGHT, _MOST_HEIGHT, _ROW_HEIGHT = 24, 240, 12
 _MOST_OF_MANY = 96  # where several pictures are compared
 
 
-def heat_map(course: Course, name: str, *, alone: bool) -> Markup:
+def heat_map(course: TimeSeries, name: str, *, alone: bool) -> Markup:
     """Return a picture with a row for each host or few neighbouring ones; idle hosts are dark, and
     those that are off have no colour.
     """
@@ -37,7 +37,7 @@ def heat_map(course: Course, name: str, *, alone: bool) -> Markup:
     )
 
 
-def key(course: Course) -> Markup:
+def key(course: TimeSeries) -> Markup:
     """Return the key to the colours, and the number of hosts in a row."""
     each = format_count(course.hosts_per_row, "host")
     return element(

@@ -8,10 +8,10 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 | 8 | emulated seconds, a double |
 | 4 | number of VMs |
 | 4 | 1: the VRM does not answer, and the columns are those of the frame before |
-| 1 for each host | look (``HostLook``) |
+| 1 for each host | look (``HostDisplayState``) |
 | 1 for each host | load of its processors, 255 is full |
 | 2 for each VM | row of its host, or of the last one that it had; 65535: none yet |
-| 1 for each VM | look (``VmLook``) |
+| 1 for each VM | look (``VmDisplayState``) |
 | 1 for each VM | load of its vCPUs, 255 is full |
 | 1 for each host | what its VMs want of its processors, in per cent; 255 at most |
 """

@@ -1,4 +1,4 @@
-"""Kept frames: in chunks that can be read alone, and as an album on disk.
+"""Kept frames: in chunks that can be read alone, and as a history file on disk.
 
 A chunk is deflated, and begins with a whole frame. The page asks for the chunks that it shows. What
 the timeline needs of each frame, the numbers of VMs by their looks, is in a list of its own.
@@ -16,7 +16,7 @@ import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame, coarser
 from cluster.telemetry.state_history.sections.section import Patch
-from cluster.telemetry.state_history.states import VmLook
+from cluster.telemetry.state_history.states import VmDisplayState
 
 #: Instants with which a row of a table is over.
 ENDS = "ended", "cleared", "running"
@@ -66,7 +66,7 @@ class History:
             self._first_s = frame.time_s
         self._open.append(frame.packed(Frame.empty(self._hosts)) if whole else packed)
         self._before = frame
-        looks = np.bincount(frame.vm_look, minlength=len(VmLook)).tolist()
+        looks = np.bincount(frame.vm_look, minlength=len(VmDisplayState)).tolist()
         self.counts.append([round(frame.time_s, 3), *looks, int(frame.gap)])
         self._trim(frame.time_s)
         return packed
@@ -116,7 +116,7 @@ class History:
             self.counts.popleft()
 
 
-class TableBook:
+class CurrentTables:
     """All tables as they are now, for those who come later."""
 
     def __init__(self, most_rows: int = 20_000) -> None:

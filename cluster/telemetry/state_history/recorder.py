@@ -16,8 +16,8 @@ import structlog
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.telemetry.state_history.camera import Camera
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
+from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.sections.alarms import Alarms
 from cluster.telemetry.state_history.sections.balance import Balance
 from cluster.telemetry.state_history.sections.events import Events
@@ -29,7 +29,7 @@ from cluster.telemetry.state_history.sections.services import Services
 from cluster.telemetry.state_history.sections.snapshots import Snapshots
 from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
-from cluster.telemetry.state_history.states import HostLook, VmLook
+from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()
@@ -53,7 +53,7 @@ SECTIONS: Sequence[MakeSection] = (
 
 
 @dataclass(slots=True)
-class Look:
+class StateSample:
     """A frame, and the changes of tables since the look before."""
 
     frame: Frame
@@ -72,22 +72,22 @@ class Recorder:
         self._vrm = VrmStub(channel)
         self._sections = [make(channel) for make in sections]
         self._hosts = [host.name for host in datacenter.hosts]
-        self.camera = Camera(self._hosts, datacenter.heartbeat_interval_s)
+        self.sampler = FrameSampler(self._hosts, datacenter.heartbeat_interval_s)
         self._last = Frame.empty(len(self._hosts))
         self._generation = 0
         self._began_s = -np.inf
         #: Time in which all hosts report to a VRM that has started again.
         self._reports_s = 3 * datacenter.heartbeat_interval_s
 
-    async def look(self, now_s: float) -> Look:
+    async def look(self, now_s: float) -> StateSample:
         """Return what is to be seen at ``now_s``, the time of frames without an answer."""
         patch = Patch()
         try:
-            request = vrm_pb2.GetStatesRequest(names=self.camera.names)
+            request = vrm_pb2.GetStatesRequest(names=self.sampler.names)
             states = await self._vrm.GetStates(request, timeout=PATIENCE_S)
-            frame, renamed = self.camera.take(states)
+            frame, renamed = self.sampler.take(states)
             if renamed:
-                vms = self.camera.vms
+                vms = self.sampler.vms
                 patch.tables["vms"] = {str(row): list(vms[row]) for row in renamed}
             if self._began_anew(states, frame):
                 frame = replace(self._last, time_s=states.now_s, gap=True)
@@ -97,7 +97,7 @@ class Recorder:
         except grpc.aio.AioRpcError:
             frame = replace(self._last, time_s=max(now_s, self._last.time_s), gap=True)
         self._last = frame
-        return Look(frame, patch)
+        return StateSample(frame, patch)
 
     async def _read_sections(self, states: vrm_pb2.States, patch: Patch) -> None:
         """Read the tables. One that cannot be read now hides neither the frame nor the others."""
@@ -113,7 +113,7 @@ class Recorder:
         """Add hosts whose look has changed, with the number of VMs that are on there."""
         changed = np.flatnonzero(frame.host_look != self._last.host_look)
         if len(changed):
-            off = (VmLook.GONE, VmLook.OFF, VmLook.HIBERNATED)
+            off = (VmDisplayState.GONE, VmDisplayState.OFF, VmDisplayState.HIBERNATED)
             here = frame.vm_host[~np.isin(frame.vm_look, off)]
             vms = np.bincount(here, minlength=NO_HOST + 1)
             patch.logs["host_looks"] = [
@@ -128,8 +128,8 @@ class Recorder:
             self._generation = states.generation
         if states.now_s - self._began_s > self._reports_s:
             return False
-        unheard = frame.host_look == HostLook.SILENT
-        return bool((unheard & (self._last.host_look == HostLook.IN_USE)).any())
+        unheard = frame.host_look == HostDisplayState.SILENT
+        return bool((unheard & (self._last.host_look == HostDisplayState.IN_USE)).any())
 
 
 def about(datacenter: Datacenter, source: str) -> dict[str, Any]:

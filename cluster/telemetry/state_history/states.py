@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from cluster.rpc.v1 import common_pb2 as pb
 
 
-class VmLook(IntEnum):
+class VmDisplayState(IntEnum):
     """Looks of a VM. The page knows them by these numbers."""
 
     RUNS = 0
@@ -26,7 +26,7 @@ class VmLook(IntEnum):
     ABANDONED = 10  # stopped by a failure, and not restarted
 
 
-class HostLook(IntEnum):
+class HostDisplayState(IntEnum):
     """Looks of a host."""
 
     IN_USE = 0
@@ -41,7 +41,7 @@ class HostLook(IntEnum):
 
 
 #: Looks of hosts whose reports arrive, so that their loads are known.
-REPORTING = (HostLook.IN_USE, HostLook.MAINTENANCE, HostLook.STORAGE_LESS)
+REPORTING = (HostDisplayState.IN_USE, HostDisplayState.MAINTENANCE, HostDisplayState.STORAGE_LESS)
 
 
 def _table(looks: dict[int, int], size: int, other: int) -> NDArray[np.uint8]:
@@ -53,32 +53,32 @@ def _table(looks: dict[int, int], size: int, other: int) -> NDArray[np.uint8]:
 #: Looks by the numbers of the protocol.
 VM_LOOKS = _table(
     {
-        pb.VM_STATE_RUNNING: VmLook.RUNS,
-        pb.VM_STATE_STOPPING: VmLook.RUNS,
-        pb.VM_STATE_HIBERNATING: VmLook.RUNS,
-        pb.VM_STATE_STARTING: VmLook.BOOTS,
-        pb.VM_STATE_REBOOTING: VmLook.BOOTS,
-        pb.VM_STATE_RESUMING: VmLook.BOOTS,
-        pb.VM_STATE_MIGRATING: VmLook.MOVES,
-        pb.VM_STATE_PAUSING: VmLook.PAUSED,
-        pb.VM_STATE_PAUSED: VmLook.PAUSED,
-        pb.VM_STATE_HIBERNATED: VmLook.HIBERNATED,
-        pb.VM_STATE_FAULT_RESUMING: VmLook.WAITS,
-        pb.VM_STATE_UNKNOWN: VmLook.SILENT,
+        pb.VM_STATE_RUNNING: VmDisplayState.RUNS,
+        pb.VM_STATE_STOPPING: VmDisplayState.RUNS,
+        pb.VM_STATE_HIBERNATING: VmDisplayState.RUNS,
+        pb.VM_STATE_STARTING: VmDisplayState.BOOTS,
+        pb.VM_STATE_REBOOTING: VmDisplayState.BOOTS,
+        pb.VM_STATE_RESUMING: VmDisplayState.BOOTS,
+        pb.VM_STATE_MIGRATING: VmDisplayState.MOVES,
+        pb.VM_STATE_PAUSING: VmDisplayState.PAUSED,
+        pb.VM_STATE_PAUSED: VmDisplayState.PAUSED,
+        pb.VM_STATE_HIBERNATED: VmDisplayState.HIBERNATED,
+        pb.VM_STATE_FAULT_RESUMING: VmDisplayState.WAITS,
+        pb.VM_STATE_UNKNOWN: VmDisplayState.SILENT,
     },
     32,
-    VmLook.OFF,
+    VmDisplayState.OFF,
 )
 HOST_LOOKS = _table(
     {
-        pb.HOST_STATE_NORMAL: HostLook.IN_USE,
-        pb.HOST_STATE_BOOTING: HostLook.BOOTS,
-        pb.HOST_STATE_INITIALISING: HostLook.BOOTS,
-        pb.HOST_STATE_DISCONNECTED: HostLook.SILENT,
-        pb.HOST_STATE_ISOLATED: HostLook.ISOLATED,
-        pb.HOST_STATE_MAINTENANCE: HostLook.MAINTENANCE,
-        pb.HOST_STATE_FAULTY: HostLook.FAILED,
+        pb.HOST_STATE_NORMAL: HostDisplayState.IN_USE,
+        pb.HOST_STATE_BOOTING: HostDisplayState.BOOTS,
+        pb.HOST_STATE_INITIALISING: HostDisplayState.BOOTS,
+        pb.HOST_STATE_DISCONNECTED: HostDisplayState.SILENT,
+        pb.HOST_STATE_ISOLATED: HostDisplayState.ISOLATED,
+        pb.HOST_STATE_MAINTENANCE: HostDisplayState.MAINTENANCE,
+        pb.HOST_STATE_FAULTY: HostDisplayState.FAILED,
     },
     32,
-    HostLook.OFF,
+    HostDisplayState.OFF,
 )

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame
-from cluster.telemetry.state_history.states import REPORTING, HostLook, VmLook
+from cluster.telemetry.state_history.states import REPORTING, HostDisplayState, VmDisplayState
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 
 #: Kinds of faults that stop a host at once.
@@ -34,9 +34,11 @@ def silenced(frame: Frame, row_of: Mapping[str, int], stopped: Iterable[str]) ->
     if not hosts:
         return frame
     host_look, host_load = frame.host_look.copy(), frame.host_load.copy()
-    host_look[hosts], host_load[hosts] = HostLook.SILENT, 0
-    lost = np.isin(frame.vm_host, hosts) & np.isin(frame.vm_look, (VmLook.RUNS, VmLook.MOVES))
-    vm_look = np.where(lost, np.uint8(VmLook.SILENT), frame.vm_look)
+    host_look[hosts], host_load[hosts] = HostDisplayState.SILENT, 0
+    lost = np.isin(frame.vm_host, hosts) & np.isin(
+        frame.vm_look, (VmDisplayState.RUNS, VmDisplayState.MOVES)
+    )
+    vm_look = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_look)
     vm_load = np.where(lost, np.uint8(0), frame.vm_load)
     return replace(
         frame, host_look=host_look, host_load=host_load, vm_look=vm_look, vm_load=vm_load

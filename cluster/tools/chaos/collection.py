@@ -27,7 +27,7 @@ from cluster.tools.chaos.outcomes import (
     migration_outcomes,
 )
 from cluster.tools.chaos.retries import retry_until_answered
-from cluster.tools.chaos.second_site import recovery_outcomes
+from cluster.tools.chaos.sites import recovery_outcomes
 from cluster.tools.chaos.vm_traffic import traffic_outcomes
 from fusion.chaos.experiment.classes import all_classes, requested_alarms, service_classes
 from fusion.chaos.experiment.evidence import (

@@ -33,8 +33,8 @@ from cluster.tools.chaos.measurements import (
     vm_samples,
     vrm_gauges,
 )
-from cluster.tools.chaos.second_site import SecondSiteObserver, SiteLook
 from cluster.tools.chaos.service_gauges import ServiceGauges
+from cluster.tools.chaos.sites import SecondSiteObserver, SiteMeasurement
 from cluster.tools.chaos.spans import Spans
 from cluster.tools.chaos.vm_traffic import Pairs, VmTraffic
 from fusion.chaos.experiment.evidence import Measurement, Span, TrafficResult
@@ -182,7 +182,7 @@ class Observer:
             self._pairs(),
         )
         values = {"vrm_up": float(states is not None)}
-        elsewhere = await sites if sites else SiteLook()
+        elsewhere = await sites if sites else SiteMeasurement()
         values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
         requests = self._requests_of(attempts)
         if states is not None:

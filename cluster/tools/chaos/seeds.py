@@ -42,13 +42,13 @@ def run_seeds(
     jobs: int,
     interrupted: Callable[[], bool] = never_interrupted,
     *,
-    albums: Path | None = None,
+    history_files: Path | None = None,
     nodes: Nodes | None = None,
 ) -> Iterator[SeedOutcome]:
     """Yield the result of every seed as it ends; stop early when ``interrupted`` returns true.
 
     They run on ``nodes``, if given, else in ``jobs`` processes here. Pictures are written to
-    ``albums``, if given, in a folder for each seed.
+    ``history_files``, if given, in a folder for each seed.
     """
     control = NO_CONTROL
     if loaded.experiment.has_faults:
@@ -66,7 +66,7 @@ def run_seeds(
         _lost,
         copies=True,
         prepare=partial(_settled, loaded),
-        folder=albums,
+        folder=history_files,
         nodes=nodes,
     )
     yield from campaign.outcomes(interrupted)
@@ -99,10 +99,10 @@ class _Trial:
 
     def _run(self, loaded: Loaded, folder: Path | None) -> CompletedRun:
         datacenter, self._datacenter = self._datacenter, None
-        album = folder and folder / f"seed-{loaded.experiment.seed}"
+        history_file = folder and folder / f"seed-{loaded.experiment.seed}"
         if datacenter is None:
-            return run_in_new_world(loaded, disturbed=True, album=album)
-        return datacenter.run(loaded.experiment, disturbed=True, album=album)
+            return run_in_new_world(loaded, disturbed=True, history_file=history_file)
+        return datacenter.run(loaded.experiment, disturbed=True, history_file=history_file)
 
 
 def _lost(seed: int, failure: RunFailure) -> SeedOutcome:

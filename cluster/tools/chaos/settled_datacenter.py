@@ -13,7 +13,7 @@ from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.outcome import failure_of
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.chaos import pictures
+from cluster.tools.chaos import state_history
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import (
     ExperimentProgress,
@@ -107,7 +107,7 @@ class SettledDatacenter:
         experiment: Experiment,
         *,
         disturbed: bool,
-        album: Path | None = None,
+        history_file: Path | None = None,
         repaired: Callable[[Sequence[Measurement]], bool] = as_planned,
         finished: Callable[[Sequence[Measurement]], bool] = as_planned,
     ) -> CompletedRun:
@@ -115,13 +115,13 @@ class SettledDatacenter:
 
         The faults end early once they are ``repaired``, and the run once it is ``finished``.
 
-        Pictures of it are written to the folder ``album``, if given.
+        Pictures of it are written to the folder ``history_file``, if given.
         """
         self._context = replace(self._context, repaired=repaired, finished=finished)
         self._world.reseed(experiment.seed)
         run = self._failed
         if run is None:
-            with pictures.taken(self._world, experiment, album, disturbed=disturbed):
+            with state_history.taken(self._world, experiment, history_file, disturbed=disturbed):
                 run = self._try(lambda: self._run(experiment, disturbed))
         found = self._found
         texts = tuple(f"{each.invariant} at {each.at_s:.3f} s: {each.text}" for each in found)

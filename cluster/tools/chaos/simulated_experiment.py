@@ -14,9 +14,9 @@ from pathlib import Path
 from cluster.simulated.runs import provenance
 from cluster.tools.chaos.blast_radius import blast_radius
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.chaos.pictures import CONTROL, DISTURBED
 from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from cluster.tools.chaos.settled_datacenter import CompletedRun, Watcher, settled_datacenter
+from cluster.tools.chaos.state_history import CONTROL, DISTURBED
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Run, World
 from fusion.chaos.experiment.verdict import judge
 
@@ -27,13 +27,15 @@ def carry_out(
     control: Run | None = None,
     watcher: Watcher = ignore_progress,
     interrupted: Callable[[], bool] = never_interrupted,
-    albums: Path | None = None,
+    history_files: Path | None = None,
 ) -> Evidence:
     """Return the evidence of ``loaded`` under its seed; ``control`` is measured unless given.
 
-    Pictures of both runs are written to folders in ``albums``, if given.
+    Pictures of both runs are written to folders in ``history_files``, if given.
     """
-    control_album, album = (albums / CONTROL, albums / DISTURBED) if albums else (None, None)
+    control_history_file, history_file = (
+        (history_files / CONTROL, history_files / DISTURBED) if history_files else (None, None)
+    )
     if not loaded.experiment.has_faults:
         control = NO_CONTROL
     if control is None:
@@ -42,7 +44,7 @@ def carry_out(
             disturbed=False,
             watcher=watcher,
             interrupted=interrupted,
-            album=control_album,
+            history_file=control_history_file,
         )
     else:
         before = CompletedRun(control, "")
@@ -50,7 +52,11 @@ def carry_out(
         disturbed = before
     else:
         disturbed = run_in_new_world(
-            loaded, disturbed=True, watcher=watcher, interrupted=interrupted, album=album
+            loaded,
+            disturbed=True,
+            watcher=watcher,
+            interrupted=interrupted,
+            history_file=history_file,
         )
     control = before.run
     experiment, seed = loaded.experiment, loaded.experiment.seed
@@ -85,12 +91,12 @@ def run_in_new_world(
     disturbed: bool,
     watcher: Watcher = ignore_progress,
     interrupted: Callable[[], bool] = never_interrupted,
-    album: Path | None = None,
+    history_file: Path | None = None,
 ) -> CompletedRun:
-    """Run an experiment in a new world, with pictures in ``album`` if it is given. Failures are
-    recorded in the evidence.
+    """Run an experiment in a new world, with pictures in ``history_file`` if it is given. Failures
+    are recorded in the evidence.
 
     Raises ``Refused`` if a fault is impossible in the simulated world.
     """
     with settled_datacenter(loaded, watcher=watcher, interrupted=interrupted) as datacenter:
-        return datacenter.run(loaded.experiment, disturbed=disturbed, album=album)
+        return datacenter.run(loaded.experiment, disturbed=disturbed, history_file=history_file)

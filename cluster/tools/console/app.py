@@ -17,7 +17,7 @@ from starlette.routing import Route
 
 from cluster.tools.console.access import Access, Visitor
 from cluster.tools.console.guard import Guard, Handler, UserHandler, problem
-from cluster.tools.console.live import LivePicture
+from cluster.tools.console.live import LiveState
 from cluster.tools.console.login import login_routes
 from cluster.tools.console.modules import preloads
 from cluster.tools.console.users import LoggedIn
@@ -30,7 +30,7 @@ OPEN = ("login.js", "page.css")
 
 
 def build(
-    live: LivePicture | None,
+    live: LiveState | None,
     access: Access,
     more: Mapping[str, Handler] | None = None,
     *,
@@ -83,7 +83,7 @@ def build(
     )
 
 
-def _live_routes(guard: Guard, access: Access, live: LivePicture) -> list[Route]:
+def _live_routes(guard: Guard, access: Access, live: LiveState) -> list[Route]:
     async def stream(request: Request, visitor: Visitor) -> Response:
         async def updates() -> AsyncIterator[bytes]:
             async for update in live.pages.follow(live.whole()):

@@ -38,7 +38,7 @@ _KNOWN = (PartyRole.HOST, PartyRole.VM)
 Json = dict[str, Any]
 
 
-class FaultDesk:
+class FaultRequests:
     """Starts, ends and lists faults for the page, and keeps their table."""
 
     def __init__(

@@ -9,7 +9,7 @@ from typing import Any
 
 import structlog
 
-from cluster.telemetry.state_history.history import History, TableBook
+from cluster.telemetry.state_history.history import CurrentTables, History
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.struck import silenced, stopped_by
@@ -32,7 +32,7 @@ MOST_BYTES = 64e6
 PERIOD_S = 1.0
 
 
-class LivePicture:
+class LiveState:
     """Follows a datacenter, and serves what pages ask for."""
 
     def __init__(
@@ -52,7 +52,7 @@ class LivePicture:
         self._now_s = now_s
         self._beside = beside
         self._without_power = without_power
-        self._book = TableBook()
+        self._book = CurrentTables()
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
         self.pages = Broadcast()
         self._row_of = {name: row for row, name in enumerate(about["hosts"])}
@@ -85,7 +85,7 @@ class LivePicture:
             self._book.forget_before(self.history.first_s)
             changes["chunks"] = chunks
         self.pages.send((json_record(CHANGES, changes) if changes else b"") + frame)
-        self._recorder.camera.forget_before(self.history.first_s)
+        self._recorder.sampler.forget_before(self.history.first_s)
 
     async def _stopped(self) -> set[str]:
         """Return hosts that have stopped, whether or not the VRM has detected that."""

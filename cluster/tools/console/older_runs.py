@@ -18,11 +18,17 @@ from typing import Any
 import numpy as np
 
 from cluster.rpc.v1 import common_pb2 as pb
-from cluster.telemetry.state_history.album import FRAMES
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.history import History
+from cluster.telemetry.state_history.history_file import FRAMES
 from cluster.telemetry.state_history.settings import settings
-from cluster.telemetry.state_history.states import HOST_LOOKS, REPORTING, VM_LOOKS, HostLook, VmLook
+from cluster.telemetry.state_history.states import (
+    HOST_LOOKS,
+    REPORTING,
+    VM_LOOKS,
+    HostDisplayState,
+    VmDisplayState,
+)
 from fusion.errors import InvalidInput
 
 #: Tables that a picture needs, with the columns that are read.
@@ -102,7 +108,7 @@ class TableRun:
         count = len(self._names)
         vm_host = np.full(count, NO_HOST, np.uint16)
         vm_host[: len(last.vm_host)] = last.vm_host
-        vm_look, vm_load = np.full(count, VmLook.GONE, np.uint8), np.zeros(count, np.uint8)
+        vm_look, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
         for missing in self._vms.keys() - {row["vm"] for row in vms}:
             if self._until_s[missing] > time_s:  # else it was deleted
                 at = self._vms[missing]
@@ -111,10 +117,10 @@ class TableRun:
             at, host = self._vms[row["vm"]], self._hosts.get(row["host"])
             if host is not None:
                 vm_host[at] = host
-            there = None if host is None else HostLook(int(host_look[host]))
+            there = None if host is None else HostDisplayState(int(host_look[host]))
             look = _vm_look(row["state"], there)
             vm_look[at] = look
-            if look in (VmLook.RUNS, VmLook.MOVES):
+            if look in (VmDisplayState.RUNS, VmDisplayState.MOVES):
                 used = self._figure("vms", row, "cpu_used_mhz") / self._cpu_mhz[row["vm"]]
                 vm_load[at] = round(255 * min(1.0, used))
         return Frame(time_s, host_look, host_load, vm_host, vm_look, vm_load, demand)
@@ -201,13 +207,13 @@ def _look(table: Any, states: Any, prefix: str, state: str) -> int:
     return int(table[states.Value(name) if name in states.keys() else 0])  # noqa: SIM118
 
 
-def _vm_look(state: str, host: HostLook | None) -> VmLook:
-    look = VmLook(_look(VM_LOOKS, pb.VmState, "VM_STATE_", state))
-    if look in (VmLook.RUNS, VmLook.MOVES) and host == HostLook.SILENT:
-        return VmLook.SILENT
-    if look == VmLook.WAITS and host == HostLook.IN_USE:
-        return VmLook.BOOTS
-    return VmLook.WAITS if look == VmLook.BOOTS and host is None else look
+def _vm_look(state: str, host: HostDisplayState | None) -> VmDisplayState:
+    look = VmDisplayState(_look(VM_LOOKS, pb.VmState, "VM_STATE_", state))
+    if look in (VmDisplayState.RUNS, VmDisplayState.MOVES) and host == HostDisplayState.SILENT:
+        return VmDisplayState.SILENT
+    if look == VmDisplayState.WAITS and host == HostDisplayState.IN_USE:
+        return VmDisplayState.BOOTS
+    return VmDisplayState.WAITS if look == VmDisplayState.BOOTS and host is None else look
 
 
 def _sizes(

@@ -9,22 +9,22 @@ import uvicorn
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, Response
 
-from cluster.live.api.http_server import SETTINGS
 from cluster.live.console.program import choose_port, console_url
 from cluster.live.run.ports import LOOPBACK
+from cluster.live.servers.http_server import SETTINGS
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
+from cluster.tools.console.catalog import RunCatalog
 from cluster.tools.console.guard import Handler
-from cluster.tools.console.shelf import Shelf
 from cluster.tools.console.single_file import page_of
 from fusion.errors import InvalidInput
 
 
-def serve(shelf: Shelf, ready: Callable[[str], None]) -> None:
-    """Serve the runs of ``shelf`` until a signal; call ``ready`` with the address."""
+def serve(catalog: RunCatalog, ready: Callable[[str], None]) -> None:
+    """Serve the runs of ``catalog`` until a signal; call ``ready`` with the address."""
     port, token = choose_port([]), secrets.token_urlsafe(18)
     config = uvicorn.Config(
-        build(None, Access(token, port), routes(shelf)),
+        build(None, Access(token, port), routes(catalog)),
         host=LOOPBACK,
         port=port,
         **SETTINGS,
@@ -33,12 +33,12 @@ def serve(shelf: Shelf, ready: Callable[[str], None]) -> None:
     uvicorn.Server(config).run()
 
 
-def routes(shelf: Shelf) -> Mapping[str, Handler]:
+def routes(catalog: RunCatalog) -> Mapping[str, Handler]:
     """Return handlers for the list of runs, and for each with its number in that list."""
-    runs = shelf.list()
+    runs = catalog.list()
 
     async def everything(_: Request) -> Response:
-        return JSONResponse({"runs": runs, "shown": shelf.shown})
+        return JSONResponse({"runs": runs, "shown": catalog.shown})
 
     def of_run(answer: Callable[[Request, str], Response]) -> Handler:
         async def handler(request: Request) -> Response:
@@ -53,10 +53,10 @@ def routes(shelf: Shelf) -> Mapping[str, Handler]:
         return handler
 
     def picture(_: Request, key: str) -> Response:
-        return JSONResponse(shelf.run(key).document)
+        return JSONResponse(catalog.run(key).document)
 
     def chunk(request: Request, key: str) -> Response:
-        data = shelf.run(key).chunk(int(request.path_params["number"]))
+        data = catalog.run(key).chunk(int(request.path_params["number"]))
         if data is None:
             return PlainTextResponse("not found", 404)
         return Response(data, media_type="application/octet-stream")
@@ -65,7 +65,7 @@ def routes(shelf: Shelf) -> Mapping[str, Handler]:
         numbers = [number for number in request.query_params.getlist("run") if number.isdecimal()]
         chosen = [runs[int(number)]["key"] for number in numbers if int(number) < len(runs)][:2]
         try:
-            return HTMLResponse(page_of({key: shelf.run(key) for key in chosen or shelf.shown}))
+            return HTMLResponse(page_of({key: catalog.run(key) for key in chosen or catalog.shown}))
         except InvalidInput as error:
             return PlainTextResponse(str(error), 409)
 

@@ -20,8 +20,6 @@ import uvicorn
 from cluster.frontends.rest.accounts import Accounts
 from cluster.live.actors import logs
 from cluster.live.actors.power import LivePower
-from cluster.live.api import login
-from cluster.live.api.http_server import SETTINGS
 from cluster.live.console import token
 from cluster.live.console.place import Place
 from cluster.live.network.addresses import AddressBook
@@ -30,6 +28,8 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.servers import login
+from cluster.live.servers.http_server import SETTINGS
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, VRM
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
@@ -38,10 +38,10 @@ from cluster.telemetry.state_history.sections.section import MakeSection
 from cluster.tools.chaos.live.fault_service import FaultService
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
-from cluster.tools.console.desk import Desk
-from cluster.tools.console.faults import FaultDesk
+from cluster.tools.console.dispatcher import RequestDispatcher
+from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.listener import listener
-from cluster.tools.console.live import LivePicture
+from cluster.tools.console.live import LiveState
 from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.users import LoggedIn
@@ -64,8 +64,8 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     vrm = LiveNetwork(lambda _: address).channel(VRM)
     now_s = LiveClock(run.launched_at, speed=run.speed).now
     everybody = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
-    faults = FaultDesk(FaultService(run, everybody), run.launched_at, run.speed, now_s)
-    picture = LivePicture(
+    faults = FaultRequests(FaultService(run, everybody), run.launched_at, run.speed, now_s)
+    picture = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
         Recorder(vrm, datacenter, _sections(run)),
         now_s,
@@ -92,7 +92,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
             access,
             {"/run.html": saved(picture)},
             users=users,
-            orders={"/orders": Desk(vrm, faults).handle},
+            orders={"/orders": RequestDispatcher(vrm, faults).handle},
         ),
         proxy_headers=False,  # clients could claim to be others, and guess more passwords
         **SETTINGS,
@@ -129,7 +129,7 @@ def _certificate(folder: Path, place: Place) -> dict[str, Any]:
     """Return the settings for TLS, which browsers need beyond loopback."""
     if not place.public:
         return {}
-    from cluster.live.api.certificate import certificate_of  # slow to load, and seldom needed
+    from cluster.live.servers.certificate import certificate_of  # slow to load, and seldom needed
 
     files = certificate_of(folder, *place.names, server="console")
     return {"ssl_certfile": files.certificate, "ssl_keyfile": files.key}

@@ -13,7 +13,7 @@ from dataclasses import asdict, dataclass
 from hashlib import sha256
 from pathlib import Path
 
-from cluster.live.api import private_files
+from cluster.live.servers import private_files
 
 #: A session ends after this time without a request. An open page sends some all the time.
 IDLE_S = 12 * 3600.0

@@ -19,11 +19,11 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 
-from cluster.telemetry.state_history.album import summary
+from cluster.telemetry.state_history.history_file import summary
 from cluster.tools.console.app import PAGE
+from cluster.tools.console.catalog import Recording
 from cluster.tools.console.guard import Handler
-from cluster.tools.console.live import LivePicture
-from cluster.tools.console.shelf import Recording
+from cluster.tools.console.live import LiveState
 
 _IMPORT = re.compile(r"""(\bfrom\s*|\bimport\s*\(?\s*)(["'])(\.{1,2}/[^"']+)\2""")
 
@@ -50,7 +50,7 @@ def page_of(runs: Mapping[str, Recording]) -> str:
     return _document(f"{title} · Fusion", data.replace("<", "\\u003c"))
 
 
-def saved(picture: LivePicture) -> Handler:
+def saved(picture: LiveState) -> Handler:
     """Return the handler for the page with everything that is known of a running datacenter."""
 
     async def answer(_: Request) -> Response:
@@ -63,7 +63,7 @@ def saved(picture: LivePicture) -> Handler:
 class _Copy:
     """A running datacenter up to this second."""
 
-    def __init__(self, picture: LivePicture) -> None:
+    def __init__(self, picture: LiveState) -> None:
         document = picture.document
         self.document = {
             **document,

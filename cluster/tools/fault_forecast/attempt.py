@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
-from cluster.tools.fault_forecast.course import Course
 from cluster.tools.fault_forecast.effects import (
     ServiceEffect,
     VmEffect,
     service_effects,
     vm_effects,
 )
+from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.restart_time import restart_time_s
 from fusion.chaos.experiment.evidence import Measurement
@@ -99,7 +99,7 @@ class Attempt:
         boots_s = {host.name: host.boot_s for host in datacenter.hosts}
         returns_s = max(boots_s.get(target, 0.0) for target in fault.targets)
         began_s = LEAD_S + phase * between_s + waits_s
-        course = Course.of(began_s, fault.lasts_s, restarts_s, returns_s)
+        course = FaultInstants.of(began_s, fault.lasts_s, restarts_s, returns_s)
         planned = [
             _planned(
                 f"earlier-{number}",

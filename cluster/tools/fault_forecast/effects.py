@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from cluster.tools.fault_forecast.course import Course
+from cluster.tools.fault_forecast.instants import FaultInstants
 from fusion.availability.services.outages import Outage
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
 from fusion.spec import Datacenter
@@ -59,7 +59,7 @@ _REASONS = {
 }
 
 
-def vm_effects(run: Run, datacenter: Datacenter, course: Course) -> Iterator[VmEffect]:
+def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[VmEffect]:
     """Yield the effect on each VM that stops, is restarted, or gives no answers."""
     restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
     silent_s, before = _silences(run, datacenter, course)
@@ -97,7 +97,7 @@ def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:
     return reason or _REASONS.get(state, "its restart does not end")
 
 
-def service_effects(run: Run, course: Course) -> Iterator[ServiceEffect]:
+def service_effects(run: Run, course: FaultInstants) -> Iterator[ServiceEffect]:
     """Yield the effect on each service that loses time, or is degraded."""
     for service in run.services:
         outage = Outage(tuple(step for step in service.outages if step.to_s > course.began_s))
@@ -116,7 +116,7 @@ def service_effects(run: Run, course: Course) -> Iterator[ServiceEffect]:
 
 
 def _silences(
-    run: Run, datacenter: Datacenter, course: Course
+    run: Run, datacenter: Datacenter, course: FaultInstants
 ) -> tuple[dict[str, float], set[str]]:
     """Return for how long the clients of each VM get no answer, if that is noticeable, and the VMs
     that gave none before.

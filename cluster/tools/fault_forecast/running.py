@@ -7,7 +7,7 @@ from pathlib import Path
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.tools.fault_forecast.present import ActiveFault, Present, present
@@ -35,5 +35,5 @@ async def read_running(run: RunState) -> Present:
         age_s = clock.now() - (written.began - run.launched_at) * run.speed
         return ActiveFault(written.fault, age_s, left_s)
 
-    lasting = [active(each) for each in FaultBook.of(run).faults() if not each.over]
+    lasting = [active(each) for each in FaultRegistry.of(run).faults() if not each.over]
     return present(launched, reading, lasting)

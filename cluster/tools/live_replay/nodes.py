@@ -6,10 +6,10 @@ import sqlite3
 from contextlib import closing
 from pathlib import Path
 
-from cluster.roles.active_standby import seat_store
+from cluster.roles.active_standby import node_state_store
 from cluster.roles.vrm.tasks import store as vrm_store
 from cluster.runtime.parties import VRM_NODES
-from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.policy.active_standby import ACTIVE, PairRole
 
 
 def latest_node(folder: Path) -> Path | None:
@@ -23,7 +23,7 @@ def latest_node(folder: Path) -> Path | None:
 
 def _position(node: Path) -> tuple[int, bool]:
     """Return the term of a node, and whether it is active there."""
-    file = node / f"{seat_store.NAME}.sqlite"
+    file = node / f"{node_state_store.NAME}.sqlite"
     try:
         with closing(sqlite3.connect(f"{file.absolute().as_uri()}?mode=ro", uri=True)) as store:
             role, term = store.execute("SELECT role, term FROM seat").fetchone()

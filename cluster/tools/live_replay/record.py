@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from cluster.live.run.ending import end_of
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
 from cluster.roles.vrm.request_log import log as request_log
@@ -95,7 +95,7 @@ def read_live_record(folder: Path, until_s: float | None = None) -> LiveRecord:
     datacenter = load_datacenter(folder)
     vrm = _read_vrm(folder, paired=datacenter.standby_vrm)
     healed = HealedFaults(folder)
-    faults, active = healed.faults(), [each.fault for each in FaultBook(folder).faults()]
+    faults, active = healed.faults(), [each.fault for each in FaultRegistry(folder).faults()]
     if until_s is None:
         until_s = end_of(folder) or _last_s(vrm, [*faults, *active])
     lasting = [replace(fault, lasts_s=2 * until_s) for fault in active]

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from cluster.roles.active_standby import seat_store
-from fusion.policy.vrm_pair import ACTIVE
+from cluster.roles.active_standby import node_state_store
+from fusion.policy.active_standby import ACTIVE
 
 #: A process that hangs may never release its lock.
 _LOCK_S = 0.25
@@ -60,13 +60,13 @@ def tables_of(store: sqlite3.Connection) -> list[str]:
 
 def by_rank(nodes: Iterable[Path]) -> list[Path]:
     """Return the folders of the nodes of a pair; that with the latest records comes first."""
-    return sorted(nodes, key=seat_of, reverse=True)
+    return sorted(nodes, key=node_state_of, reverse=True)
 
 
-def seat_of(node: Path) -> tuple[int, bool]:
+def node_state_of(node: Path) -> tuple[int, bool]:
     """Return the term of the node with this folder, and whether it is active in that."""
     try:
-        with snapshot(node / f"{seat_store.NAME}.sqlite") as store:
+        with snapshot(node / f"{node_state_store.NAME}.sqlite") as store:
             role, term = store.execute("SELECT role, term FROM seat").fetchone()
         return int(term), role in ACTIVE
     except (sqlite3.Error, OSError, TypeError, ValueError):

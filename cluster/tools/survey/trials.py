@@ -12,9 +12,9 @@ from cluster.simulated.runs.outcome import RunFailure
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
-from cluster.tools.survey.course import Course
 from cluster.tools.survey.harm import FIRST_S, Case, Result
 from cluster.tools.survey.restart_time import longest_restart_s
+from cluster.tools.survey.run_monitor import RunMonitor
 from fusion.availability.services.clients import with_service_clients
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import Refused
@@ -117,7 +117,7 @@ class _Trial:
 
     def _run(self, case: Case, settled: SettledDatacenter) -> Result:
         experiment = replace(self.loaded.experiment, faults=case.faults(), duration_s=case.end_s)
-        course = Course(case, self.loaded.datacenter, settled.restarts)
+        course = RunMonitor(case, self.loaded.datacenter, settled.restarts)
         run = settled.run(
             experiment, disturbed=True, repaired=course.repaired, finished=course.finished
         ).run

@@ -40,7 +40,7 @@ class Change(NamedTuple):
     to_epoch: int
 
 
-class PrimaryCourse:
+class PrimaryStateMachine:
     """Course of a pair at its primary."""
 
     def __init__(self, epochs: Epochs) -> None:

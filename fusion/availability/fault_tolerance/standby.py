@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 
-class StandbyCourse:
+class StandbyStateMachine:
     """Course of a pair at its standby."""
 
     def __init__(self) -> None:

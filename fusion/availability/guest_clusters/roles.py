@@ -18,7 +18,7 @@ class Role(StrEnum):
     ACTIVE = "active"
 
 
-class Look(NamedTuple):
+class VolumeObservation(NamedTuple):
     """Reservation and signs of the volume at one instant; VMs are numbers."""
 
     reservation: Reservation
@@ -53,7 +53,7 @@ class Step(NamedTuple):
     victim: int = 0  # of a preemption
 
 
-def next_step(vm: int, look: Look, silent: Collection[int], *, together: bool) -> Step:
+def next_step(vm: int, look: VolumeObservation, silent: Collection[int], *, together: bool) -> Step:
     """Return the next step of ``vm``; the signs of the VMs in ``silent`` are overdue.
 
     No step releases the reservation: while nobody held it, late writes would pass.

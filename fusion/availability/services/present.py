@@ -80,7 +80,7 @@ class _Followed:
         return [from_s, *sorted(at_s for at_s in edges if from_s < at_s < to_s), to_s]
 
 
-class ServiceCourse:
+class ServiceTracker:
     """Follows services, as the silences of their VMs become known."""
 
     def __init__(self, services: Sequence[ServiceSpec]) -> None:

@@ -147,7 +147,7 @@ class SiteRecovery:
 
     group: str
     site: str
-    kind: str  # see ``fusion.availability.second_site.RecoveryKind``
+    kind: str  # see ``fusion.availability.sites.RecoveryKind``
     began_s: float
     served_s: float
     copy_s: float

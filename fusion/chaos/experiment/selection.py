@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING
 
-from fusion.availability.second_site import sites_of
+from fusion.availability.sites import sites_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import PartyRole

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from fusion.availability.second_site import sites_of
+from fusion.availability.sites import sites_of
 from fusion.base.seeds import derive, generators
 from fusion.chaos.faults import vrm_links
 from fusion.chaos.faults.array_links import ArrayLinks

@@ -10,8 +10,8 @@ import pytest
 
 from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
 from cluster.cli.terminal.client import connect
-from cluster.live.api.alarm_forwarder import forward_all
 from cluster.live.run.run_state import find
+from cluster.live.servers.alarm_forwarder import forward_all
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.telemetry.notifications.webhook import Webhook

@@ -10,7 +10,7 @@ import pytest
 
 from cluster.live.actors.stores import LiveStores
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.placement.service import PlacementRulesService
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.services import add_services
@@ -43,7 +43,7 @@ def _served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, clusters: list[str]
         core = Core.open(facts, store, StoppedClock(), refuse)  # type: ignore[arg-type]
         for each in core.inventory.create([(vm("db-1"), ""), (vm("db-2"), "")]):
             core.inventory.assign(each, core.inventory.hosts[0])
-        service = PlacementRulesService(RuleBook(core))
+        service = PlacementRulesService(RuleStore(core))
         add_services(server, service)
 
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))

@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.text import Text
 
 from cluster.cli.launch.launch_display import LaunchDisplay
-from cluster.cli.terminal.live_feed import Picture
+from cluster.cli.terminal.live_feed import ReceivedState
 from cluster.cli.terminal.live_view import frame
 from cluster.cli.terminal.rows import event_row
 from cluster.live.run.progress import LaunchProgress, LaunchStep
@@ -20,8 +20,8 @@ from fusion.hosts.states import HostState
 from tests.support.cli_vrm import a_host
 
 
-def a_picture(hosts: int, clusters: int = 1, events: int = 30) -> Picture:
-    picture = Picture(
+def a_picture(hosts: int, clusters: int = 1, events: int = 30) -> ReceivedState:
+    picture = ReceivedState(
         observers={},
         datacenter="demo",
         speed=60.0,
@@ -52,7 +52,9 @@ def a_picture(hosts: int, clusters: int = 1, events: int = 30) -> Picture:
     return picture
 
 
-def lines_of(picture: Picture, width: int, height: int, *, ascii_only: bool = False) -> list[str]:
+def lines_of(
+    picture: ReceivedState, width: int, height: int, *, ascii_only: bool = False
+) -> list[str]:
     """What a terminal of that size shows."""
     console = Console(width=width, height=height, file=StringIO(), force_terminal=True)
     with console.capture() as captured:

@@ -17,7 +17,7 @@ from cluster.live.launch.preparation import prepare
 from cluster.live.network.cables import Cables
 from cluster.live.run import netns, run_state
 from cluster.live.run.cabling import Cabling
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.layout import ChassisLayout, PinnedProcess, ProcessLayout
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RunState

@@ -16,7 +16,7 @@ from typing import TypeVar
 import pytest
 
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
@@ -129,7 +129,7 @@ def test_a_process_that_was_woken_by_somebody_else_is_seen(
 def test_what_a_killed_runner_left_is_healed_by_the_next(
     run: RunState, child: RecordedProcess
 ) -> None:
-    FaultBook.of(run).write(HANG, dead(), (child,), 60.0)
+    FaultRegistry.of(run).write(HANG, dead(), (child,), 60.0)
     os.kill(child.pid, signal.SIGSTOP)
 
     async def play(injector: LiveInjector) -> None:
@@ -146,7 +146,7 @@ def test_what_a_killed_runner_left_is_healed_by_the_next(
 
 def test_what_cannot_be_undone_is_told_and_stays_written_down(run: RunState) -> None:
     crash = Fault(FaultKind.HOST_CRASH, 0.0, 30.0, ("cna-02",))
-    FaultBook.of(run).write(crash, dead(), (), 60.0)  # there is no power control here
+    FaultRegistry.of(run).write(crash, dead(), (), 60.0)  # there is no power control here
 
     async def play(injector: LiveInjector) -> None:
         (healed,) = await injector.heal_left()
@@ -180,9 +180,9 @@ def test_a_role_that_crashes_is_dead_at_once(run: RunState, child: RecordedProce
 
 
 def test_a_damaged_record_is_told_with_its_file(run: RunState) -> None:
-    book = FaultBook.of(run)
+    book = FaultRegistry.of(run)
     written = book.write(HANG, None, (), 0.0)
-    assert FaultBook.of(run).faults() == [written]
+    assert FaultRegistry.of(run).faults() == [written]
     file = book.folder / f"{written.name}.json"
     file.write_text(json.dumps({"fault": {}}), encoding="utf-8")
     with pytest.raises(FusionError, match=rf"{file}: damaged"):
@@ -193,7 +193,7 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
     cut = Fault(
         FaultKind.PARTITION, 0.0, 5.0, ("cna-01",), LinkCut(peers=("vrm",), planes=("storage",))
     )
-    book = FaultBook.of(run)
+    book = FaultRegistry.of(run)
     first, second = book.write(cut, None, (), 0.0), book.write(HANG, dead(), (), 0.0)
     assert book.faults() == [first, second]
     assert [each.left_behind for each in book.faults()] == [False, True]

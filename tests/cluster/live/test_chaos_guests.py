@@ -7,7 +7,7 @@ from typing import Any, cast
 
 from cluster.live.actors.datastore_faults import DatastoreFaults
 from cluster.live.actors.guest_faults import LiveGuestFaults
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.roles.agent.agent import Agent
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill, ExtraLoad, MemoryHog
@@ -18,7 +18,7 @@ from fusion.vms.states import VmState
 from tests.support.stand_ins import stands_in_for
 
 
-@stands_in_for(FaultBook)
+@stands_in_for(FaultRegistry)
 class Marks:
     """Records the VMs that faults have struck."""
 

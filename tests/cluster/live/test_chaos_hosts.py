@@ -13,7 +13,7 @@ import pytest
 
 from cluster.live.actors.host_faults import HostFaults
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.process_table import look_up, myself, parent
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.roles.agent.agent import Agent

@@ -15,7 +15,7 @@ import pytest
 from cluster.live.network.link_direction import LinkDirection
 from cluster.live.network.links import ProcessLinks
 from cluster.live.network.network import LiveNetwork, NetworkFaults
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RecordedProcess
@@ -155,7 +155,7 @@ async def over_tcp_within(tmp_path: Path, case: Case) -> object:
 
 
 def faults_of(links: ProcessLinks, folder: Path) -> NetworkFaults:
-    return NetworkFaults(links, FaultWatch(FaultBook(folder), "client"))
+    return NetworkFaults(links, FaultWatch(FaultRegistry(folder), "client"))
 
 
 @contextmanager
@@ -298,7 +298,7 @@ def test_hosts_of_one_process_share_its_links() -> None:
 
 
 def test_what_is_written_down_is_felt_until_it_is_over(tmp_path: Path) -> None:
-    book = FaultBook(tmp_path)
+    book = FaultRegistry(tmp_path)
     links = ProcessLinks("client", lambda name: {name}, 1.0, seeds.generator(1, "links"))
     link = links.link("peer", Plane.STORAGE)
     watch = FaultWatch(book, "client")

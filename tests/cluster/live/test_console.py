@@ -17,7 +17,6 @@ from typing import Any
 import pytest
 
 from cluster.files.datacenter import load
-from cluster.live.api import login
 from cluster.live.console import token
 from cluster.live.console.absence import reason_of_absence
 from cluster.live.console.place import LOCAL, Place, place_of
@@ -25,6 +24,7 @@ from cluster.live.console.program import choose_port, console_program, console_u
 from cluster.live.run.processes import myself
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import save_datacenter
+from cluster.live.servers import login
 from cluster.runtime.parties import VRM
 from fusion.errors import InvalidInput, Refused
 from tests.support.live_launch import datacenter_file, eventually, free_address

@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
-from fusion.availability.fault_tolerance.primary import Change, Epochs, Phase, PrimaryCourse
-from fusion.availability.fault_tolerance.standby import StandbyCourse
+from fusion.availability.fault_tolerance.primary import Change, Epochs, Phase, PrimaryStateMachine
+from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 
 EPOCHS = Epochs(before=1, paired=2, alone=3, taken=4)
 STEPS = 60
@@ -17,7 +17,9 @@ SCHEDULES = 400
 class Pair:
     """A primary that answers clients, its standby, and the array that decides between them."""
 
-    def __init__(self, random: Random, primary: PrimaryCourse, standby: StandbyCourse) -> None:
+    def __init__(
+        self, random: Random, primary: PrimaryStateMachine, standby: StandbyStateMachine
+    ) -> None:
         self.random, self.primary, self.standby = random, primary, standby
         self.epoch = EPOCHS.before
         self.ledger: list[int] = []
@@ -114,21 +116,21 @@ class Pair:
                 self.up["standby"] = False
 
 
-def failures(primary: type[PrimaryCourse], standby: type[StandbyCourse]) -> int:
+def failures(primary: type[PrimaryStateMachine], standby: type[StandbyStateMachine]) -> int:
     pairs = (Pair(Random(seed), primary(EPOCHS), standby()) for seed in range(SCHEDULES))
     return sum(not pair.run() for pair in pairs)
 
 
 def test_nothing_that_clients_were_shown_is_lost() -> None:
-    assert failures(PrimaryCourse, StandbyCourse) == 0
+    assert failures(PrimaryStateMachine, StandbyStateMachine) == 0
 
 
-class ReleasesAtOnce(PrimaryCourse):
+class ReleasesAtOnce(PrimaryStateMachine):
     def may_leave(self, number: int) -> bool:
         return True
 
 
-class PairsTooEarly(PrimaryCourse):
+class PairsTooEarly(PrimaryStateMachine):
     def change_to_pair(self) -> Change | None:
         self.acknowledged, acknowledged = self.taken, self.acknowledged
         change = super().change_to_pair()
@@ -136,14 +138,14 @@ class PairsTooEarly(PrimaryCourse):
         return change
 
 
-class GoesOnUnasked(PrimaryCourse):
+class GoesOnUnasked(PrimaryStateMachine):
     def change_to_alone(self) -> Change | None:
         change = super().change_to_alone()
         self.phase = Phase.ALONE
         return change
 
 
-class AcknowledgesParts(StandbyCourse):
+class AcknowledgesParts(StandbyStateMachine):
     def receive(self, number: int, *, whole: bool) -> bool:
         return super().receive(number, whole=True)
 
@@ -151,20 +153,20 @@ class AcknowledgesParts(StandbyCourse):
 @pytest.mark.parametrize(
     ("primary", "standby"),
     [
-        (ReleasesAtOnce, StandbyCourse),
-        (PairsTooEarly, StandbyCourse),
-        (GoesOnUnasked, StandbyCourse),
-        (PrimaryCourse, AcknowledgesParts),
+        (ReleasesAtOnce, StandbyStateMachine),
+        (PairsTooEarly, StandbyStateMachine),
+        (GoesOnUnasked, StandbyStateMachine),
+        (PrimaryStateMachine, AcknowledgesParts),
     ],
 )
 def test_a_missing_rule_loses_entries(
-    primary: type[PrimaryCourse], standby: type[StandbyCourse]
+    primary: type[PrimaryStateMachine], standby: type[StandbyStateMachine]
 ) -> None:
     assert failures(primary, standby) > 0
 
 
 def test_a_standby_that_asked_acknowledges_nothing() -> None:
-    standby = StandbyCourse()
+    standby = StandbyStateMachine()
     assert standby.receive(1, whole=True)
     assert not standby.may_ask(silent=True, reaches_arrays=False)
     assert not standby.may_ask(silent=False, reaches_arrays=True)
@@ -175,7 +177,7 @@ def test_a_standby_that_asked_acknowledges_nothing() -> None:
 
 
 def test_a_standby_without_a_right_is_left_behind() -> None:
-    primary = PrimaryCourse(EPOCHS)
+    primary = PrimaryStateMachine(EPOCHS)
     assert primary.may_leave(primary.next_checkpoint)
     assert primary.change_to_pair() is None
     assert primary.change_to_alone() is None

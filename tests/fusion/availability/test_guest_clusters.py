@@ -3,7 +3,7 @@
 import pytest
 
 from fusion.availability.guest_clusters.condition import MemberView, State, roles_of, state_of
-from fusion.availability.guest_clusters.roles import Look, Role, Step, Verb, next_step
+from fusion.availability.guest_clusters.roles import Role, Step, Verb, VolumeObservation, next_step
 from fusion.availability.guest_clusters.signs import SIGN_BYTES, Sign, Silences
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.spec import VolumeSpec
@@ -33,7 +33,10 @@ def sign(order):
     ],
 )
 def test_the_next_step_of_a_member(reservation, silent, step):
-    assert next_step(1, Look(reservation, {}), silent, together=reservation.type is ALL) == step
+    assert (
+        next_step(1, VolumeObservation(reservation, {}), silent, together=reservation.type is ALL)
+        == step
+    )
 
 
 @pytest.mark.parametrize(

@@ -17,12 +17,12 @@ from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
 from cluster.runtime.network import Plane
 from cluster.simulated.chaos import FaultRunner
-from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.active_standby import SimulatedPair
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, LinkImpairment, Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import NotFound
-from fusion.policy.vrm_pair import PairRole
+from fusion.policy.active_standby import PairRole
 from fusion.spec import GIB, Datacenter
 from fusion.storage.pairs import least_lease_s
 from tests.support.array_pairs import small_paired
@@ -95,7 +95,7 @@ def test_the_standby_takes_over(kind: FaultKind, target: str, values: Parameters
         assert 2.0 < longest_gap_s(there) < 4.5
         assert warnings(there) == ["array.takeover", "array.alone"]
         there.wait(8.0)
-        assert pair_of(there).nodes[A].seat.role is PairRole.STANDBY
+        assert pair_of(there).nodes[A].node_state.role is PairRole.STANDBY
         assert there.events()[-1].message == "array san-1 has a standby"
         assert there.finish() == []
 

@@ -15,9 +15,9 @@ from cluster.rpc.v1 import storage_pb2
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import ARBITER
-from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.active_standby import SimulatedPair
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.policy.vrm_pair import PairRole
+from fusion.policy.active_standby import PairRole
 from tests.support import trial
 from tests.support.examples import long
 from tests.support.site import Site, site
@@ -55,7 +55,7 @@ def test_the_standby_takes_over(fault: Callable[[SimulatedWorld], None]) -> None
         assert pair_of(there).complete
         fault(there.world)
         assert 0 < longest_gap_s(there, 20.0) <= LEASE_S + LIMIT_S + 0.2
-        assert pair_of(there).nodes["vrm-2"].seat.role is PairRole.ALONE
+        assert pair_of(there).nodes["vrm-2"].node_state.role is PairRole.ALONE
         there.settle()
         assert len(there.vms()) == 6
 
@@ -66,7 +66,7 @@ def test_a_lost_machine_gets_everything_again() -> None:
         there.wait(10.0)
         there.world.run(there.world.start_vrm())
         there.until(lambda: pair_of(there).complete, "the standby")
-        assert pair_of(there).nodes["vrm-1"].seat.role is PairRole.STANDBY
+        assert pair_of(there).nodes["vrm-1"].node_state.role is PairRole.STANDBY
         assert there.finish(settled=True) == []
 
 
@@ -76,7 +76,7 @@ def test_without_its_standby_the_active_vrm_goes_on_alone() -> None:
         pair_of(there).lose("vrm-2")
         gap_s = longest_gap_s(there, 20.0, changes=True)
         assert LEASE_S / 4 < gap_s <= LEASE_S / 2 + LIMIT_S + 0.2
-        assert pair_of(there).nodes["vrm-1"].seat.role is PairRole.ALONE
+        assert pair_of(there).nodes["vrm-1"].node_state.role is PairRole.ALONE
 
 
 def test_an_active_vrm_that_is_soon_back_goes_on() -> None:
@@ -86,7 +86,7 @@ def test_an_active_vrm_that_is_soon_back_goes_on() -> None:
         there.wait(1.0)
         there.world.run(there.world.start_vrm())
         there.until(lambda: pair_of(there).complete, "the pair")
-        assert pair_of(there).nodes["vrm-1"].seat.role is PairRole.PAIRED
+        assert pair_of(there).nodes["vrm-1"].node_state.role is PairRole.PAIRED
 
 
 def test_a_planned_switchover_takes_no_lease() -> None:
@@ -95,7 +95,7 @@ def test_a_planned_switchover_takes_no_lease() -> None:
         assert pair_of(there).nodes["vrm-1"].release()
         assert longest_gap_s(there, 20.0) < 1.0
         assert pair_of(there).complete
-        assert pair_of(there).nodes["vrm-1"].seat.role is PairRole.STANDBY
+        assert pair_of(there).nodes["vrm-1"].node_state.role is PairRole.STANDBY
 
 
 def test_without_a_witness_the_active_vrm_goes_on() -> None:

@@ -14,7 +14,7 @@ import pytest
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.parties import ARBITER
 from cluster.simulated.network.wires import Quality
-from fusion.policy.vrm_pair import Change, PairRole
+from fusion.policy.active_standby import Change, PairRole
 from tests.protocol_models.vrm_pair import VrmPair
 from tests.support.examples import long
 from tests.support.vrm_pair_bugs import BUGS, without
@@ -61,8 +61,8 @@ def started_twice(it: PairSite) -> None:
 def late_acknowledgements(it: PairSite) -> None:
     it.slow(SECOND, FIRST, Quality(latency_s=0.9))
     it.wait(3.0)
-    before_s = it.seat(FIRST).lease_end_s
-    it.step_until(lambda: it.seat(FIRST).lease_end_s > before_s)
+    before_s = it.node_state(FIRST).lease_end_s
+    it.step_until(lambda: it.node_state(FIRST).lease_end_s > before_s)
     isolated_now(it)
 
 
@@ -81,7 +81,7 @@ def grant_is_held(it: PairSite) -> None:
     """The standby asks for the role, and the answer does not reach it."""
     it.isolate(FIRST)
     it.slow(SECOND, ARBITER, SLOW)
-    it.step_until(lambda: it.seat(SECOND).asked)
+    it.step_until(lambda: it.node_state(SECOND).asked)
     it.cut(ARBITER, SECOND, both_ways=False)
     it.wait(2.0)
 
@@ -122,7 +122,7 @@ def cut_while_joining(it: PairSite) -> None:
 def cut_before_pair_is_granted(it: PairSite) -> None:
     it.slow(FIRST, ARBITER, SLOW)
     joining(it)
-    it.step_until(lambda: it.seat(FIRST).asked is Change.PAIR)
+    it.step_until(lambda: it.node_state(FIRST).asked is Change.PAIR)
     isolated_now(it)
 
 

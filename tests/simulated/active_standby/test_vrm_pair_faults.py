@@ -8,12 +8,12 @@ import pytest
 
 from cluster.roles.vrm.vrm import Vrm
 from cluster.simulated.chaos import FaultRunner
-from cluster.simulated.world.pair import SimulatedPair
+from cluster.simulated.world.active_standby import SimulatedPair
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import NotFound
-from fusion.policy.vrm_pair import PairRole
+from fusion.policy.active_standby import PairRole
 from tests.support.site import Site, site
 from tests.support.small_worlds import small_datacenter
 
@@ -26,7 +26,7 @@ def pair_of(there: Site) -> SimulatedPair[Vrm]:
 
 
 def roles(there: Site) -> list[PairRole]:
-    return [pair_of(there).nodes[name].seat.role for name in ("vrm-1", "vrm-2")]
+    return [pair_of(there).nodes[name].node_state.role for name in ("vrm-1", "vrm-2")]
 
 
 def strike(there: Site, kind: FaultKind, target: str, *peers: str, lasts_s: float = 20.0) -> None:
@@ -48,7 +48,7 @@ def test_a_struck_node_returns_as_the_standby(kind: FaultKind, node: str) -> Non
         there.wait(12.0)
         assert PairRole.ALONE in roles(there)
         there.until(lambda: pair_of(there).complete, "the standby")
-        assert pair_of(there).nodes[node].seat.role is PairRole.STANDBY
+        assert pair_of(there).nodes[node].node_state.role is PairRole.STANDBY
         assert there.finish(settled=True) == []
 
 

@@ -123,7 +123,7 @@ def test_a_switchover_that_cannot_succeed_is_refused(
         fault(it)
         with pytest.raises(Refused, match=reason):
             it.world.run(it.client.switch())
-        assert not it.seat(FIRST).quiet
+        assert not it.node_state(FIRST).quiet
 
 
 @pytest.mark.parametrize(
@@ -149,7 +149,7 @@ def test_a_failure_during_a_switchover_loses_nothing(
         assert it.order()
         it.slow(FIRST, SECOND, Quality(latency_s=0.1))
         switching = it.world.spawn(switched())
-        it.step_until(lambda: it.seat(FIRST).quiet)
+        it.step_until(lambda: it.node_state(FIRST).quiet)
         fault(it)
         it.there.until(switching.done, "the outcome")
         assert outcome in switching.result()

@@ -8,9 +8,9 @@ from typing import ClassVar
 
 import pytest
 
+from cluster.frontends.libvirt.emulated.domain_list import DomainList
 from cluster.frontends.libvirt.emulated.hosts import EmulatedHosts
 from cluster.frontends.libvirt.emulated.manager import Manager
-from cluster.frontends.libvirt.emulated.roll import Roll
 from cluster.frontends.libvirt.machines import Machine, State
 from cluster.roles.agent.agent import Agent
 from cluster.simulated.invariants.invariant import Invariant
@@ -128,7 +128,7 @@ def test_each_protected_vm_is_in_one_list(seed: int) -> None:
 @contextmanager
 def keeps_vms_that_left() -> Iterator[None]:
     """Plant a bug: hosts list VMs that run elsewhere."""
-    with replaced(Roll, "_leave", lambda _: lambda roll, number: None):
+    with replaced(DomainList, "_leave", lambda _: lambda domain_list, number: None):
         yield
 
 

@@ -18,7 +18,7 @@ from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest, run
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.availability.second_site import LineSpec, SecondSite
+from fusion.availability.sites import LineSpec, SecondSite
 from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.plan import random_plan

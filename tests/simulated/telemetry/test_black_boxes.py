@@ -7,8 +7,8 @@ from dataclasses import replace
 import grpc
 import pytest
 
-from cluster.roles.agent.black_box import recorder
-from cluster.roles.agent.black_box.recorder import Recorder
+from cluster.roles.agent.black_boxes import recorder
+from cluster.roles.agent.black_boxes.recorder import Recorder
 from cluster.roles.agent.vms.leases import LeaseRenewals
 from cluster.roles.storage.black_boxes import ArrayBlackBoxes
 from cluster.roles.storage.service import StorageService

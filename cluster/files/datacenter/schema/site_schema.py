@@ -15,8 +15,8 @@ from cluster.files.datacenter.schema.values import (
     Proportion,
     listed,
 )
-from fusion.availability.second_site import LineSpec
-from fusion.availability.second_site import SiteGroup as GroupSpec
+from fusion.availability.sites import LineSpec
+from fusion.availability.sites import SiteGroup as GroupSpec
 
 
 class SecondSite(Entry):

@@ -6,10 +6,10 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 
 from cluster.frontends.libvirt.emulated.descriptions import machine_of, network_of
+from cluster.frontends.libvirt.emulated.domain_list import DomainList, Entry
 from cluster.frontends.libvirt.emulated.figures import Figures
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.frontends.libvirt.emulated.orders import Orders
-from cluster.frontends.libvirt.emulated.roll import Entry, Roll
 from cluster.frontends.libvirt.emulated.storage import Storage
 from cluster.frontends.libvirt.emulated.transitions import HANDED_OVER, Present
 from cluster.frontends.libvirt.machines import (
@@ -68,8 +68,8 @@ class EmulatedHost:
         self._described: dict[int, Source] = {}
         #: VMs here whose XML is missing: hosts do not get it.
         self.undefined: set[int] = set()
-        self._roll = Roll(self._report)
-        self._orders = Orders(spec, manager, self._roll, host_at, ask)
+        self._domain_list = DomainList(self._report)
+        self._orders = Orders(spec, manager, self._domain_list, host_at, ask)
 
     # Changes
 
@@ -87,28 +87,28 @@ class EmulatedHost:
                 state = vms.state_of(place)
                 present[number] = Present(state, copy.beginning, frozen=bool(copy.causes))
                 sources[number] = source
-        self._roll.see(present, lambda number: self._describe(number, sources[number]))
+        self._domain_list.see(present, lambda number: self._describe(number, sources[number]))
         self._described = {n: each for n, each in self._described.items() if n in present}
         self.undefined.intersection_update(present)
 
     def know(self, off: Mapping[int, Machine]) -> None:
         """Note the VMs that are on no host, and were last here."""
-        self._roll.know(off)
+        self._domain_list.know(off)
 
     def drop_absent(self, off: Collection[int]) -> None:
         """Remove the VMs that several answers of the VRM lack."""
-        self._roll.drop_absent(off)
+        self._domain_list.drop_absent(off)
 
     def define(self, number: int, definition: str) -> None:
         """Note the XML of one of the VMs that are ``undefined``."""
         self.undefined.discard(number)
-        machine = self._roll.machine(number)
+        machine = self._domain_list.machine(number)
         if machine is not None:
             machine.definition = definition
 
     def lose_power(self) -> None:
         self._states = None
-        self._roll.clear()
+        self._domain_list.clear()
 
     def _source(self, number: int) -> Source | None:
         """Return the present settings of a VM, if the agent has it."""
@@ -155,7 +155,7 @@ class EmulatedHost:
         return self._figures.passed_ns * self.cores - self.busy_ns
 
     def machines(self) -> Mapping[bytes, Machine]:
-        entries = self._roll.entries
+        entries = self._domain_list.entries
         active = {}
         for number, entry in entries.items():
             if entry.machine.active:

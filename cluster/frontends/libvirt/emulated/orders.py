@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress
 
 from cluster.frontends.libvirt.emulated.definitions import Definitions
+from cluster.frontends.libvirt.emulated.domain_list import DomainList
 from cluster.frontends.libvirt.emulated.manager import Manager
-from cluster.frontends.libvirt.emulated.roll import Roll
 from cluster.frontends.libvirt.machines import Machine, Order, Refused, State, Wanted
 from cluster.rpc.v1.vrm_pb2 import MigrateVmOrder
 from fusion.spec import HostSpec
@@ -25,7 +25,7 @@ class Orders:
         self,
         host: HostSpec,
         manager: Manager,
-        roll: Roll,
+        domain_list: DomainList,
         host_at: Callable[[str], str],
         ask: Callable[[], Awaitable[Collection[int]]],
     ) -> None:
@@ -34,7 +34,7 @@ class Orders:
         """
         self._host = host.name
         self._manager = manager
-        self._roll = roll
+        self._domain_list = domain_list
         self._host_at = host_at
         self._ask = ask
         self._definitions = Definitions(manager, host)
@@ -64,7 +64,7 @@ class Orders:
         order = self._manager.order(vm_id(number), host=self._host)
         task = await self._manager.ask(lambda vrm: vrm.vms.StartVm, order)
         ends = asyncio.ensure_future(self._manager.end(task))
-        begins = asyncio.ensure_future(self._roll.until(lambda: self._is_active(number)))
+        begins = asyncio.ensure_future(self._domain_list.until(lambda: self._is_active(number)))
         try:
             await asyncio.wait((ends, begins), return_when=asyncio.FIRST_COMPLETED)
             if ends.done():
@@ -92,17 +92,17 @@ class Orders:
             number = await self._definitions.create(wanted)
         else:
             await self._definitions.change(vm_id(number), wanted)
-            self._roll.entries[number].machine.definition = wanted.definition
+            self._domain_list.entries[number].machine.definition = wanted.definition
         await self._ask()
-        await self._until(lambda: number in self._roll.entries)
-        return self._roll.entries[number].machine
+        await self._until(lambda: number in self._domain_list.entries)
+        return self._domain_list.entries[number].machine
 
     async def delete(self, machine: Machine) -> None:
         """Delete a VM that is off. Its volumes stay."""
         number = self._number_of(machine)
         await self._definitions.delete(vm_id(number), [disk.path for disk in machine.disks])
         if number not in await self._ask():
-            self._roll.remove(number)
+            self._domain_list.remove(number)
 
     def _number_of(self, machine: Machine) -> int:
         """Return the number of a VM, which may have left the list meanwhile."""
@@ -112,19 +112,19 @@ class Orders:
         return number
 
     def _find(self, uuid: bytes | None) -> int | None:
-        entries = self._roll.entries.items()
+        entries = self._domain_list.entries.items()
         return next((number for number, each in entries if each.machine.uuid == uuid), None)
 
     def _is_active(self, number: int) -> bool:
-        machine = self._roll.machine(number)
+        machine = self._domain_list.machine(number)
         return machine is not None and machine.active
 
     def _is_paused(self, number: int) -> bool:
-        machine = self._roll.machine(number)
+        machine = self._domain_list.machine(number)
         return machine is not None and machine.state is State.PAUSED
 
     async def _until(self, condition: Callable[[], bool]) -> None:
         """Return once ``condition`` holds, or after some seconds: the task has ended anyway."""
         with suppress(TimeoutError):
             async with self._manager.within(_FOLLOWS_S):
-                await self._roll.until(condition)
+                await self._domain_list.until(condition)

@@ -9,7 +9,6 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from cluster.live.api import login
 from cluster.live.launch.detached.plan import SUPERVISOR, Plan, RunPlace
 from cluster.live.launch.detached.shutdown import end_datacenter
 from cluster.live.launch.detached.supervisor import SupervisorActor
@@ -28,6 +27,7 @@ from cluster.live.launch.steps import (
 from cluster.live.run.processes import shut_down
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState, home, read, usual_home
+from cluster.live.servers import login
 from fusion.errors import FusionError
 
 _POLL_S = 0.1

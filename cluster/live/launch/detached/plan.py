@@ -6,12 +6,12 @@ import os
 from dataclasses import dataclass
 from pathlib import Path
 
-from cluster.live.api.login import Login
 from cluster.live.launch.side_programs import ProgramPorts
 from cluster.live.network.tls import Tls
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.machine import is_here
 from cluster.live.run.run_state import RunState, home
+from cluster.live.servers.login import Login
 from fusion.spec import Datacenter
 
 #: Names of the actors. That of a relay ends with the address of its machine.

@@ -18,7 +18,6 @@ import structlog
 
 from cluster.live.actors.actors import ActorStart, WatchedActor
 from cluster.live.actors.role_thread import start_role
-from cluster.live.api import login
 from cluster.live.console.place import LOCAL
 from cluster.live.launch.detached.plan import Plan, RunPlace
 from cluster.live.launch.detached.shutdown import end_datacenter
@@ -37,6 +36,7 @@ from cluster.live.run.processes import alive, remove_leftovers, stop
 from cluster.live.run.run_folder import join_run
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.live.run.saved_datacenter import save_datacenter
+from cluster.live.servers import login
 from fusion.errors import FusionError
 
 T = TypeVar("T")

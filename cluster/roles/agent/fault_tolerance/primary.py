@@ -36,7 +36,7 @@ from cluster.rpc.v1 import agent_pb2, storage_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
 from fusion.availability.fault_tolerance.overhead import PRESENT
-from fusion.availability.fault_tolerance.primary import Change, Phase, PrimaryCourse
+from fusion.availability.fault_tolerance.primary import Change, Phase, PrimaryStateMachine
 from fusion.availability.fault_tolerance.silence import Silence
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
@@ -91,7 +91,7 @@ class Primary:
             request.settings.timeout_s, request.settings.timeout_s / CHECKS, now_s
         )
         self.beat_s = now_s  # of the last heartbeat
-        self._course = PrimaryCourse(request.epochs)
+        self._course = PrimaryStateMachine(request.epochs)
         self._gate = OutputGate(self._course, context.clock)
         self._context = context
         self._clock = context.clock

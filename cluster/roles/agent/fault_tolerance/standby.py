@@ -30,7 +30,7 @@ from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
 from fusion.availability.fault_tolerance.primary import Phase
 from fusion.availability.fault_tolerance.silence import Silence
-from fusion.availability.fault_tolerance.standby import StandbyCourse
+from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.hosts.memory.ram import ReceivedRam
 
@@ -58,7 +58,7 @@ class Standby:
         self.spec = parse_vm_spec(begin.vm, begin.spec)
         if not self.spec.volumes:
             raise InvalidInput(f"VM {begin.vm} has no volume, so no array can decide on its owner")
-        self._course = StandbyCourse()
+        self._course = StandbyStateMachine()
         self._context = context
         self._clock = context.clock
         self._reader = PageReader(begin.seed, self.spec.memory, self.spec.memory_bytes)

@@ -14,7 +14,7 @@ from cluster.roles.agent.vms.ledgers import order_at
 from cluster.rpc.reservations import command_to_message, reservation_from_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
-from fusion.availability.guest_clusters.roles import Look
+from fusion.availability.guest_clusters.roles import VolumeObservation
 from fusion.availability.guest_clusters.signs import LOG_OFFSET, SIGN_BYTES, Sign
 from fusion.errors import DatastoreFull, FusionError, ReservationConflict
 from fusion.storage.reservations import Reservation, ReservationCommand
@@ -48,12 +48,12 @@ class ClusterDisk:
         #: still on their way, also those of earlier boots.
         self.settled = False
 
-    async def look(self) -> Look:
+    async def look(self) -> VolumeObservation:
         """Return the reservation and the signs of life."""
         reply = await self._read(0, len(self._guest.cluster.vms))
         signs = (Sign.decoded(block.data) for block in reply.blocks if block.offset < LOG_OFFSET)
         reservation = reservation_from_message(reply.reservation)
-        return Look(reservation, {sign.vm: sign for sign in signs if sign is not None})
+        return VolumeObservation(reservation, {sign.vm: sign for sign in signs if sign is not None})
 
     async def read_more(self, log: Ledger) -> Reservation | None:
         """Add the next entries to ``log``; return the reservation if there are no more."""

@@ -13,7 +13,13 @@ from cluster.roles.agent.guest_clusters.guest import Guest
 from cluster.roles.agent.guest_clusters.turns import Others, Turns
 from cluster.roles.agent.host.schedule import Signal
 from cluster.roles.agent.vms.ledger_memory import GuestSilent
-from fusion.availability.guest_clusters.roles import Look, Role, Ticket, Verb, next_step
+from fusion.availability.guest_clusters.roles import (
+    Role,
+    Ticket,
+    Verb,
+    VolumeObservation,
+    next_step,
+)
 from fusion.availability.guest_clusters.signs import LOOK_S, Silences
 from fusion.availability.guest_clusters.spec import SIGN_S
 from fusion.errors import DatastoreFull, FusionError, Refused, ReservationConflict
@@ -252,7 +258,7 @@ class Member:
             return ReservationType.WRITE_EXCLUSIVE_REGISTERED
         return ReservationType.WRITE_EXCLUSIVE
 
-    async def _preempt(self, victim: int, look: Look) -> None:
+    async def _preempt(self, victim: int, look: VolumeObservation) -> None:
         key = look.reservation.keys.get(victim, look.reservation.holder_key)
         self._turns.forget_silence()
         try:
@@ -265,7 +271,7 @@ class Member:
             name = look.signs[victim].name if victim in look.signs else vm_id(victim)
             self.guest.report(TAKEOVER, f"has evicted {name} from {self._title}")
 
-    async def _become_active(self, look: Look) -> None:
+    async def _become_active(self, look: VolumeObservation) -> None:
         """Write a sign first: once that is confirmed, no earlier write of this VM takes effect."""
         self.role = Role.JOINING
         before = None if self._cluster.together else look.last_active

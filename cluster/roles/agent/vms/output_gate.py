@@ -7,7 +7,7 @@ import math
 
 from cluster.roles.agent.host.schedule import Signal
 from cluster.runtime.clock import Clock
-from fusion.availability.fault_tolerance.primary import PrimaryCourse
+from fusion.availability.fault_tolerance.primary import PrimaryStateMachine
 
 
 class OutputGate:
@@ -18,7 +18,7 @@ class OutputGate:
     ``alone_until_s`` the standby does not take over.
     """
 
-    def __init__(self, course: PrimaryCourse, clock: Clock) -> None:
+    def __init__(self, course: PrimaryStateMachine, clock: Clock) -> None:
         self.wanted = Signal()
         self.changing = False
         self.alone_until_s = math.inf

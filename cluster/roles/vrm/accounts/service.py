@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.roles.vrm.accounts.book import AccountBook
+from cluster.roles.vrm.accounts.store import AccountStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import accounts_pb2 as pb
 from cluster.rpc.v1 import accounts_pb2_grpc
@@ -11,7 +11,7 @@ from cluster.rpc.v1 import accounts_pb2_grpc
 class AccountsService(accounts_pb2_grpc.AccountsServicer):
     """Lists and changes the accounts in ``book``."""
 
-    def __init__(self, book: AccountBook) -> None:
+    def __init__(self, book: AccountStore) -> None:
         self._book = book
 
     @unary

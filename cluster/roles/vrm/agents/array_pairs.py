@@ -12,7 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.network import Network, Stubs
-from fusion.policy.vrm_pair import ACTIVE, PairRole
+from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
-from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.annotations.store import AnnotationStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import annotations_pb2 as pb
 from cluster.rpc.v1 import annotations_pb2_grpc
@@ -16,7 +16,7 @@ class AnnotationsService(annotations_pb2_grpc.AnnotationsServicer):
     ``resynced`` waits until states are known, and returns whether it had to.
     """
 
-    def __init__(self, book: AnnotationBook, resynced: Callable[[], Awaitable[bool]]) -> None:
+    def __init__(self, book: AnnotationStore, resynced: Callable[[], Awaitable[bool]]) -> None:
         self._book = book
         self._resynced = resynced
 

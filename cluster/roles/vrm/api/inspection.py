@@ -19,7 +19,7 @@ from cluster.roles.vrm.inventory.migration_log import Migration
 from cluster.roles.vrm.inventory.pair_log import Pair
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog
 from cluster.roles.vrm.tasks.events import Event
 from cluster.roles.vrm.vms import deployment
@@ -92,7 +92,7 @@ class VrmInspection:
         core: Core,
         *,
         start_failures: Mapping[str, str],
-        rules: RuleBook,
+        rules: RuleStore,
         network: DistributedSwitch | None,
     ) -> None:
         self.generation = core.generation

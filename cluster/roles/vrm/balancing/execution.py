@@ -20,7 +20,7 @@ from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
 from cluster.roles.vrm.hosts.operations import HostOperations
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.migration.service import MigrationService
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.rpc.v1.balancing_pb2 import Recommendation
@@ -38,7 +38,7 @@ class Execution:
     _: KW_ONLY
     migration: MigrationService
     hosts: HostOperations
-    rules: RuleBook
+    rules: RuleStore
     pairs: PairParts
 
     def apply(self, numbers: Iterable[int]) -> list[Recommendation]:

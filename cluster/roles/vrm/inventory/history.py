@@ -11,7 +11,7 @@ from typing import Any, ClassVar, Generic, TypeVar
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Vm, deleted_vm, name_of
 from cluster.roles.vrm.tasks.store import VrmStore
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.roles.vrm.tasks.tasks import Task, Tasks
 
 #: Number of ended records that are kept; older ones are deleted.
@@ -80,12 +80,12 @@ class History(Generic[Record, Total]):
         self.totals: Counter[Total] = Counter(dict.fromkeys(totals, 0))
         self._values = attrgetter(*(field.name for field in fields(self.record_class)))
         forms = {field: host_form(inventory, field) for field in self.hosts}
-        forms["vm"] = Form(
+        forms["vm"] = ColumnCodec(
             ["vm_number", "vm_name"],
             attrgetter("number", "name"),
             lambda number, name: inventory.vms.get(number) or deleted_vm(number, name),
         )
-        forms["task"] = Form(
+        forms["task"] = ColumnCodec(
             ["task"],
             lambda task: (task.id,),
             lambda identity: tasks.recall(identity, self.kind, "", ""),
@@ -157,9 +157,9 @@ class History(Generic[Record, Total]):
         self._store.write(f"DELETE FROM {self.table} WHERE number = ?", (record.number,))
 
 
-def host_form(inventory: Inventory, column: str) -> Form:
+def host_form(inventory: Inventory, column: str) -> ColumnCodec:
     """Return the form of a field that refers to a host or to none: its name in ``column``."""
-    return Form(
+    return ColumnCodec(
         [column],
         lambda host: (name_of(host),),
         lambda name: inventory.host(name) if name else None,

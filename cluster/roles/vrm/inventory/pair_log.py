@@ -12,7 +12,7 @@ from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.store import VrmStore
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc.v1 import agent_pb2
 from fusion.availability.fault_tolerance.primary import Epochs
 from fusion.spec import VmSpec
@@ -101,10 +101,10 @@ class PairLog:
         self._inventory = inventory
         self._pairs: dict[int, Pair] = {}
         forms = {
-            "vm": Form(["vm_number"], lambda vm: (vm.number,), inventory.vms.__getitem__),
+            "vm": ColumnCodec(["vm_number"], lambda vm: (vm.number,), inventory.vms.__getitem__),
             "primary": host_form(inventory, "primary_host"),
             "standby": host_form(inventory, "standby"),
-            "epochs": Form([f"epoch_{each}" for each in Epochs._fields], tuple, Epochs),
+            "epochs": ColumnCodec([f"epoch_{each}" for each in Epochs._fields], tuple, Epochs),
         }
         self._table = Table(store, "pairs", Pair, _STORED, forms)
         of_present_vms = "WHERE vm_number IN (SELECT number FROM vms) ORDER BY vm_number"

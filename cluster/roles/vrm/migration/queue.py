@@ -12,7 +12,7 @@ from cluster.roles.vrm.inventory.records import Host, name_of
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.migration.procedure import MigrationProcedure
 from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations, reason_to_wait
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
@@ -36,7 +36,7 @@ class MigrationQueue:
     standby: StandbyDestinations
     resync: HostResync
     procedure: MigrationProcedure
-    rules: RuleBook
+    rules: RuleStore
 
     def __post_init__(self) -> None:
         self._changed = Broadcast()

@@ -15,7 +15,7 @@ from cluster.roles.vrm.migration.procedure import MigrationProcedure
 from cluster.roles.vrm.migration.queue import MigrationQueue
 from cluster.roles.vrm.migration.settings import settings_of
 from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc import convert
@@ -61,7 +61,7 @@ class MigrationService:
     standby: StandbyDestinations
     procedure: MigrationProcedure
     resync: HostResync
-    rules: RuleBook
+    rules: RuleStore
 
     def __post_init__(self) -> None:
         self.queue = MigrationQueue(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from cluster.roles.vrm.annotations.book import AnnotationBook
+from cluster.roles.vrm.annotations.store import AnnotationStore
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.configuration import NetworkConfiguration
@@ -63,7 +63,7 @@ class Networks:
             )
 
 
-def build(core: Core, datacenter: Datacenter, annotations: AnnotationBook) -> Networks:
+def build(core: Core, datacenter: Datacenter, annotations: AnnotationStore) -> Networks:
     """Build the distributed switch of ``datacenter``.
 
     ``annotations`` has the names that REST clients gave port groups.

@@ -12,7 +12,7 @@ import numpy as np
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.rpc.enumerations import HOST_STATES as STATE_NUMBERS
 from cluster.runtime.policies.interface import CustomPolicies
 from fusion.hosts.numa.room import placing_nodes
@@ -54,7 +54,7 @@ class Placer:
     policies: CustomPolicies
 
     def __post_init__(self) -> None:
-        self.rules = RuleBook(self.core)
+        self.rules = RuleStore(self.core)
         specs = [host.spec for host in self.core.inventory.hosts]
         clusters = list(self.core.inventory.clusters.values())
         self._names = tuple(host.name for host in specs)

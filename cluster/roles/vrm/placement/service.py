@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.roles.vrm.placement.rule_book import RuleBook
+from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.rpc.balancing import rule_from_message, rule_to_message
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import balancing_pb2 as pb
@@ -13,7 +13,7 @@ from fusion.policy.balancing.settings import Rule
 class PlacementRulesService(balancing_pb2_grpc.PlacementRulesServicer):
     """Lists and changes the rules of clusters."""
 
-    def __init__(self, rules: RuleBook) -> None:
+    def __init__(self, rules: RuleStore) -> None:
         self._rules = rules
 
     def _message(self, cluster: str, rule: Rule) -> pb.PlacementRule:

@@ -8,9 +8,9 @@ from dataclasses import replace
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.services import state_store
 from fusion.availability.services.present import (
-    ServiceCourse,
     ServiceState,
     ServiceStates,
+    ServiceTracker,
     Silences,
     State,
 )
@@ -42,7 +42,7 @@ class ServiceWatch:
         self._patience_s = PATIENCE * core.interval_s
         self._slack_s = SLACK * core.interval_s
         self._changed = changed
-        self._course = ServiceCourse([*services.values()])
+        self._course = ServiceTracker([*services.values()])
         self._settled = state_store.load(core.store, services, self._course.begin(core.clock.now()))
         self._present = self._settled
         self._reported_s = -float("inf")

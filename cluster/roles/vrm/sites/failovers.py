@@ -16,7 +16,7 @@ from cluster.roles.vrm.sites.seats import SeatExchange
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.group_start import summary
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.errors import Refused
 from fusion.policy import sites as rules
 from fusion.policy.sites import SiteRole

@@ -10,10 +10,10 @@ from typing import NamedTuple
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.tasks.broadcast import Broadcast
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.runtime.parties import VRM, at_site
-from fusion.availability.second_site import LineSpec
+from fusion.availability.sites import LineSpec
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
 from fusion.policy.sites import GroupSeat, SiteRole, may_start, restart
@@ -24,7 +24,7 @@ _STORED = (
     *("starts", "late"),
 )
 
-_SEAT = Form(
+_SEAT = ColumnCodec(
     ["number", "role"],
     lambda seat: (seat.number, seat.role),
     lambda number, role: restart(GroupSeat(number, SiteRole(role))),

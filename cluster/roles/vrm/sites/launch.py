@@ -12,7 +12,7 @@ from cluster.roles.vrm.sites.protection import PROTECT, GroupProtection
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.vms.deployment import KIND as DEPLOY
 from cluster.rpc.v1 import sites_pb2 as pb
-from fusion.availability.second_site import SecondSite, SiteGroup
+from fusion.availability.sites import SecondSite, SiteGroup
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
 

@@ -18,7 +18,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import sites_pb2 as pb
-from fusion.availability.second_site import LineSpec
+from fusion.availability.sites import LineSpec
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.networks.vm_cards import cards_of, group_of
 from fusion.policy import sites as rules

@@ -23,7 +23,7 @@ from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1.recoveries_pb2 import Recovery
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.sites import SiteRole
 from fusion.vms.clones import CloneSettings

@@ -13,7 +13,7 @@ from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1 import sites_pb2 as pb
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.errors import FusionError
 from fusion.policy import sites as rules
 from fusion.policy.site_groups import SILENT_HEARTBEATS

@@ -19,7 +19,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.sites_pb2_grpc import SitePeerServicer, SitesServicer
-from cluster.telemetry.metrics.site_groups import site_metrics
+from cluster.telemetry.metrics.sites import site_metrics
 from fusion.policy.site_groups import SILENT_HEARTBEATS
 
 

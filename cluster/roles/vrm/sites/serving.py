@@ -15,7 +15,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1.recoveries_pb2 import Recovery
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.policy.site_groups import silence_bound_s
 from fusion.policy.sites import SiteRole
 

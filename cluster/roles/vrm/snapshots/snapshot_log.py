@@ -9,7 +9,7 @@ from enum import StrEnum
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.references import ImageReferences
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc import convert
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
@@ -84,8 +84,8 @@ class SnapshotLog:
         self._positions: dict[int, int] = {}  # last snapshot of each VM
         self._snapshots: dict[int, VmSnapshot] = {}
         self._hooks = core.hooks
-        vm = Form(["vm_number"], lambda vm: (vm.number,), core.inventory.vms.__getitem__)
-        forms = {"vm": vm, "spec": Form(["spec"], _stored_spec, _loaded_spec)}
+        vm = ColumnCodec(["vm_number"], lambda vm: (vm.number,), core.inventory.vms.__getitem__)
+        forms = {"vm": vm, "spec": ColumnCodec(["spec"], _stored_spec, _loaded_spec)}
         self._table = Table(core.store, "snapshots", VmSnapshot, forms=forms)
         self._forget_deleted()
         self._snapshots.update((each.number, each) for each in self._table.read("ORDER BY number"))

@@ -17,7 +17,7 @@ from cluster.roles.vrm.tasks.store import VrmStore
 T = TypeVar("T")
 
 
-class Form(NamedTuple):
+class ColumnCodec(NamedTuple):
     """Stored form of a field: its columns, and the conversions to their values and back."""
 
     columns: Sequence[str]
@@ -39,7 +39,7 @@ class Table(Generic[T]):
         name: str,
         record: type[T],
         only: Sequence[str] = (),
-        forms: Mapping[str, Form] = MappingProxyType({}),
+        forms: Mapping[str, ColumnCodec] = MappingProxyType({}),
     ) -> None:
         self._store, self._name, self._record = store, name, record
         hints = get_type_hints(record)
@@ -71,14 +71,14 @@ class Table(Generic[T]):
         self._store.write(self._put, values)
 
 
-def _form(name: str, hint: Any) -> Form:
+def _form(name: str, hint: Any) -> ColumnCodec:
     """Return the usual form of the field ``name``, which has the type ``hint``."""
     if hasattr(hint, "_fields"):
-        return Form([f"{name}_{part}" for part in hint._fields], tuple, hint)
+        return ColumnCodec([f"{name}_{part}" for part in hint._fields], tuple, hint)
     if isinstance(hint, type) and issubclass(hint, Message):
-        return Form([name], lambda message: (message.SerializeToString(),), hint.FromString)
+        return ColumnCodec([name], lambda message: (message.SerializeToString(),), hint.FromString)
     converted = isinstance(hint, type) and issubclass(hint, Enum | bool)
-    return Form([name], _alone, hint if converted else _same)
+    return ColumnCodec([name], _alone, hint if converted else _same)
 
 
 def _alone(value: Any) -> tuple[Any]:

@@ -9,7 +9,7 @@ from itertools import chain
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc.convert import volume_from_message, volume_to_message
 from cluster.rpc.v1 import common_pb2
 from fusion.base.names import suggestion
@@ -107,8 +107,8 @@ class VolumeLog:
         self._store = core.store
         self._inventory = core.inventory
         forms = {
-            "id": Form(["number", "place"], tuple, VolumeId),
-            "spec": Form(["volume"], _stored, _loaded),
+            "id": ColumnCodec(["number", "place"], tuple, VolumeId),
+            "spec": ColumnCodec(["volume"], _stored, _loaded),
         }
         self._table = Table(core.store, "volumes", LooseVolume, forms=forms)
         self._loose = {each.id: each for each in self._table.read("ORDER BY number, place")}

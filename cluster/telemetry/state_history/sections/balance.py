@@ -7,9 +7,9 @@ from typing import Any
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub, PlacementRulesStub
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.pace import Pace
 from cluster.telemetry.state_history.sections.section import Channel, Patch, instants
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 
 #: States of recommendations that still change.
 _UNDER_WAY = ("open", "applied")
@@ -31,7 +31,7 @@ class Balance:
         self._memory_pace = Pace(soonest=10, latest=60)
         self._memory: dict[str, dict[str, int]] = {}
         self._plans = Pace(soonest=0, latest=2)
-        self._clusters = Course("balance")
+        self._clusters = StateTimeline("balance")
         self._open: dict[int, dict[str, Any]] = {}
         self._last = 0
         self._hosts: list[str] = []

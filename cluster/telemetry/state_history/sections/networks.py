@@ -10,9 +10,9 @@ import grpc
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.pace import Pace, refused
 from cluster.telemetry.state_history.sections.section import Channel, Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 
 _SETTINGS = ("switches", "port_groups", "ports", "subnets", "security_groups", "mirrors")
 _LOADS = ("uplinks", "port_groups", "loads")
@@ -46,7 +46,7 @@ class Networks:
         self._groups: list[int] = []
         self._questions: list[tuple[str, str, str, int]] = []
         self._asked: set[tuple[str, str, str, int]] = set()
-        self._courses = Course("networks"), Course("ways")
+        self._courses = StateTimeline("networks"), StateTimeline("ways")
         self._rows = 0
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:

@@ -7,8 +7,8 @@ from typing import Any
 from cluster.rpc.v1 import services_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.section import Channel, Patch, word
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 
 
 class Services:
@@ -16,7 +16,7 @@ class Services:
 
     def __init__(self, channel: Channel) -> None:
         self._services = ServicesStub(channel)
-        self._states = Course("services")
+        self._states = StateTimeline("services")
         self._changes: tuple[int, int] | None = None
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:

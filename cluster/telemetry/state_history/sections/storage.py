@@ -14,9 +14,9 @@ from cluster.rpc.v1.datastores_pb2 import ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.pace import Pace, Slow, refused
 from cluster.telemetry.state_history.sections.section import Channel, Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from cluster.telemetry.state_history.sections.volume_access import VolumeAccess
 
 #: Share of a datastore or volume by which its use has to change before that is kept.
@@ -44,13 +44,13 @@ class Storage:
         self._volumes = Slow(lambda: VolumesStub(channel).ListVolumes(_ALL_VOLUMES))
         self._datastores = Slow(lambda: self._vrm.ListDatastores(vrm_pb2.ListDatastoresQuery()))
         self._layouts = DatastoresStub(channel)
-        self._devices = Course("devices")
+        self._devices = StateTimeline("devices")
         self._access = VolumeAccess(channel)
         self._present: dict[str, vrm_pb2.Datastore] = {}
         self._laid_out: object = None  # datastores for which devices were read
         self._paces = Pace(soonest=4, latest=4), Pace(soonest=4, latest=14)
         self._known: dict[str, dict[str, Any]] = {}
-        self._space = Course("space")
+        self._space = StateTimeline("space")
         self._parts: dict[str, dict[str, int]] = {}
         self._rows: dict[str, _Volume] = {}
 

@@ -10,9 +10,9 @@ import grpc
 from cluster.rpc.v1.shared_volumes_pb2 import GetReservationQuery
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ReservationsStub
 from cluster.rpc.v1.volumes_pb2 import VolumeEntry
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.pace import Slow
 from cluster.telemetry.state_history.sections.section import Channel, Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 
 #: Shared volumes whose reservations are read; each takes a request to its array.
 _MOST_ASKED = 64
@@ -27,7 +27,7 @@ class VolumeAccess:
     def __init__(self, channel: Channel) -> None:
         self._stub = ReservationsStub(channel)
         self._reservations = Slow(self._ask)
-        self._shares, self._limits = Course("shares"), Course("limits")
+        self._shares, self._limits = StateTimeline("shares"), StateTimeline("limits")
         self._shared: dict[str, dict[str, Any]] = {}
         self._limited: Collection[str] = ()
         self._holders: dict[str, list[str]] = {}

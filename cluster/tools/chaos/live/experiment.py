@@ -32,7 +32,7 @@ from cluster.tools.chaos.runner import (
     settle,
     wait_for_random_phase,
 )
-from fusion.availability.second_site import sites_of
+from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.experiment.verdict import judge

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import grpc
 
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.rpc.errors import NO_ANSWER, error_of

@@ -9,13 +9,14 @@ from functools import partial
 from pathlib import Path
 
 from cluster.live.network.clock import LiveClock
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.runtime.network import Network
 from cluster.tools.chaos.injector import Health
+from cluster.tools.chaos.live.active_standby import PairNodeLosses
 from cluster.tools.chaos.live.machines import (
     FaultHandler,
     LiveHangs,
@@ -24,7 +25,6 @@ from cluster.tools.chaos.live.machines import (
 )
 from cluster.tools.chaos.live.network_faults import UplinkFaultHandler
 from cluster.tools.chaos.live.nodes import NodeLosses
-from cluster.tools.chaos.live.pair_nodes import PairNodeLosses
 from cluster.tools.chaos.live.process_faults import (
     ACKNOWLEDGED_S,
     GuestFaultHandler,
@@ -60,7 +60,7 @@ class LiveInjector:
 
     def __init__(self, run: RunState, network: Network, *, ownerless: bool = False) -> None:
         self._speed = run.speed
-        self._book = FaultBook.of(run)
+        self._book = FaultRegistry.of(run)
         self._healed = HealedFaults(Path(run.folder))
         self._owner: RecordedProcess | None = None if ownerless else myself("fusion chaos")
         self._clock = LiveClock(run.launched_at, speed=1.0)

@@ -10,7 +10,7 @@ from typing import Protocol
 import grpc
 
 from cluster.live.actors.power import LivePower
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import alive, send, stopped
 from cluster.live.run.run_state import RecordedProcess
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc
@@ -53,7 +53,7 @@ class LiveHostCrashes:
     place of an operator, except for those that had no power before.
     """
 
-    def __init__(self, lookup: ProcessLookup, book: FaultBook, network: Network) -> None:
+    def __init__(self, lookup: ProcessLookup, book: FaultRegistry, network: Network) -> None:
         self._lookup = lookup
         self._book = book
         self._network = network
@@ -190,7 +190,7 @@ class LiveRoleCrashes:
     Ray restarts it immediately, and it does not serve until the fault has ended.
     """
 
-    def __init__(self, lookup: ProcessLookup, book: FaultBook) -> None:
+    def __init__(self, lookup: ProcessLookup, book: FaultRegistry) -> None:
         self._lookup = lookup
         self._book = book
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.tools.chaos.injector import Health, health_of

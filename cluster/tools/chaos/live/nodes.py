@@ -7,7 +7,7 @@ import signal
 from collections.abc import Iterator, Sequence
 
 from cluster.live.actors.power import LivePower
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.process_table import alive, parent, send
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.network import Network

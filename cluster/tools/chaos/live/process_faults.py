@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from cluster.live.run.cabling import CABLES
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import stopped
 from cluster.live.run.run_state import RecordedProcess
 from cluster.tools.chaos.injector import NO_WORKING_GUEST, Health, health_of
@@ -29,7 +29,7 @@ class RecordedFaultHandler:
     or when their owner is gone.
     """
 
-    def __init__(self, lookup: ProcessLookup, book: FaultBook) -> None:
+    def __init__(self, lookup: ProcessLookup, book: FaultRegistry) -> None:
         self._lookup = lookup
         self._book = book
 
@@ -132,7 +132,7 @@ class RoleFaultHandler(RecordedFaultHandler):
     """
 
     def __init__(
-        self, lookup: ProcessLookup, book: FaultBook, *, pending: str, missed: str
+        self, lookup: ProcessLookup, book: FaultRegistry, *, pending: str, missed: str
     ) -> None:
         super().__init__(lookup, book)
         self._message = pending

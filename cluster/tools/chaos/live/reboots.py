@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 
 from cluster.live.actors.power import LivePower
-from cluster.live.run.fault_book import FaultBook, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.network import Network
 from cluster.tools.chaos.injector import Health
@@ -18,7 +18,7 @@ from fusion.errors import Refused
 class Reboots:
     """Reboots: one request per host, which power control completes even if this process ends."""
 
-    def __init__(self, network: Network, book: FaultBook) -> None:
+    def __init__(self, network: Network, book: FaultRegistry) -> None:
         self._network = network
         self._power = LivePower(network)
         self._book = book

@@ -12,7 +12,7 @@ from typing import Protocol
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_book import WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.run_state import RecordedProcess, RunState, find
 from cluster.live.run.saved_datacenter import load_datacenter

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.tables import grid
-from fusion.availability.second_site import RecoveryKind
+from fusion.availability.sites import RecoveryKind
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import Run, SiteRecovery
 from fusion.chaos.experiment.formatting import NOTHING, format_seconds

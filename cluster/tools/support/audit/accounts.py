@@ -12,7 +12,7 @@ from google.protobuf.message import DecodeError
 
 from cluster.frontends.rest.accounts import Accounts, set_password
 from cluster.frontends.rest.rights import Right
-from cluster.live.api import login
+from cluster.live.servers import login
 from cluster.rpc.v1 import accounts_pb2 as pb
 from cluster.runtime.parties import VRM, VRM_NODES
 from cluster.tools.support.audit.findings import Level, Report

@@ -15,7 +15,7 @@ from cluster.tools.support.collection.folder import STATE, Folder
 from cluster.tools.support.collection.gaps import MOST_ATTEMPTS, ClientAttempts, read_attempts
 from cluster.tools.support.collection.messages import decoded
 from cluster.tools.support.collection.period import Period
-from cluster.tools.support.databases import by_rank, seat_of, snapshot, tables_of
+from cluster.tools.support.databases import by_rank, node_state_of, snapshot, tables_of
 from cluster.tools.support.runs import Run
 from fusion.availability.alarms import Level
 from fusion.vms.guest.client_log import Outcome
@@ -86,7 +86,7 @@ class _Reader:
         for node in by_rank(nodes):
             if self.copy(node / f"{VRM if role == VRM else 'array'}.sqlite", role):
                 self.records.nodes[role] = node.name
-                if not seat_of(node)[1]:
+                if not node_state_of(node)[1]:
                     why = f"from {node.name}, which was not active: the last changes may be absent"
                     self._folder.miss(f"{STATE}/{role}", why)
                 return

@@ -13,8 +13,8 @@ import numpy as np
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 from fusion.studies.decisions.cloudsim.cluster import LAUNCH_S, STEP_S, Cluster
-from fusion.studies.decisions.cloudsim.course import Course, Part
 from fusion.studies.decisions.cloudsim.start import first_hosts
+from fusion.studies.decisions.cloudsim.step_columns import Part, StepColumns
 from fusion.studies.decisions.consolidation import Move, Vms
 from fusion.studies.decisions.estates import hosts_of, vms_of
 from fusion.studies.decisions.overload import Overload
@@ -53,7 +53,7 @@ def run(
         hosts = replace(hosts, memory=np.full(len(rows), math.inf))
         parts.append(Part(Cluster(hosts, vms, first, overload), rows, members))
         ends.append(_Ends(vms, link_bps[rows]))
-    course = Course(parts, utilisation)
+    course = StepColumns(parts, utilisation)
     at_s = LAUNCH_S + STEP_S
     while at_s <= until_s:
         loads = _Loads(estate, at_s, until_s)

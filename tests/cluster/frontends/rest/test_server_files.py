@@ -10,9 +10,9 @@ import pytest
 from cryptography import x509
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from cluster.live.api import certificate, login
-from cluster.live.api.audit import NAME, AuditFile
-from cluster.live.api.certificate import CertificateFiles, certificate_of
+from cluster.live.servers import certificate, login
+from cluster.live.servers.audit import NAME, AuditFile
+from cluster.live.servers.certificate import CertificateFiles, certificate_of
 
 
 def test_login_is_private_and_can_be_chosen(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

@@ -12,8 +12,8 @@ import pytest
 from cluster.live.actors.stores import LiveStores
 from cluster.roles.active_standby import copying
 from cluster.roles.active_standby.copying import StoreCopy
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.replica import Replica
-from cluster.roles.active_standby.seat_store import SeatStore
 from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.runtime.stores import CopiedStores
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
@@ -42,7 +42,7 @@ def names(connection: sqlite3.Connection) -> list[str]:
 
 
 def replica(stores: CopiedStores) -> Replica:
-    found = Replica("things", stores, SeatStore.open(stores), StoppedClock(), lease_s=6.0)
+    found = Replica("things", stores, NodeStateStore.open(stores), StoppedClock(), lease_s=6.0)
     found.begin()
     return found
 

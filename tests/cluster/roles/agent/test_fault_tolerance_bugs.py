@@ -24,8 +24,8 @@ from cluster.roles.agent.vms.output_gate import OutputGate
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.roles.storage.store import ArrayStore
-from fusion.availability.fault_tolerance.primary import PrimaryCourse
-from fusion.availability.fault_tolerance.standby import StandbyCourse
+from fusion.availability.fault_tolerance.primary import PrimaryStateMachine
+from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 from fusion.errors import Refused
 from fusion.hosts.memory.ram import ReceivedRam
 from fusion.spec import indexed
@@ -87,7 +87,7 @@ def shares_an_epoch() -> Bug:
 
 def goes_on_at_the_same_epoch() -> Bug:
     """A primary leaves a silent standby behind without the home array, as if to replace it."""
-    return replaced(PrimaryCourse, "change_to_alone", lambda _: lambda course: None)
+    return replaced(PrimaryStateMachine, "change_to_alone", lambda _: lambda course: None)
 
 
 def resumes_unasked() -> Bug:
@@ -138,7 +138,7 @@ def acknowledges_part_of_a_checkpoint() -> Iterator[None]:
 
     with (
         replaced(PrecopyRounds, "send_at_once", send),
-        replaced(StandbyCourse, "receive", receive),
+        replaced(StandbyStateMachine, "receive", receive),
     ):
         yield
 

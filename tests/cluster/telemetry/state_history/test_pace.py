@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from cluster.telemetry.state_history.sections.course import Course
 from cluster.telemetry.state_history.sections.pace import Pace, Slow
 from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
 
 
 def asked(pace: Pace, changes: list[int]) -> list[int]:
@@ -49,7 +49,7 @@ def test_a_late_answer_comes_with_a_later_look() -> None:
 
 
 def test_a_state_ends_when_another_one_begins() -> None:
-    course, patch = Course("space"), Patch()
+    course, patch = StateTimeline("space"), Patch()
     course.put("gold", {"used": 1}, 5.0, patch)
     course.put("gold", {"used": 1}, 6.0, patch)
     course.put("gold", {"used": 2}, 7.0, patch)

@@ -16,7 +16,7 @@ from cluster.tools.branches.plan import BranchPlan
 from cluster.tools.branches.texts.changes import changes_of, faults_in
 from cluster.tools.branches.texts.requests import OF_HOSTS, OF_VMS
 from cluster.tools.branches.texts.scene import Scene
-from fusion.availability.second_site import SecondSite
+from fusion.availability.sites import SecondSite
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import Direction, LinkImpairment
 from fusion.chaos.faults.schedule import Fault

@@ -11,13 +11,13 @@ import pytest
 from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.sections.section import Patch
-from cluster.tools.console.faults import FaultDesk
+from cluster.tools.console.faults import FaultRequests
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.reach import RunningVm, reach
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from tests.browser.datacenters import halle
-from tests.browser.orders import desk_of
+from tests.browser.orders import dispatcher_of
 
 
 @pytest.fixture
@@ -28,8 +28,8 @@ def world(tmp_path) -> Iterator[SimulatedWorld]:
         yield world
 
 
-def faults_of(world: SimulatedWorld) -> FaultDesk:
-    return desk_of(world)[1]
+def faults_of(world: SimulatedWorld) -> FaultRequests:
+    return dispatcher_of(world)[1]
 
 
 @pytest.fixture

@@ -8,10 +8,10 @@ from types import SimpleNamespace
 import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame
-from cluster.telemetry.state_history.recorder import Look, Recorder
+from cluster.telemetry.state_history.recorder import Recorder, StateSample
 from cluster.telemetry.state_history.sections.section import Patch
-from cluster.telemetry.state_history.states import VmLook
-from cluster.tools.console.live import LivePicture
+from cluster.telemetry.state_history.states import VmDisplayState
+from cluster.tools.console.live import LiveState
 from fusion.errors import FusionError
 from tests.support.stand_ins import stands_in_for
 
@@ -20,13 +20,13 @@ from tests.support.stand_ins import stands_in_for
 class Calm:
     """Sees a host with one VM and a host with two, which always report."""
 
-    camera = SimpleNamespace(forget_before=lambda _: None)
+    sampler = SimpleNamespace(forget_before=lambda _: None)
 
-    async def look(self, now_s: float) -> Look:
+    async def look(self, now_s: float) -> StateSample:
         hosts = Frame.empty(2)
-        vms = np.array([0, 1, 1], np.uint16), np.full(3, VmLook.RUNS, np.uint8)
+        vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
         seen = Frame(now_s, hosts.host_look, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))
-        return Look(seen, Patch())
+        return StateSample(seen, Patch())
 
 
 def test_the_vms_of_hosts_without_power_are_silent() -> None:
@@ -39,9 +39,9 @@ def test_the_vms_of_hosts_without_power_are_silent() -> None:
 
     async def silent_vms() -> list[float]:
         about = {"hosts": ["a", "b"]}
-        picture = LivePicture(about, Calm(), lambda: 0.0, without_power=without_power)
+        picture = LiveState(about, Calm(), lambda: 0.0, without_power=without_power)
         for _ in range(5):
             await picture.look()
-        return [counts[1 + VmLook.SILENT] for counts in picture.history.counts]
+        return [counts[1 + VmDisplayState.SILENT] for counts in picture.history.counts]
 
     assert asyncio.run(silent_vms()) == [0, 2, 0, 3, 0]

@@ -10,7 +10,7 @@ from cluster.frontends.rest.rights import Right
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.access import Visitor
-from cluster.tools.console.desk import Desk
+from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.documents import read_document
 from cluster.tools.console.offers import host_offers, vm_offers
 from cluster.tools.console.orders import ORDERS, Away
@@ -23,18 +23,18 @@ ALL = Visitor("ada", frozenset(Right))
 
 
 class Operator:
-    """Sends documents to the desk of a simulated datacenter."""
+    """Sends documents to the dispatcher of a simulated datacenter."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self.world = world
-        self._desk = Desk(world.network("operator").channel(VRM))
+        self._dispatcher = RequestDispatcher(world.network("operator").channel(VRM))
         self._number = 0
 
     def ask(self, do: str, visitor: Visitor = ALL, **document: object) -> dict:
         if do in ORDERS:
             self._number += 1
             document.setdefault("request", f"request-{self._number}")
-        return self.world.run(self._desk.answer({"do": do, **document}, visitor))
+        return self.world.run(self._dispatcher.answer({"do": do, **document}, visitor))
 
     def wait(self, duration_s: float) -> None:
         self.world.run_until(self.world.loop.now_s + duration_s)
@@ -154,7 +154,7 @@ def test_wrong_documents_are_refused_with_the_field(
 ) -> None:
     before = operator.vm("web-05")
     with pytest.raises(InvalidInput) as refusal:
-        operator.world.run(Desk(None).answer({"request": "wrong", **document}, ALL))  # type: ignore[arg-type]
+        operator.world.run(RequestDispatcher(None).answer({"request": "wrong", **document}, ALL))  # type: ignore[arg-type]
     assert str(refusal.value).startswith(reason)
     assert operator.vm("web-05") == before
 

@@ -13,8 +13,8 @@ from cluster.files.datacenter import load
 from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
+from cluster.tools.console.catalog import RunCatalog, read
 from cluster.tools.console.recorded import routes
-from cluster.tools.console.shelf import Shelf, read
 from fusion.errors import InvalidInput
 
 RELEASED = Path(__file__).parents[3] / "released" / "data" / "record"
@@ -63,7 +63,7 @@ def test_a_damaged_run_is_refused_with_its_cause(
 ) -> None:
     damage(run)
     with pytest.raises(InvalidInput, match=reason):
-        Shelf([run])
+        RunCatalog([run])
 
 
 def test_a_run_that_is_still_written_shows_what_there_is(run: Path) -> None:
@@ -144,27 +144,27 @@ def test_a_folder_of_many_runs_opens_with_the_first(recorded: Path, tmp_path: Pa
     for seed in (10, 2, 1):
         shutil.copytree(recorded, tmp_path / "out" / f"seed-{seed}")
     (tmp_path / "out" / "notes").mkdir()
-    shelf = Shelf([tmp_path / "out"])
-    assert shelf.shown == ["seed-1"]
-    assert [each["key"] for each in shelf.list()] == ["seed-1", "seed-2", "seed-10"]
-    assert {each["datacenter"] for each in shelf.list()} == {"small"}
+    catalog = RunCatalog([tmp_path / "out"])
+    assert catalog.shown == ["seed-1"]
+    assert [each["key"] for each in catalog.list()] == ["seed-1", "seed-2", "seed-10"]
+    assert {each["datacenter"] for each in catalog.list()} == {"small"}
 
 
 def test_runs_of_one_name_have_keys_of_their_own(recorded: Path, tmp_path: Path) -> None:
     folders = [
         Path(shutil.copytree(recorded, tmp_path / each / "run")) for each in ("before", "after")
     ]
-    assert Shelf(folders).shown == ["run", "after/run"]
+    assert RunCatalog(folders).shown == ["run", "after/run"]
 
 
 def test_another_run_that_is_damaged_does_not_hide_the_first(run: Path) -> None:
     damaged = Path(shutil.copytree(run, run.parent / "worse"))
     cut(damaged / "picture.bin")
-    shelf = Shelf([run])
-    assert [each["key"] for each in shelf.list()] == ["run", "worse"]
+    catalog = RunCatalog([run])
+    assert [each["key"] for each in catalog.list()] == ["run", "worse"]
     with pytest.raises(InvalidInput, match="damaged"):
-        shelf.run("worse")
-    assert "/runs.json" in routes(shelf)
+        catalog.run("worse")
+    assert "/runs.json" in routes(catalog)
 
 
 # --- the command

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from cluster.live.actors.stores import LiveStores
-from cluster.roles.active_standby.seat_store import SeatStore
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.tools.live_replay.nodes import latest_node
-from fusion.policy.vrm_pair import PairRole, Seat
+from fusion.policy.active_standby import NodeState, PairRole
 
 
 def leave(folder: Path, role: PairRole | None, term: int = 0) -> None:
@@ -15,9 +15,9 @@ def leave(folder: Path, role: PairRole | None, term: int = 0) -> None:
     stores = LiveStores(folder)
     stores.open("vrm").close()
     if role is not None:
-        seats = SeatStore.open(stores)
-        seats.set(Seat(role, term))
-        seats.close()
+        node_states = NodeStateStore.open(stores)
+        node_states.set(NodeState(role, term))
+        node_states.close()
 
 
 def test_the_node_that_was_active_last_has_the_latest_records(tmp_path: Path) -> None:

@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from cluster.files.datacenter import load
-from cluster.live.api import login
 from cluster.live.console import token
 from cluster.live.run.ending import save_end
 from cluster.live.run.permissions import protect_runs
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState
 from cluster.live.run.saved_datacenter import save_datacenter
+from cluster.live.servers import login
 from cluster.rpc.v1.vrm_pb2 import VmOrder
 from cluster.simulated.world.stores import SimulatedStores
 from fusion.availability.alarm_rules.receivers import AlarmReceivers

@@ -14,14 +14,14 @@ from pathlib import Path
 import pytest
 
 from cluster.frontends.rest.accounts import set_password
-from cluster.live.api import certificate, login
-from cluster.live.run.fault_book import FaultBook
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.permissions import protect_runs
 from cluster.live.run.process_table import identify
 from cluster.live.run.processes import remove_leftovers
 from cluster.live.run.run_folder import NameClaim
 from cluster.live.run.run_state import LAST_STATE, RunState, read
+from cluster.live.servers import certificate, login
 from cluster.rpc.v1.accounts_pb2 import Role, User
 from cluster.tools.support.audit import accounts
 from cluster.tools.support.audit.findings import Report
@@ -72,7 +72,7 @@ def test_nothing_is_found_and_nothing_is_connected_to(state, fusion, monkeypatch
 def test_files_of_commands_are_private_with_any_umask(run, state, findings):
     fault, before = Fault(FaultKind.HOST_CRASH, 1.0, 0.0, ("cna-01",)), os.umask(0)
     try:
-        book = FaultBook(run)
+        book = FaultRegistry(run)
         book.strike(book.write(fault, None, (), 0.0).name, "cna-01")
         HealedFaults(run).keep("fault-1", fault, 2.0, ())
     finally:

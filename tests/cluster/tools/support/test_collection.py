@@ -194,11 +194,11 @@ def test_a_database_that_a_hung_process_has_locked_is_read(run, collected):
 
 def test_of_a_pair_the_node_with_the_latest_term_is_read(run, collected):
     for role, name in (("vrm", "vrm"), ("san-1", "array")):
-        for node, seat in ((f"{role}-1", ("alone", 1)), (f"{role}-2", ("alone", 2))):
+        for node, node_state in ((f"{role}-1", ("alone", 1)), (f"{role}-2", ("alone", 2))):
             (run / node).mkdir()
             shutil.copy(run / f"{role}.sqlite", run / node / f"{name}.sqlite")
             create = "CREATE TABLE seat AS SELECT ? AS role, ? AS term"
-            change(run / node / "seat.sqlite", create, *seat)
+            change(run / node / "seat.sqlite", create, *node_state)
         (run / f"{role}.sqlite").unlink()
     change(run / "vrm-2" / "vrm.sqlite", EVENT, 99.0, "after the takeover")
     folder = collected()

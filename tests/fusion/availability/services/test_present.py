@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.availability.services.outages import outages
-from fusion.availability.services.present import ServiceCourse, ServiceState, State
+from fusion.availability.services.present import ServiceState, ServiceTracker, State
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 
 END_S = 100.0
@@ -55,7 +55,7 @@ def silences(draw) -> dict[tuple[str, str], list[tuple[float, float]]]:
 @given(estates(), silences(), st.lists(st.floats(0.0, END_S), max_size=20), st.floats(0.0, 5.0))
 def test_states_agree_with_outages(services, silent, looks, delay_s) -> None:
     """Silences are known ``delay_s`` late, and their ends only once they have ended."""
-    course = ServiceCourse(services)
+    course = ServiceTracker(services)
     states = course.begin(0.0)
     for now_s in [*sorted(looks), END_S + delay_s]:
         known = {
@@ -82,7 +82,7 @@ def web(takeover_s: float = 0.0) -> ServiceGroup:
 
 def after(services: list[ServiceSpec], silent: dict[str, tuple[float, float]], *looks: float):
     """Return the state of the first service at the last of ``looks``; all VMs answer at 0."""
-    course = ServiceCourse(services)
+    course = ServiceTracker(services)
     states = course.advance(course.begin(0.0), {}, 1.0)
     periods = {(vm, ""): [period] for vm, period in silent.items()}
     for at_s in looks:
@@ -108,7 +108,7 @@ def test_only_wanted_vms_degrade() -> None:
 
 def test_a_service_counts_once_it_has_answered() -> None:
     shop = [ServiceSpec("shop", (ServiceGroup(GroupKind.ALL, "web-*", ("web-1", "web-2"), 2),))]
-    course = ServiceCourse(shop)
+    course = ServiceTracker(shop)
     boots = {("web-2", ""): [(0.0, 20.0)], ("web-1", ""): [(0.0, 15.0), (40.0, 45.0)]}
     states = course.advance(course.begin(0.0), boots, 10.0)
     assert states.services["shop"].state is State.UNKNOWN

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from cluster.live.actors.stores import LiveStores
 from cluster.roles.vrm.tasks.store import VrmStore
-from cluster.roles.vrm.tasks.table import Form, Table
+from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.roles.vrm.tasks.tasks import TaskStatus
 from fusion.storage.volume_id import VolumeId
 
@@ -29,7 +29,9 @@ def test_records_are_read_as_they_were_put(tmp_path: Path) -> None:
     store = VrmStore.open(LiveStores(tmp_path), failed)
     columns = "number INTEGER PRIMARY KEY, volume_number, volume_place, state, hidden, text"
     store.write(f"CREATE TABLE things ({columns})")
-    words = Form(["text"], lambda words: (" ".join(words),), lambda text: tuple(text.split()))
+    words = ColumnCodec(
+        ["text"], lambda words: (" ".join(words),), lambda text: tuple(text.split())
+    )
     names = ["number", "volume", "state", "hidden", "words"]
     table = Table(store, "things", Row, names, {"words": words})
     first = Row(1, VolumeId(7, 2), TaskStatus.RUNNING, True, ("a", "b"), seen=3)

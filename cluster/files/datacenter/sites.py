@@ -1,0 +1,73 @@
+"""Second site of a datacenter file."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from cluster.files.datacenter.expansion.service_expansion import patterns
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from cluster.files.datacenter.schema.site_schema import SecondSite, SiteGroup
+from fusion.availability import sites as spec
+from fusion.availability.guest_clusters.spec import without_guest_clusters
+from fusion.networks.traffic.specification import Traffic
+from fusion.spec import Datacenter
+
+
+def with_second_site(
+    first: Datacenter,
+    site: SecondSite,
+    groups: Sequence[SiteGroup],
+    folder: Path,
+    load: Callable[[str], Datacenter],
+) -> Datacenter:
+    """Return ``first`` with its second site, whose file is searched for in ``folder``.
+
+    Raises ``DatacenterFileError`` with all mistakes in that file.
+    """
+    if site.file is None:
+        second = _equal_site(first, site.name or "")
+    else:
+        beside = folder / site.file
+        second = _loaded(str(beside) if beside.is_file() else site.file, load)
+        if second.name == first.name:
+            raise DatacenterFileError(
+                [f"second_site.file: {site.file} is also called {first.name}; rename one of them"]
+            )
+        if second.second_site is not None:
+            raise DatacenterFileError(
+                [f"second_site.file: {site.file} has a second site itself; leave that out there"]
+            )
+    line = spec.LineSpec(site.delay, site.bandwidth, site.loss)
+    return replace(
+        first,
+        second_site=spec.SecondSite(second, line),
+        site_groups=tuple(
+            spec.SiteGroup(
+                group.name,
+                tuple(patterns(group.vms)),
+                group.every,
+                tuple(group.order),
+                tuple(group.port_groups.items()),
+            )
+            for group in groups
+        ),
+    )
+
+
+def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
+    try:
+        return load(source)
+    except DatacenterFileError as error:
+        raise DatacenterFileError(
+            f"second_site.file: {sentence}" for sentence in error.mistakes
+        ) from None
+
+
+def _equal_site(first: Datacenter, name: str) -> Datacenter:
+    """Return a datacenter with the hosts and arrays of ``first``, and no VMs."""
+    first = without_guest_clusters(first)
+    return replace(
+        first, name=name, vms=(), clients=(), services=(), traffic=Traffic(), faults=None, notes=()
+    )

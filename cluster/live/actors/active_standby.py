@@ -1,0 +1,182 @@
+"""Ray actors of the nodes of a VRM or an array with a standby."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from prometheus_client.core import Metric
+from prometheus_client.registry import Collector
+
+from cluster.live.actors.actors import ProcessSettings, RoleActor
+from cluster.live.actors.datastore_faults import DatastoreFaults
+from cluster.live.actors.network_faults import PortFaults, PortSettings
+from cluster.live.actors.role_thread import start_role
+from cluster.live.actors.stores import LiveStores
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run.fault_registry import WrittenFault
+from cluster.live.run.fault_watch import FaultHandler, FaultWatch
+from cluster.live.run.layout import NodeLayout
+from cluster.live.run.machine import boot_identity
+from cluster.live.run.ports import LOOPBACK
+from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.roles.active_standby.gate import Gate
+from cluster.roles.active_standby.gated_seams import HeldNetwork
+from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
+from cluster.runtime.logged_stores import LoggedStore
+from cluster.runtime.network import Network
+from cluster.telemetry.metrics.discovery import Target
+from fusion.base import seeds
+
+Follow = Callable[[LoggedStore], None]
+
+
+class _PresentRole(Collector):
+    """Metrics, discovery and faults of the role that a node runs while it is active."""
+
+    def __init__(self) -> None:
+        self.collectors: Sequence[Collector] = ()
+        self.targets: Callable[[], str] | None = None
+        self.faults: FaultHandler | None = None
+
+    def forget(self) -> None:
+        """Drop the role, which has ended."""
+        self.collectors, self.targets, self.faults = (), None, None
+
+    def discovery(self) -> str:
+        targets = self.targets
+        return "[]" if targets is None else targets()
+
+    def apply(self, in_force: Sequence[WrittenFault]) -> Sequence[WrittenFault]:
+        return () if self.faults is None else self.faults(in_force)
+
+    def collect(self) -> Iterator[Metric]:
+        for collector in self.collectors:
+            yield from collector.collect()
+
+
+class _NodeActor(RoleActor):
+    """Base class: process of a node, whose stores are in a folder of its own."""
+
+    def __init__(self, setting: ProcessSettings, layout: NodeLayout) -> None:
+        self._layout = layout
+        self._role = _PresentRole()
+        super().__init__(setting)
+
+    def _start_node(
+        self,
+        setting: ProcessSettings,
+        names: NodeNames,
+        times: PairTimes,
+        make_role: Callable[[Gate, Follow, Network, FaultWatch], ActiveRole],
+    ) -> None:
+        """Run the node; ``make_role`` gets a network whose messages wait at the gate."""
+        self._stores = LiveStores(Path(setting.folder) / setting.name)
+        role_address = f"{LOOPBACK}:{self._layout.role_port}"
+
+        def make() -> PairNode:
+            faults = setting.faults()
+            network = setting.network(faults)
+            own = LiveNetwork(
+                lambda _: role_address,
+                setting.speed,
+                setting.tls,
+                behind_relay=setting.behind_relay,
+            )
+            faults.watch.follow(self._role.apply)
+            return PairNode(
+                names,
+                clock=setting.clock(),
+                network=network,
+                stores=self._stores,
+                times=times,
+                make_role=lambda gate, follow: make_role(
+                    gate, follow, HeldNetwork(network, gate, own), faults.watch
+                ),
+                lost_role=self._role.forget,
+                boot=boot_identity(),
+            )
+
+        node = start_role(setting.name, make)
+        collectors = [node.collector(setting.datacenter), self._role]
+        setting.serve_metrics(collectors, self._role.discovery)
+
+
+class VrmNodeActor(_NodeActor):
+    """Process of a node of the VRM."""
+
+    def __init__(
+        self, setting: ProcessSettings, layout: NodeLayout, neighbours: tuple[Target, ...]
+    ) -> None:
+        self._neighbours = neighbours
+        super().__init__(setting, layout)
+
+    def _start(self, setting: ProcessSettings) -> None:
+        from cluster.live.actors.power import LivePower
+        from cluster.live.policies.policies import LivePolicies
+        from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
+        from cluster.roles.vrm.vrm import Vrm
+
+        datacenter = load_datacenter(Path(setting.folder))
+        policies = LivePolicies(datacenter, Path(setting.folder) / "logs")
+
+        def make_vrm(gate: Gate, follow: Follow, held: Network, watch: FaultWatch) -> Vrm:
+            vrm = Vrm(
+                datacenter=datacenter,
+                endpoint=setting.endpoint(),
+                world="live",
+                clock=setting.clock(),
+                network=held,
+                power=LivePower(held, speed=setting.speed),
+                stores=self._stores,
+                policies=policies,
+                neighbours=self._neighbours,
+                open_store=logged(follow),
+                log_requests=True,
+                may_begin=gate.passed,
+            )
+
+            def ports() -> PortSettings | None:
+                switch = None if vrm.facts is None else vrm.facts.network
+                return None if switch is None else switch.mistakes
+
+            self._role.collectors, self._role.targets = vrm.collectors(), vrm.discovery
+            self._role.faults = PortFaults(ports, watch.book).apply
+            return vrm
+
+        self._start_node(setting, VRM_NODE_NAMES[setting.name], PairTimes.of(datacenter), make_vrm)
+
+
+class ArrayNodeActor(_NodeActor):
+    """Process of a node of a storage array."""
+
+    def _start(self, setting: ProcessSettings) -> None:
+        from cluster.roles.active_standby.array_node import (
+            array_node_names,
+            array_pair_times,
+            held_array,
+        )
+
+        datacenter = load_datacenter(Path(setting.folder))
+        spec = next(array for array in datacenter.arrays if array.name == setting.pair)
+
+        def make_array(gate: Gate, follow: Follow, held: Network, watch: FaultWatch) -> ActiveRole:
+            array = held_array(
+                spec,
+                gate,
+                follow,
+                endpoint=setting.endpoint(),
+                lease_s=datacenter.lease_s,
+                clock=setting.clock(),
+                network=held,
+                stores=self._stores,
+                generator=seeds.generator(0, "array", spec.name),
+                standby_vrm=datacenter.standby_vrm,
+            )
+            fills = DatastoreFaults(array, array.fill, watch.book, array.former_share)
+            self._role.collectors = array.collectors(setting.datacenter)
+            self._role.faults = fills.apply
+            return array
+
+        names = array_node_names(spec)[setting.name]
+        self._start_node(setting, names, array_pair_times(datacenter), make_array)

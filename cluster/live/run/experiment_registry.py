@@ -1,0 +1,69 @@
+"""Record of the experiments under way in a datacenter, one file each in the folder of the run.
+
+An experiment ends with its process, so the record of a killed process does not count.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator, Set
+from contextlib import contextmanager, suppress
+from dataclasses import asdict
+from pathlib import Path
+
+from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.permissions import write_private
+from cluster.live.run.process_table import alive, myself
+from cluster.live.run.run_state import RecordedProcess
+from fusion.errors import FusionError
+
+_FOLDER = "experiments"
+
+
+class ExperimentRegistry:
+    """Experiments of one run, and the faults that operators started there."""
+
+    def __init__(self, folder: Path) -> None:
+        """``folder`` is that of the run."""
+        self._folder = folder / _FOLDER
+        self._faults = FaultRegistry(folder)
+
+    @contextmanager
+    def running(self, name: str) -> Iterator[None]:
+        """Record that this process runs the experiment ``name`` during the block."""
+        self._folder.mkdir(mode=0o700, exist_ok=True)
+        file = self._folder / f"{os.getpid()}.json"
+        draft = file.with_suffix(".new")
+        write_private(draft, json.dumps({"name": name, "owner": asdict(myself("fusion chaos"))}))
+        draft.replace(file)
+        try:
+            yield
+        finally:
+            file.unlink(missing_ok=True)
+
+    def names(self) -> list[str]:
+        """Return the names of running experiments, and entries such as ``host_hang by hand`` for
+        faults that none of them started. Unreadable records are skipped.
+        """
+        running = self._running()
+        return [*running.values(), *self._by_hand(set(running))]
+
+    def _running(self) -> dict[RecordedProcess, str]:
+        found = {}
+        for file in sorted(self._folder.glob("*.json")):
+            with suppress(OSError, ValueError, TypeError, KeyError):
+                record = json.loads(file.read_text(encoding="utf-8"))
+                owner = RecordedProcess(**record["owner"])
+                if alive(owner):
+                    found[owner] = str(record["name"])
+        return found
+
+    def _by_hand(self, runners: Set[RecordedProcess]) -> list[str]:
+        with suppress(OSError, FusionError):
+            return [
+                f"{written.fault.kind} by hand"
+                for written in self._faults.faults()
+                if written.owner not in runners and not written.over
+            ]
+        return []

@@ -1,0 +1,220 @@
+"""Record of the active faults of a datacenter, one file each in the folder of the run.
+
+A fault is recorded before it begins, and removed after it was healed. So its effects can be healed
+even if the process that started it was killed.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from urllib.parse import quote, unquote
+
+from cluster.live.run.permissions import write_private
+from cluster.live.run.process_table import alive
+from cluster.live.run.run_state import RecordedProcess, RunState
+from fusion.chaos.faults.records import from_records, to_records
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, InvalidInput, NotFound
+
+_FOLDER = "faults"
+_PREFIX = "fault-"
+_LAST = "last"  # file with the number of the last name
+_APPLIED = "applied"  # marks of processes that apply a fault: an empty file each
+_STRUCK = "struck"  # marks of affected VMs and datastores: the same
+_UNPOWERED = "unpowered"  # marks of hosts that had no power before the fault: the same
+
+
+@dataclass(frozen=True, slots=True)
+class WrittenFault:
+    """An active fault, which began at ``fault.at_s`` on the VRM's clock. ``victims`` are the
+    processes that it stopped or killed.
+
+    Only the process ``owner`` heals it, as long as it runs; without an owner, the fault lasts until
+    an operator heals it. ``began`` and ``until`` are Unix times. At ``until`` (0: never), affected
+    processes end the fault themselves, if they can. Repeated requests to begin it have the same
+    ``request``.
+    """
+
+    name: str
+    fault: Fault
+    owner: RecordedProcess | None
+    victims: tuple[RecordedProcess, ...] = ()
+    until: float = 0.0
+    began: float = 0.0
+    request: str = ""
+
+    @property
+    def left_behind(self) -> bool:
+        """Return whether its owner has ended without healing it."""
+        return self.owner is not None and not alive(self.owner)
+
+    @property
+    def over(self) -> bool:
+        """Return whether affected processes no longer apply it."""
+        return self.left_behind or 0 < self.until <= time.time()
+
+
+class FaultRegistry:
+    """Recorded faults of one run."""
+
+    def __init__(self, folder: Path) -> None:
+        """``folder`` is that of the run."""
+        self.folder = folder / _FOLDER
+
+    @staticmethod
+    def of(run: RunState) -> FaultRegistry:
+        return FaultRegistry(Path(run.folder))
+
+    def write(
+        self,
+        fault: Fault,
+        owner: RecordedProcess | None,
+        victims: Sequence[RecordedProcess],
+        lasts_s: float,
+        request: str = "",
+    ) -> WrittenFault:
+        """Record ``fault`` under a new name; it ends after ``lasts_s`` of wall time (0: never)."""
+        began = time.time()
+        until = began + lasts_s if lasts_s else 0.0
+        self.folder.mkdir(mode=0o700, exist_ok=True)
+        number = 1 + self._last()
+        while True:
+            name = f"{_PREFIX}{number}"
+            written = WrittenFault(name, fault, owner, tuple(victims), until, began, request)
+            draft = self._draft(written)
+            try:
+                os.link(draft, self._file(written.name))  # atomic, and fails if the name is taken
+            except FileExistsError:
+                number += 1
+            else:
+                write_private(self.folder / _LAST, str(number))
+                return written
+            finally:
+                draft.unlink()
+
+    def faults(self) -> list[WrittenFault]:
+        """Return the recorded faults in the order in which they began.
+
+        Raises ``FusionError`` where a file is damaged.
+        """
+        found = (self._read(file) for file in sorted(self._files(), key=_number))
+        return [written for written in found if written is not None]
+
+    def fault(self, name: str) -> WrittenFault:
+        """Return the fault of that name. Raises ``NotFound``."""
+        written = self._read(self._file(name)) if name.startswith(_PREFIX) else None
+        if written is None:
+            raise NotFound(f"there is no active fault {name!r}; see 'fusion chaos status'")
+        return written
+
+    def end(self, written: WrittenFault) -> None:
+        """End ``written`` for the affected processes; its record remains."""
+        self._put(replace(written, until=time.time()))
+
+    def remove(self, name: str) -> None:
+        """Remove the record of a healed fault; its name is not used again."""
+        self._file(name).unlink(missing_ok=True)
+        for kind in (_APPLIED, _STRUCK, _UNPOWERED):
+            for mark in self.folder.glob(f"{name}.{kind}-*"):
+                mark.unlink(missing_ok=True)
+
+    def mark_applied(self, name: str, process: str) -> None:
+        """Record that ``process`` applies the fault ``name``."""
+        self._mark(name, _APPLIED, process)
+
+    def applied_by(self, name: str) -> frozenset[str]:
+        """Return the processes that apply the fault ``name``."""
+        return self._marked(name, _APPLIED)
+
+    def strike(self, fault: str, target: str) -> None:
+        """Record that ``fault`` has affected ``target``, a VM or a datastore."""
+        self._mark(fault, _STRUCK, target)
+
+    def struck(self, fault: str) -> frozenset[str]:
+        """Return the VMs or datastores that ``fault`` has affected."""
+        return self._marked(fault, _STRUCK)
+
+    def mark_unpowered(self, fault: str, host: str) -> None:
+        """Record that ``host`` had no power before ``fault``, and is to have none after it."""
+        self._mark(fault, _UNPOWERED, host)
+
+    def unpowered(self, fault: str) -> frozenset[str]:
+        """Return the hosts that had no power before ``fault``."""
+        return self._marked(fault, _UNPOWERED)
+
+    def _mark(self, name: str, kind: str, entity: str) -> None:
+        (self.folder / f"{name}.{kind}-{quote(entity, safe='')}").touch(0o600)
+
+    def _marked(self, name: str, kind: str) -> frozenset[str]:
+        prefix = f"{name}.{kind}-"
+        files = self.folder.glob(f"{prefix}*")
+        return frozenset(unquote(each.name.removeprefix(prefix)) for each in files)
+
+    def _put(self, written: WrittenFault) -> None:
+        """Replace the record of ``written``."""
+        self._draft(written).replace(self._file(written.name))
+
+    def _draft(self, written: WrittenFault) -> Path:
+        draft = self.folder / f"draft-{os.getpid()}"
+        write_private(draft, json.dumps(_record(written), indent=2) + "\n")
+        return draft
+
+    def _last(self) -> int:
+        """Return the number of the last name that was used."""
+        last = self.folder / _LAST
+        given = int(last.read_text(encoding="utf-8")) if last.exists() else 0
+        return max(given, *map(_number, self._files()), 0)
+
+    def _files(self) -> list[Path]:
+        return [file for file in self.folder.glob(f"{_PREFIX}*.json") if _number(file)]
+
+    def _file(self, name: str) -> Path:
+        return self.folder / f"{name}.json"
+
+    def _read(self, file: Path) -> WrittenFault | None:
+        try:
+            return _written(file.stem, json.loads(file.read_text(encoding="utf-8")))
+        except FileNotFoundError:  # healed since it was listed
+            return None
+        except (ValueError, TypeError, KeyError, InvalidInput) as error:
+            raise FusionError(f"{file}: damaged ({error}); remove it by hand") from error
+
+
+def _number(file: Path) -> int:
+    digits = file.stem.removeprefix(_PREFIX)
+    return int(digits) if digits.isdecimal() else 0
+
+
+def _record(written: WrittenFault) -> dict[str, object]:
+    (fault,) = to_records((written.fault,))
+    return {
+        "fault": fault,
+        "owner": asdict(written.owner) if written.owner else None,
+        "victims": [asdict(process) for process in written.victims],
+        "until": written.until,
+        "began": written.began,
+        "request": written.request,
+    }
+
+
+def _written(name: str, record: dict[str, object]) -> WrittenFault:
+    (fault,) = from_records([record["fault"]])
+    owner, victims = record["owner"], record["victims"]
+    until, began = record["until"], record["began"]
+    assert isinstance(victims, list)
+    assert isinstance(until, int | float)
+    assert isinstance(began, int | float)
+    return WrittenFault(
+        name=name,
+        fault=fault,
+        owner=RecordedProcess(**owner) if isinstance(owner, dict) else None,
+        victims=tuple(RecordedProcess(**process) for process in victims),
+        until=float(until),
+        began=float(began),
+        request=str(record.get("request", "")),
+    )

@@ -1,0 +1,33 @@
+"""Command that starts the server of the REST interface."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+from datetime import datetime
+from pathlib import Path
+
+from cluster.live.run.ports import LOOPBACK, choose, is_free
+from cluster.telemetry.observe.programs import Program
+
+NAME = "api"
+PRODUCT_PORT = 7443  # clients of FusionCompute use it unless told otherwise
+
+
+def api_program(run_file: Path, port: int, starts_at: datetime) -> Program:
+    module = ("-P", "-m", "cluster.live.servers.server")
+    return Program(
+        NAME, (sys.executable, *module, str(run_file), str(port), starts_at.isoformat()), port
+    )
+
+
+def api_url(port: int) -> str:
+    return f"https://{LOOPBACK}:{port}"
+
+
+def choose_port(taken: Iterable[int]) -> int:
+    """Return the port of the product, or a free one if another program has it."""
+    reserved = frozenset(taken)
+    if PRODUCT_PORT not in reserved and is_free(PRODUCT_PORT):
+        return PRODUCT_PORT
+    return choose((NAME,), None, reserved)[NAME]

@@ -1,0 +1,69 @@
+"""Server of the REST interface, a process of its own so that the VRM's heartbeats are on time.
+
+python -m cluster.live.servers.server RUN_FILE PORT STARTS_AT
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import sys
+import time
+from datetime import datetime
+from pathlib import Path
+
+import uvicorn
+
+from cluster.frontends.rest.app import build
+from cluster.frontends.rest.settings import RestSettings
+from cluster.live.actors import logs
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run import run_state
+from cluster.live.run.ports import LOOPBACK
+from cluster.live.run.run_state import RunState
+from cluster.live.servers import login
+from cluster.live.servers.audit import AuditFile
+from cluster.live.servers.certificate import certificate_of
+from cluster.live.servers.http_server import SETTINGS
+from cluster.runtime.parties import VRM
+
+
+def main() -> None:
+    run_file, port, starts_at = sys.argv[1:]
+    run = run_state.read(Path(run_file))
+    logs.write_to(Path(run.folder) / "logs", "api")
+    asyncio.run(_serve(run, int(port), datetime.fromisoformat(starts_at)))
+
+
+async def _serve(run: RunState, port: int, starts_at: datetime) -> None:
+    """Serve until this process gets a signal to stop."""
+    folder, address = Path(run.folder), run.vrm_address
+    first = login.read(folder)
+    network = LiveNetwork(lambda _: address)
+    settings = RestSettings(
+        datacenter=run.datacenter,
+        user=first.user,
+        password=first.password,
+        elapsed_s=time.monotonic,
+        new_token=lambda: secrets.token_hex(24),
+        address=LOOPBACK,
+        starts_at=starts_at,
+        audit=AuditFile(folder / "logs").add,
+    )
+    files = certificate_of(folder, LOOPBACK)
+    app = build(network.channel(VRM), settings)
+    config = uvicorn.Config(
+        app,
+        host=LOOPBACK,
+        port=port,
+        ssl_certfile=files.certificate,
+        ssl_keyfile=files.key,
+        **SETTINGS,
+    )
+    recording = asyncio.create_task(app.state.recorder.run(asyncio.sleep))
+    await uvicorn.Server(config).serve()  # a signal ends the process here
+    recording.cancel()
+
+
+if __name__ == "__main__":
+    main()

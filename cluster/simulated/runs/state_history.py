@@ -1,0 +1,121 @@
+"""Pictures of a simulated run, taken by the recorder that follows live datacenters."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from types import TracebackType
+from typing import Any
+
+import grpc
+
+from cluster.files.datacenter_json import to_json
+from cluster.roles.gateway.service import attempts_answer
+from cluster.rpc.v1 import service_pb2
+from cluster.simulated.network.direct import DirectChannel, at_once, failure
+from cluster.simulated.network.serving import Handlers
+from cluster.simulated.runs.present_vrm import PresentVrm
+from cluster.simulated.runs.run import RunRequest
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.telemetry.state_history.history_file import HistoryFileWriter
+from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
+from cluster.telemetry.state_history.sections.clients import Clients
+from cluster.telemetry.state_history.sections.faults import Faults
+from cluster.telemetry.state_history.settings import settings
+
+#: Most frames of a run. Longer runs have fewer in a second.
+MOST_FRAMES = 3600
+
+
+class HistoryObserver:
+    """Observer that writes a history file. It asks past the network, so that the run stays the
+    same.
+    """
+
+    def __init__(
+        self, folder: Path, request: RunRequest, more: Mapping[str, Any] | None = None
+    ) -> None:
+        """Take pictures of ``request``; the page gets ``more`` with its constant facts."""
+        self._datacenter = request.datacenter
+        self._period_s = max(1.0, request.for_s / MOST_FRAMES)
+        self._due_s = 0.0
+        self._end_s = request.for_s
+        facts = {
+            **about(request.datacenter, "recorded run"),
+            **_choices(request),
+            "planned": request.for_s,
+            **(more or {}),
+        }
+        self.history_file = HistoryFileWriter(folder, facts)
+        self._channel, self._gateway = PresentVrm(), _Gateway()
+        clients = [lambda _: Clients(self._gateway)] if request.datacenter.clients else []
+        self._recorder = Recorder(self._channel, request.datacenter, (*SECTIONS, *clients))
+        self._faults = Faults()
+
+    def __enter__(self) -> HistoryObserver:
+        self.history_file.__enter__()
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        self.history_file.__exit__(kind, error, trace)
+
+    def go_on(self, folder: Path, request: RunRequest, facts: Mapping[str, str]) -> None:
+        """Continue in ``folder`` with a copy of the history file; the page gets other ``facts``."""
+        self.history_file.about |= {**_choices(request), **facts}
+        self.history_file.go_on(folder)
+
+    def observe(self, world: SimulatedWorld) -> None:
+        """Take a picture if one is due."""
+        now_s = world.loop.now_s
+        due = now_s >= self._due_s or now_s == self._end_s
+        if not due or self.history_file.problem is not None:
+            return
+        self._due_s = now_s + self._period_s * 0.999
+        self._channel.follow(world)
+        self._gateway.world = world
+        look = at_once(self._recorder.look(now_s))
+        self._faults.read({str(n): span for n, span in enumerate(world.faults)}, look.patch)
+        self.history_file.add(look)
+
+
+def _choices(request: RunRequest) -> dict[str, Any]:
+    """Return the facts that tell runs of one datacenter apart: settings, and later changes."""
+    return {
+        "settings": _settings(request),
+        "changes": [[change.at_s, str(change)] for change in request.changes],
+    }
+
+
+def _settings(request: RunRequest) -> dict[str, str]:
+    """Return all settings of ``request``. Hosts and VMs are only counted."""
+    datacenter = request.datacenter
+    long = {"hosts": datacenter.hosts, "vms": datacenter.vms, "clients": datacenter.clients}
+    rest = replace(datacenter, hosts=(), vms=(), clients=())
+    found = settings({**to_json(rest), **long})
+    if request.aimed_faults:
+        found["faults"] = "aimed at migrations and standbys"
+    if request.changes:
+        found["changes"] = "; ".join(f"{each} at {each.at_s:g} s" for each in request.changes)
+    every_s = request.orders_every_s
+    found["random operations"] = f"every {every_s:g} s" if every_s is not None else "none"
+    return found
+
+
+class _Gateway(DirectChannel):
+    """Channel to the log of the clients."""
+
+    def __init__(self) -> None:
+        super().__init__(Handlers(), {"/fusion.v1.Gateway/ReadAttempts": self._attempts})
+        self.world: SimulatedWorld | None = None
+
+    def _attempts(self, request: service_pb2.ReadAttemptsRequest) -> service_pb2.ReadAttemptsReply:
+        gateway = self.world.gateway if self.world is not None else None
+        if gateway is None or gateway.facts is None:
+            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not run")
+        return attempts_answer(gateway.facts, request)

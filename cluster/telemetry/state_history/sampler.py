@@ -1,0 +1,162 @@
+"""Frames from the states that the VRM returns."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from enum import IntEnum
+
+import numpy as np
+from numpy.typing import NDArray
+
+from cluster.rpc.v1 import vrm_pb2
+from cluster.telemetry.state_history.frames import NO_HOST, Frame, as_load, as_percent
+from cluster.telemetry.state_history.states import (
+    HOST_LOOKS,
+    REPORTING,
+    VM_LOOKS,
+    HostDisplayState,
+    VmDisplayState,
+)
+from fusion.arrays import grown
+
+#: Heartbeat intervals without a report after which a host looks silent: one may be late.
+PATIENCE = 1.7
+
+
+def _are(looks: Iterable[IntEnum], all_looks: type[IntEnum]) -> NDArray[np.bool_]:
+    """Return for each number of ``all_looks`` whether it is one of ``looks``."""
+    return np.isin(np.arange(len(all_looks)), list(looks))
+
+
+#: Tables by look, which take a tenth of the time of ``np.isin``.
+_REPORT = _are(REPORTING, HostDisplayState)
+_UNHEARD = _are((HostDisplayState.SILENT, HostDisplayState.ISOLATED), HostDisplayState)
+_WORK = _are((VmDisplayState.RUNS, VmDisplayState.MOVES, VmDisplayState.PROTECTED), VmDisplayState)
+
+
+class FrameSampler:
+    """Takes frames. Each VM has a row of its own, also for some time after it was deleted."""
+
+    def __init__(self, hosts: Sequence[str], interval_s: float) -> None:
+        self._hosts = list(hosts)
+        self._patience_s = PATIENCE * interval_s
+        self._names = 0  # revision that the VRM gave them
+        self._order = np.zeros(0, np.int64)  # row of each host of the answer
+        self._rows = np.zeros(0, np.int64)  # row of each VM of the answer
+        self._row_of: dict[int, int] = {}  # by number of the VM
+        self._gone_s: dict[int, float] = {}  # rows of deleted VMs, with the instants
+        self._cpu_mhz = np.ones(0)  # of each VM of the answer
+        self._vm_host = np.zeros(0, np.uint16)
+        self._abandoned = set[int]()  # rows of VMs that a failure stopped
+        self._kept_s = -np.inf
+        #: Name and identity of each VM, by its row.
+        self.vms: list[tuple[str, int]] = []
+
+    @property
+    def names(self) -> int:
+        """Revision of the names that it knows, for the next request."""
+        return self._names
+
+    def forget_before(self, time_s: float) -> None:
+        """Give the rows of VMs that were deleted before ``time_s`` to new ones.
+
+        No frame that is kept shows them any more.
+        """
+        self._kept_s = time_s
+
+    def take(self, states: vrm_pb2.States) -> tuple[Frame, list[int]]:
+        """Return the frame of ``states``, and the rows whose VMs are new or have new names."""
+        renamed = self._learn_names(states) if states.names != self._names else []
+        hosts, count = len(self._hosts), len(self.vms)
+        looks = HOST_LOOKS[np.fromiter(states.host_state, np.int64, hosts)]
+        reports_s = np.fromiter(states.last_report_s, np.float64, hosts)
+        late = states.now_s - reports_s > self._patience_s
+        standby = np.array(states.standby_host, np.int64)
+        looks[standby[looks[standby] == HostDisplayState.OFF]] = HostDisplayState.STANDBY
+        storage_less = np.array(states.storage_less_host, np.int64)
+        looks[storage_less[looks[storage_less] == HostDisplayState.IN_USE]] = (
+            HostDisplayState.STORAGE_LESS
+        )
+        looks[_REPORT[looks] & late] = HostDisplayState.SILENT
+        capacity_mhz = np.maximum(np.fromiter(states.cpu_capacity_mhz, np.float64, hosts), 1.0)
+        share = np.fromiter(states.cpu_used_mhz, np.float64, hosts) / capacity_mhz
+        wanted = np.fromiter(states.cpu_demand_mhz, np.float64, hosts) / capacity_mhz
+        unknown = ~_REPORT[looks]
+        share[unknown] = wanted[unknown] = 0.0
+        vm_look, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
+        vm_look[self._rows], vm_load[self._rows] = self._vms(states, looks)
+        return Frame(
+            states.now_s,
+            self._by_row(looks),
+            self._by_row(as_load(share)),
+            self._vm_host.copy(),
+            vm_look,
+            vm_load,
+            self._by_row(as_percent(wanted)),
+        ), renamed
+
+    def _by_row(self, column: NDArray[np.uint8]) -> NDArray[np.uint8]:
+        ordered = np.empty_like(column)
+        ordered[self._order] = column
+        return ordered
+
+    def _vms(
+        self, states: vrm_pb2.States, hosts: NDArray[np.uint8]
+    ) -> tuple[NDArray[np.uint8], NDArray[np.uint8]]:
+        """Return looks and loads of the VMs of ``states``, and remember their hosts."""
+        count = len(self._rows)
+        looks = VM_LOOKS[np.fromiter(states.vm_state, np.int64, count)]
+        host = np.fromiter(states.host_row, np.int64, count)
+        placed = host >= 0
+        self._vm_host[self._rows[placed]] = self._order[host[placed]]
+        there = np.where(placed, hosts[host], HostDisplayState.IN_USE)
+        runs = (looks == VmDisplayState.RUNS) | (looks == VmDisplayState.MOVES)
+        looks[runs & _UNHEARD[there]] = VmDisplayState.SILENT
+        # Its host was given up, and it is about to get another one.
+        looks[(looks == VmDisplayState.SILENT) & (there == HostDisplayState.FAILED)] = (
+            VmDisplayState.WAITS
+        )
+        # The guest of a VM that waits on a host in use has crashed, and is started again there.
+        looks[placed & (looks == VmDisplayState.WAITS) & _REPORT[there]] = VmDisplayState.BOOTS
+        looks[~placed & (looks == VmDisplayState.BOOTS)] = VmDisplayState.WAITS
+        protected = np.array(states.protected_vm, np.int64)
+        looks[protected[looks[protected] == VmDisplayState.RUNS]] = VmDisplayState.PROTECTED
+        self._mark_abandoned(states, looks)
+        load = as_load(np.fromiter(states.vm_cpu_used_mhz, np.float64, count) / self._cpu_mhz)
+        load[~_WORK[looks]] = 0
+        return looks, load
+
+    def _mark_abandoned(self, states: vrm_pb2.States, looks: NDArray[np.uint8]) -> None:
+        """Tell VMs that a failure stopped from others; a VRM that started again does not know."""
+        self._abandoned.update(self._rows[states.abandoned_vm].tolist())
+        if self._abandoned:
+            left = np.isin(self._rows, list(self._abandoned)) & (looks == VmDisplayState.OFF)
+            looks[left] = VmDisplayState.ABANDONED
+            self._abandoned = set(self._rows[left].tolist())
+
+    def _learn_names(self, states: vrm_pb2.States) -> list[int]:
+        self._names = states.names
+        row_of = {name: row for row, name in enumerate(self._hosts)}
+        self._order = np.array([row_of[name] for name in states.host], np.int64)
+        self._cpu_mhz = np.maximum(np.fromiter(states.vm_cpu_mhz, np.float64), 1.0)
+        here, renamed = set(states.vm_number), list[int]()
+        free = [row for row, gone_s in self._gone_s.items() if gone_s < self._kept_s]
+        for number in [number for number in self._row_of if number not in here]:
+            self._gone_s[self._row_of.pop(number)] = states.now_s
+        for name, number in zip(states.vm, states.vm_number, strict=True):
+            row = self._row_of.get(number)
+            if row is None:
+                row = self._row_of[number] = free.pop() if free else len(self.vms)
+                self._gone_s.pop(row, None)
+                if row < len(self._vm_host):
+                    self._vm_host[row] = NO_HOST
+                else:
+                    self.vms.append(("", 0))
+            if self.vms[row] != (name, number):
+                self.vms[row] = name, number
+                renamed.append(row)
+        self._rows = np.fromiter((self._row_of[number] for number in states.vm_number), np.int64)
+        known = len(self._vm_host)
+        self._vm_host = grown(self._vm_host, len(self.vms))
+        self._vm_host[known:] = NO_HOST
+        return renamed

@@ -1,0 +1,57 @@
+"""Lost machines of the nodes of a VRM or an array with a standby, in the live world."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import grpc
+
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
+from cluster.runtime.network import Network
+from cluster.tools.chaos.injector import Health
+from cluster.tools.chaos.live.machines import ANSWER_S, LiveRoleCrashes
+from cluster.tools.chaos.live.process_lookup import ProcessLookup
+
+
+class PairNodeLosses(LiveRoleCrashes):
+    """A node is killed, and its stores are removed before it starts again, unless it alone has all
+    records.
+    """
+
+    def __init__(self, lookup: ProcessLookup, book: FaultRegistry, network: Network) -> None:
+        super().__init__(lookup, book)
+        self._folder = Path(lookup.run.folder)
+        self._network = network
+
+    async def begin(self, written: WrittenFault) -> None:
+        lost: list[str] = []
+        for pair in self._lookup.run.nodes.values():
+            struck = [node for node in written.fault.targets if node in pair]
+            lost += struck[:1] if struck and await self._is_complete(pair) else ()
+        await super().begin(written)
+        for node in lost:
+            shutil.rmtree(self._folder / node)
+
+    async def health(self, written: WrittenFault) -> Health:
+        health = await super().health(written)
+        kept = [node for node in written.fault.targets if (self._folder / node).exists()]
+        if not (health.acting and kept):
+            return health
+        text = f"{health.detail}; {kept[0]} keeps its disk, for no other node has all records"
+        return replace(health, detail=text)
+
+    async def _is_complete(self, pair: Sequence[str]) -> bool:
+        """Return whether the standby has all records of the active node."""
+        found = set()
+        for node in pair:
+            stub = replicas_pb2_grpc.VrmNodeStub(self._network.channel(node))
+            try:
+                answer = await stub.GetRole(replicas_pb2.GetRoleRequest(), timeout=ANSWER_S)
+            except grpc.aio.AioRpcError:
+                return False
+            found.add((answer.role, answer.missing))
+        return found == {("paired", 0), ("standby", 0)}

@@ -1,0 +1,118 @@
+"""Recorded runs that one page shows: those that were named, and others in the same folder."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, Protocol
+
+from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
+from cluster.tools.console.older_runs import TableRun, has_tables
+from fusion.errors import InvalidInput
+
+#: Most runs that a page offers, and those that stay in memory.
+MOST, KEPT = 500, 4
+
+_ADVICE = "'fusion sim FILE --for 10m --out DIR' makes a folder with one"
+
+
+class Recording(Protocol):
+    """A run that is over."""
+
+    document: dict[str, Any]
+
+    def chunk(self, number: int) -> bytes | None:
+        """Return a chunk of frames, deflated."""
+
+
+def read(folder: Path) -> Recording:
+    """Return the run in ``folder``. Raises ``InvalidInput`` where there is none, or a damaged one.
+
+    Without pictures, its tables are shown: of runs of released versions, and of those that go on.
+    """
+    if (folder / TABLES).exists():
+        return HistoryFile(folder)
+    if has_tables(folder):
+        return TableRun(folder)
+    if (folder / FRAMES).exists():
+        raise InvalidInput(f"{folder}: this run goes on, or was cut off; its page opens at its end")
+    raise InvalidInput(f"{folder}: no recorded run; {_ADVICE}")
+
+
+def is_run(folder: Path) -> bool:
+    return (folder / TABLES).is_file() or has_tables(folder)
+
+
+class RunCatalog:
+    """Runs by their keys, which are their names in the address of the page."""
+
+    def __init__(self, folders: Sequence[Path]) -> None:
+        """Open ``folders``, or the first run of one that has many.
+
+        Raises ``InvalidInput`` if one of them has no run.
+        """
+        chosen = [_checked(folder) for folder in folders]
+        chosen = [run for each in chosen for run in (_runs_in(each)[:1] or [each])]
+        chosen = list(dict.fromkeys(chosen))
+        parents = dict.fromkeys(each.parent for each in chosen)
+        others = [run for parent in parents for run in _runs_in(parent) if run not in chosen]
+        self._folders: dict[str, Path] = {}
+        for folder in [*chosen, *others][:MOST]:
+            self._folders[self._key(folder)] = folder
+        #: Keys of the runs that the page shows at first: one or two.
+        self.shown = list(self._folders)[: min(2, len(chosen))]
+        self._open = {key: read(self._folders[key]) for key in self.shown}
+
+    def _key(self, folder: Path) -> str:
+        key, parts = folder.name, folder.parts
+        for longer in range(2, len(parts) + 1):
+            if key not in self._folders:
+                break
+            key = "/".join(parts[-longer:])
+        return key
+
+    def list(self) -> list[dict[str, Any]]:
+        """Return what the page's list of runs shows."""
+        older = {"what": "recorded without pictures"}
+        return [
+            {"key": key, **(summary_of(folder) or older)} for key, folder in self._folders.items()
+        ]
+
+    def open_runs(self) -> dict[str, Recording]:
+        """Return the runs that the page shows at first."""
+        return {key: self.run(key) for key in self.shown}
+
+    def run(self, key: str) -> Recording:
+        """Return a run of the list. Raises ``InvalidInput`` as ``read`` does."""
+        found = self._open.pop(key, None) or read(self._folders[key])
+        self._open[key] = found  # the last one that was used
+        while len(self._open) > KEPT:
+            del self._open[next(iter(self._open))]
+        return found
+
+
+def _checked(folder: Path) -> Path:
+    if folder.is_file():
+        raise InvalidInput(
+            f"{folder} is a file; name the folder of a recorded run, or open a page in a browser"
+        )
+    if not folder.is_dir():
+        raise InvalidInput(f"{folder}: no such folder; {_ADVICE}")
+    return folder.resolve()
+
+
+def _runs_in(folder: Path) -> list[Path]:
+    """Return ``folder``, if it is a run, or else the runs in it, with numbers in their order."""
+    if is_run(folder):
+        return [folder]
+    try:
+        found = [each for each in folder.iterdir() if each.is_dir() and is_run(each)]
+    except OSError:  # the user may not see it
+        return []
+    return sorted(found, key=_natural)
+
+
+def _natural(folder: Path) -> list[tuple[int, str]]:
+    parts = re.findall(r"\d+|\D+", folder.name)
+    return [(int(part), "") if part.isdecimal() else (0, part) for part in parts]

@@ -1,0 +1,78 @@
+"""Everything that the page asks for or changes, behind one address."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+
+import grpc
+import structlog
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response
+
+from cluster.frontends.rest.bodies import read_body
+from cluster.frontends.rest.rights import Right
+from cluster.tools.console.access import Visitor
+from cluster.tools.console.documents import Key, read_document, text, values_of
+from cluster.tools.console.faults import FaultRequests
+from cluster.tools.console.offers import look_at_host, look_at_vm
+from cluster.tools.console.orders import ORDERS, Away, Caller, Json
+from fusion.errors import InvalidInput
+
+log = structlog.get_logger()
+
+Question = Callable[[Json], Awaitable[Json]]
+
+
+class RequestDispatcher:
+    """Answers documents with a key ``do``. Those that change something name the right they need."""
+
+    def __init__(self, channel: grpc.aio.Channel, faults: FaultRequests | None = None) -> None:
+        self._caller = Caller(channel)
+        self._questions: Mapping[str, tuple[Right, Question]] = {
+            "vm.look": (Right.VIEW, self._look_at_vm),
+            "host.look": (Right.VIEW, self._look_at_host),
+        }
+        if faults:
+            self._questions |= {
+                do: (Right.MANAGE_HOSTS, question) for do, question in faults.questions.items()
+            }
+
+    async def handle(self, request: Request, visitor: Visitor) -> Response:
+        """Answer a request of the page."""
+        document = read_document(await read_body(request))
+        try:
+            return JSONResponse(await self.answer(document, visitor))
+        except Away as away:
+            return JSONResponse({"problem": str(away), "away": True}, 503)
+
+    async def answer(self, document: Json, visitor: Visitor) -> Json:
+        """Return the answer to ``document``. Raises ``FusionError`` if it is refused."""
+        do = document.pop("do", None)
+        if do == "orders":
+            return {"orders": self.orders_of(visitor)}
+        if isinstance(do, str) and do in self._questions:
+            right, question = self._questions[do]
+            visitor.need(right)
+            return await question(document)
+        if not isinstance(do, str) or do not in ORDERS:
+            raise InvalidInput(f"do: write one of {', '.join([*ORDERS, *self._questions])}")
+        answer = await self._caller.carry_out(ORDERS[do], document, visitor)
+        log.info("order", do=do, by=visitor.user, **document)
+        return answer
+
+    def orders_of(self, visitor: Visitor) -> list[str]:
+        """Return what ``visitor`` may ask for."""
+        rights = {do: order.right for do, order in ORDERS.items()}
+        rights |= {do: right for do, (right, _) in self._questions.items()}
+        return [do for do, right in rights.items() if right in visitor.rights]
+
+    async def _look_at_vm(self, document: Json) -> Json:
+        return await look_at_vm(self._caller, _named(document, "vm"))
+
+    async def _look_at_host(self, document: Json) -> Json:
+        return await look_at_host(self._caller, _named(document, "host"))
+
+
+def _named(document: Json, key: str) -> str:
+    name: str = values_of(document, {key: Key(text, required=True)})[key]
+    return name

@@ -1,0 +1,39 @@
+"""Course of a run: the instants from which on nothing would happen any more."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from cluster.tools.survey.harm import Case
+from fusion.chaos.experiment.evidence import Measurement
+from fusion.chaos.experiment.recovery import CALM_LOOKS, all_answered
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S
+
+
+class RunMonitor:
+    """Follows the measurements of a run of ``case``.
+
+    The effects of a failure have begun when the leases of its time have ended, and a guest that
+    hangs has been detected. If no VM is being restarted then, those without an answer wait for the
+    repair, which can come at once. Only balancing and power management could still help them.
+    """
+
+    def __init__(self, case: Case, datacenter: Datacenter, restarts: Callable[[], bool]) -> None:
+        hangs = any(failure.kind is FaultKind.GUEST_HANG for _, failure in case.failures)
+        effects_s = datacenter.lease_s + datacenter.renewal_s + hangs * HANG_DETECTED_S
+        self._calm_s = case.last_s + effects_s
+        self._helped = any(cluster.planned for cluster in datacenter.clusters)
+        self._restarts = restarts
+        self._calm = 0  # measurements without a restart
+
+    def repaired(self, looks: Sequence[Measurement]) -> bool:
+        """Return whether all that can return without the repair has done so."""
+        calm = bool(looks) and looks[-1].at_s >= self._calm_s and not self._restarts()
+        self._calm = self._calm + 1 if calm else 0
+        return self._calm > 2 * CALM_LOOKS and not self._helped  # if this is not the end already
+
+    def finished(self, looks: Sequence[Measurement]) -> bool:
+        """Return whether everybody is served, and that will last."""
+        return all_answered(looks, self._calm_s) and not self._restarts()
