@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 import uvicorn
 from starlette.applications import Starlette
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from cluster.tools.console.access import Access, Visitor
 from cluster.tools.console.listener import listener
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
+from cluster.frontends.http.errors import unsupported
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import unsupported
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.labels import label_messages
 from cluster.rpc.v1 import annotations_pb2 as pb
@@ -64,7 +64,7 @@ _MEASURED = {
 def refuse_changes(
     body: Fields, view: Mapping[str, Any], changeable: Collection[str], noun: str
 ) -> None:
-    """Raise ``RestError`` where ``body`` changes other values of ``view`` than ``changeable`` ones.
+    """Raise ``HttpError`` where ``body`` changes other values of ``view`` than ``changeable`` ones.
 
     Clients send whole objects, of which they changed a part, with measured values of the past.
     """

@@ -13,18 +13,19 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route as StarletteRoute
 
-from cluster.frontends.rest.accounts import Accounts
-from cluster.frontends.rest.bodies import read_body
-from cluster.frontends.rest.call import Call, Context, Json, header_text, is_cinder
-from cluster.frontends.rest.errors import (
-    RestError,
+from cluster.frontends.accounts.users import Accounts
+from cluster.frontends.http.bodies import read_body
+from cluster.frontends.http.errors import (
+    HttpError,
     forbidden,
+    http_error_of,
     internal,
     not_found,
     not_logged_in,
-    rest_error_of,
     wrong_method,
 )
+from cluster.frontends.identities import Urns
+from cluster.frontends.rest.call import Call, Context, Json, header_text, is_cinder
 from cluster.frontends.rest.http_forms import HttpForms
 from cluster.frontends.rest.recorder import recorder_of
 from cluster.frontends.rest.routes import (
@@ -64,7 +65,6 @@ from cluster.frontends.rest.routing import Route
 from cluster.frontends.rest.sessions import Sessions
 from cluster.frontends.rest.settings import RestSettings
 from cluster.frontends.rest.tolerance import check_version
-from cluster.frontends.rest.urns import Urns
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
@@ -158,10 +158,10 @@ def _endpoint(context: Context, route: Route) -> Callable[[Request], Awaitable[R
                 else JSONResponse(_plain_last(found))
             )
             response.headers.update(call.answer_headers)
-        except (RestError, FusionError, grpc.aio.AioRpcError) as error:
+        except (HttpError, FusionError, grpc.aio.AioRpcError) as error:
             known = error
-            if not isinstance(known, RestError):
-                known = rest_error_of(known, written=request.method != "DELETE")
+            if not isinstance(known, HttpError):
+                known = http_error_of(known, written=request.method != "DELETE")
             response, code = error_response(known), known.code
             if known.status == 401 and is_cinder(request.headers):
                 response = Response(status_code=401)
@@ -187,7 +187,7 @@ def _plain_last(view: Json) -> Json:
 
 
 def _authorise(context: Context, route: Route, request: Request, user: str | None) -> None:
-    """Raise ``RestError`` unless ``user`` has the right that ``route`` requires."""
+    """Raise ``HttpError`` unless ``user`` has the right that ``route`` requires."""
     if route.right is None:
         return
     if user is None:
@@ -221,5 +221,5 @@ async def _answer_unrouted(request: Request, error: Exception) -> Response:
     return error_response(not_found(f"the emulator has no {method} {path}"))
 
 
-def error_response(error: RestError) -> Response:
+def error_response(error: HttpError) -> Response:
     return JSONResponse({"errorCode": error.code, "errorDes": str(error)}, error.status)

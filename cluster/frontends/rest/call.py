@@ -11,13 +11,13 @@ from typing import Any, TypeVar
 import grpc
 from starlette.datastructures import Headers, QueryParams
 
-from cluster.frontends.rest.accounts import Accounts
-from cluster.frontends.rest.bodies import parse_body
-from cluster.frontends.rest.errors import invalid
+from cluster.frontends.accounts.users import Accounts
+from cluster.frontends.http.bodies import parse_body
+from cluster.frontends.http.errors import invalid
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.sessions import Sessions
 from cluster.frontends.rest.settings import RestSettings
-from cluster.frontends.rest.urns import Urns
 from cluster.rpc.v1 import annotations_pb2 as pb
 from cluster.rpc.v1.annotations_pb2_grpc import AnnotationsStub
 from cluster.rpc.v1.vrm_pb2 import Task

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hashlib import sha256
 
+from cluster.frontends.http.errors import not_found
 from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import not_found
 
 
 async def add_object(call: Call, *kind: str, labels: Labels) -> tuple[str, ...]:
@@ -18,7 +18,7 @@ async def add_object(call: Call, *kind: str, labels: Labels) -> tuple[str, ...]:
 
 
 async def find_object(call: Call, *parts: str) -> Labels:
-    """Return the labels of a stored object. Raises ``RestError`` if it does not exist."""
+    """Return the labels of a stored object. Raises ``HttpError`` if it does not exist."""
     *kind, identity = parts
     found = (await annotations_below(call, *kind)).get(identity)
     if found is None:

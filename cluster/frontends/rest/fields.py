@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from cluster.frontends.rest.errors import invalid
+from cluster.frontends.http.errors import invalid
 
 _BOOLEANS = {"true": True, "1": True, "yes": True, "false": False, "0": False, "no": False}
 
@@ -21,7 +21,7 @@ _BREAKS = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029]")
 class Fields:
     """Values of a JSON object or a query by their names, in any letter case.
 
-    Each method returns ``None`` where the value is absent, null or empty, and raises ``RestError``
+    Each method returns ``None`` where the value is absent, null or empty, and raises ``HttpError``
     with the name of the key where it has another type.
     """
 

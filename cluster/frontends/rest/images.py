@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import PurePosixPath
 
+from cluster.frontends.http.errors import refused
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import refused
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.vm_queries import ended
 from cluster.frontends.rest.volume_labels import IMAGE, IMAGE_DISK, labels_of_volume

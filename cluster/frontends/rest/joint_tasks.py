@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from cluster.frontends.http.errors import not_found
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import not_found
 from cluster.frontends.rest.views.tasks import TYPES
 from cluster.rpc.v1 import vrm_pb2
 

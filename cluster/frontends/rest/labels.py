@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from hashlib import sha256
 
-from cluster.frontends.rest.errors import invalid
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.rpc.v1.common_pb2 import Label, VmSpec
 from fusion.vms.rules import LONGEST_LABEL, name_violations
@@ -81,13 +81,3 @@ def shown_name(spec: VmSpec, labels: Mapping[str, str]) -> str:
 def name_label(shown: str, name: str) -> dict[str, str]:
     """Return the label that keeps the name ``shown`` of a VM whose own ``name`` differs."""
     return {"name": "" if shown == name else shown}
-
-
-def uuid_of(urn: str, labels: Mapping[str, str]) -> str:
-    """Return the UUID that a client gave the VM with ``urn``, or one that never changes."""
-    if labels.get("uuid"):
-        return labels["uuid"]
-    digits = sha256(urn.encode()).hexdigest()
-    return "-".join(
-        (digits[:8], digits[8:12], f"8{digits[13:16]}", f"8{digits[17:20]}", digits[20:32])
-    )

@@ -7,13 +7,13 @@ from collections.abc import Sequence
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.http.errors import not_found
 from cluster.frontends.rest.call import Call
 from cluster.frontends.rest.client_port_groups import (
     client_port_groups,
     drop_port_group,
     keep_port_group,
 )
-from cluster.frontends.rest.errors import not_found
 from cluster.rpc.v1 import network_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
+from cluster.frontends.accounts.rights import Right
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.rights import Right
 
 #: Returns an object, or JSON that is written already.
 Handler = Callable[[Call], Awaitable[Json | bytes]]

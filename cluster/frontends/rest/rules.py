@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from fnmatch import fnmatchcase
 
+from cluster.frontends.http.errors import not_found
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import not_found
 from cluster.frontends.rest.views.rules import rule_index
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
@@ -19,7 +19,7 @@ async def all_rules(call: Call) -> list[pb.PlacementRule]:
 
 
 async def rule_with_index(call: Call, index: int) -> pb.PlacementRule:
-    """Return a rule of any cluster. Raises ``RestError`` if none has this number."""
+    """Return a rule of any cluster. Raises ``HttpError`` if none has this number."""
     for rule in await all_rules(call):
         if rule_index(rule.name) == index:
             return rule

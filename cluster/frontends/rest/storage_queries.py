@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.frontends.http.errors import not_found
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import not_found
 from cluster.frontends.rest.views.storage_devices import Unit, units_of
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery

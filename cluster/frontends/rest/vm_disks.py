@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from cluster.frontends.http.errors import invalid, refused
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, refused
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.images import Disks, disk_for
 from cluster.frontends.rest.views.volumes import volume_view

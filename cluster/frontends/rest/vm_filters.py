@@ -6,19 +6,13 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypeAlias
 
+from cluster.frontends.http.errors import invalid
+from cluster.frontends.identities import last_part, uuid_of
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.folders import folder_and_below
-from cluster.frontends.rest.labels import (
-    IS_TEMPLATE,
-    RESOURCE_GROUP,
-    labels_of,
-    shown_name,
-    uuid_of,
-)
+from cluster.frontends.rest.labels import IS_TEMPLATE, RESOURCE_GROUP, labels_of, shown_name
 from cluster.frontends.rest.network_queries import find_switch
 from cluster.frontends.rest.rules import all_rules, is_in, rule_with_index
-from cluster.frontends.rest.urns import last_part
 from cluster.frontends.rest.views.network_cards import Ports
 from cluster.frontends.rest.views.vms import template_id, vm_status
 from cluster.frontends.rest.vm_queries import volumes_of

@@ -7,9 +7,9 @@ from typing import Any
 
 import grpc
 
+from cluster.frontends.http.errors import invalid, not_found, refused
 from cluster.frontends.rest.annotations import annotations_below
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import invalid, not_found, refused
 from cluster.frontends.rest.labels import label_messages, labels_of, shown_name
 from cluster.frontends.rest.views.network_cards import Ports
 from cluster.frontends.rest.views.vms import (
@@ -156,7 +156,7 @@ async def location(call: Call, written: str | None) -> tuple[str, str]:
 async def ended(call: Call, task: vrm_pb2.Task) -> vrm_pb2.Task:
     """Return ``task`` once it has ended, also if the VRM restarts meanwhile.
 
-    Raises ``RestError`` if it failed.
+    Raises ``HttpError`` if it failed.
     """
     for attempt in range(_RESTARTS, -1, -1):
         try:

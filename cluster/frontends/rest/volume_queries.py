@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 import grpc
 
+from cluster.frontends.http.errors import HttpError
 from cluster.frontends.rest.call import Call
-from cluster.frontends.rest.errors import RestError
 from cluster.frontends.rest.labels import emulator_name, label_messages, name_label
 from cluster.frontends.rest.names import with_free_name
 from cluster.frontends.rest.volume_labels import is_hidden, labels_of_volume
@@ -45,7 +45,7 @@ async def find_volume(
     """
     wanted = call.path["volume"] if identity is None else identity
     request = volumes_pb2.ListVolumesQuery(volumes=[wanted], without_use=not use)
-    missing = RestError(404, MISSING, f"there is no volume {wanted}")
+    missing = HttpError(404, MISSING, f"there is no volume {wanted}")
     try:
         (found,) = (await call.ask(call.stub(VolumesStub).ListVolumes, request)).volumes
     except grpc.aio.AioRpcError as failure:

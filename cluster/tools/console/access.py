@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 from starlette.requests import HTTPConnection
 from starlette.responses import Response
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from fusion.errors import FusionError
 
 LOOPBACK_NAMES = frozenset({"127.0.0.1", "localhost", "::1"})

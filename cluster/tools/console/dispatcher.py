@@ -9,8 +9,8 @@ import structlog
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
-from cluster.frontends.rest.bodies import read_body
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.bodies import read_body
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
 from cluster.tools.console.faults import FaultRequests

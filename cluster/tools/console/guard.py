@@ -9,8 +9,8 @@ import structlog
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
-from cluster.frontends.rest.errors import RestError
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError
 from cluster.rpc.errors import error_of
 from cluster.tools.console.access import Access, Forbidden, Visitor
 from cluster.tools.console.users import WrongLogin
@@ -50,7 +50,7 @@ class Guard:
             reason = self._access.refusal(request)
             try:
                 response = problem(403, reason) if reason else await handler(request)
-            except (FusionError, RestError, grpc.aio.AioRpcError) as error:
+            except (FusionError, HttpError, grpc.aio.AioRpcError) as error:
                 response = _refused(error)
             except Exception:
                 log.exception("request failed", method=request.method, path=request.url.path)
@@ -86,8 +86,8 @@ def problem(status: int, reason: str) -> Response:
     return JSONResponse({"problem": reason}, status)
 
 
-def _refused(error: FusionError | RestError | grpc.aio.AioRpcError) -> Response:
-    if isinstance(error, RestError):
+def _refused(error: FusionError | HttpError | grpc.aio.AioRpcError) -> Response:
+    if isinstance(error, HttpError):
         return problem(error.status, str(error))
     if isinstance(error, WrongLogin):
         response = problem(429 if error.wait_s else 401, str(error))

@@ -6,8 +6,8 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from cluster.frontends.rest.bodies import parse_body, read_body
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.bodies import parse_body, read_body
 from cluster.tools.console.access import Access, Visitor
 from cluster.tools.console.guard import Guard
 from cluster.tools.console.users import LoggedIn

@@ -15,7 +15,7 @@ from typing import Any
 import grpc
 from google.protobuf.message import Message
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import alarms_pb2, balancing_pb2, network_pb2, pairs_pb2, snapshots_pb2
 from cluster.rpc.v1 import common_pb2 as common

@@ -17,7 +17,7 @@ from typing import Any
 
 import uvicorn
 
-from cluster.frontends.rest.accounts import Accounts
+from cluster.frontends.accounts.users import Accounts
 from cluster.live.actors import logs
 from cluster.live.actors.power import LivePower
 from cluster.live.console import token

@@ -8,7 +8,7 @@ from hashlib import sha256
 
 import grpc
 
-from cluster.frontends.rest.accounts import Accounts
+from cluster.frontends.accounts.users import Accounts
 from cluster.rpc.v1 import accounts_pb2 as pb
 from cluster.rpc.v1.accounts_pb2_grpc import AccountsStub
 from cluster.tools.console.access import Visitor

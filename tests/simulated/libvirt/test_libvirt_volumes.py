@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from cluster.frontends.identities import Urns
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.frontends.libvirt.emulated.storage import Storage
 from cluster.frontends.libvirt.machines import Volume, WantedVolume
 from cluster.frontends.libvirt.protocol.errors import LibvirtError
-from cluster.frontends.rest.urns import Urns
 from fusion.spec import GIB
 from tests.support.site import site
 from tests.support.trial import stored_datacenter

@@ -11,7 +11,7 @@ from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.frontends.libvirt.machines import Refused, Wanted
 from cluster.frontends.libvirt.protocol.errors import LibvirtError
 from cluster.frontends.libvirt.uuids import uuid_text
-from cluster.frontends.rest.usual_vm import usual_vm
+from cluster.frontends.usual_vm import usual_vm
 from cluster.rpc.v1 import common_pb2, volumes_pb2
 from cluster.rpc.v1 import vrm_pb2 as pb
 from fusion.spec import HostSpec

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from cluster.frontends.identities import Urns, uuid_of
 from cluster.frontends.libvirt.machines import Card, Disk, Machine, Network
 from cluster.frontends.libvirt.uuids import uuid_from, uuid_named
-from cluster.frontends.rest.labels import uuid_of
-from cluster.frontends.rest.urns import Urns
 from cluster.rpc.convert import vm_from_message
 from cluster.rpc.v1.common_pb2 import VM_STATE_HIBERNATED
 from cluster.rpc.v1.network_pb2 import Port

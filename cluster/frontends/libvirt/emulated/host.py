@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 
+from cluster.frontends.identities import Urns
 from cluster.frontends.libvirt.emulated.descriptions import machine_of, network_of
 from cluster.frontends.libvirt.emulated.domain_list import DomainList, Entry
 from cluster.frontends.libvirt.emulated.figures import Figures
@@ -22,7 +23,6 @@ from cluster.frontends.libvirt.machines import (
     Wanted,
     WantedVolume,
 )
-from cluster.frontends.rest.urns import Urns
 from cluster.roles.agent.agent import Agent
 from cluster.rpc.v1.network_pb2 import Port
 from fusion.fleet.view import FleetView

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 
+from cluster.frontends.identities import Urns
 from cluster.frontends.libvirt.emulated.figures import Figures
 from cluster.frontends.libvirt.emulated.host import EmulatedHost
 from cluster.frontends.libvirt.emulated.manager import Manager
@@ -14,7 +15,6 @@ from cluster.frontends.libvirt.emulated.stopped_vms import StoppedVms
 from cluster.frontends.libvirt.emulated.storage import Storage
 from cluster.frontends.libvirt.machines import Machine, Refused, Unreachable
 from cluster.frontends.libvirt.protocol.errors import LibvirtError
-from cluster.frontends.rest.urns import Urns
 from cluster.roles.agent.agent import Agent
 from cluster.rpc.v1.vrm_pb2 import ListVmsQuery
 from cluster.runtime.hooks import Event

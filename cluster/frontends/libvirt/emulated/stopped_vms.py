@@ -7,10 +7,10 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from cluster.frontends.identities import Urns
 from cluster.frontends.libvirt.emulated.descriptions import stopped_machine
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.frontends.libvirt.machines import Machine
-from cluster.frontends.rest.urns import Urns
 from cluster.rpc.v1.vrm_pb2 import ListVmsQuery
 from fusion.vms.states import vm_number
 

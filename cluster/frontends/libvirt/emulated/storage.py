@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import PurePosixPath
 
+from cluster.frontends.identities import Urns, uuid_of
 from cluster.frontends.libvirt.emulated.descriptions import volume_path
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.frontends.libvirt.machines import Pool, Unreachable, Volume, WantedVolume
 from cluster.frontends.libvirt.uuids import uuid_from
-from cluster.frontends.rest.labels import uuid_of
-from cluster.frontends.rest.urns import Urns
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.common_pb2 import Label
 

@@ -8,10 +8,10 @@ from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found
 from cluster.frontends.rest.fields import Fields
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.alarms import (
     EVENT_TYPES,

@@ -6,14 +6,14 @@ import re
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, unsupported
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import given_labels, label_messages, labels_of, name_label
 from cluster.frontends.rest.names import has_vm, label_name, with_free_name
 from cluster.frontends.rest.network_queries import is_switched
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.resource_groups import check_group, renew_group_rule
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes

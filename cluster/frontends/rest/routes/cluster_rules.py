@@ -6,6 +6,8 @@ from collections.abc import Collection, Mapping
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found
 from cluster.frontends.rest.annotations import (
     Labels,
     annotate,
@@ -14,9 +16,7 @@ from cluster.frontends.rest.annotations import (
     refuse_changes,
 )
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found
 from cluster.frontends.rest.fields import Fields
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.cluster_settings import settings_request
 from cluster.frontends.rest.routes.clusters import CLUSTER, cluster_of, vms_of
 from cluster.frontends.rest.routing import Routes

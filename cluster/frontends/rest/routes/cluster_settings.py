@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
-from cluster.frontends.rest.errors import invalid
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.views.rules import DRS_LEVELS, FACTORS, POWER_LEVELS
 from cluster.rpc.v1 import balancing_pb2 as pb

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import unsupported
 from cluster.frontends.rest.annotations import annotations_below, described
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import unsupported
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.clusters import (
     all_vms_view,

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import json
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.client_objects import add_object, find_object
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.joint_tasks import joint
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from fusion.vms.rules import LONGEST_LABEL, MOST_LABELS
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, refused
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, refused
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.hosts import HOST, host_of
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.storage_queries import all_units, datastores, find_unit

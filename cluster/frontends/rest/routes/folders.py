@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, refused, unsupported
 from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.client_objects import add_object, find_object
-from cluster.frontends.rest.errors import invalid, refused, unsupported
 from cluster.frontends.rest.folders import folder_and_below
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import labels_of
 from cluster.frontends.rest.relabelling import relabel
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.views.vms import GIB

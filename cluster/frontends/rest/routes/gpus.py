@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found, unsupported
+from cluster.frontends.identities import last_part
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found, unsupported
 from cluster.frontends.rest.labels import labels_of, shown_name
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import SITE, Routes
-from cluster.frontends.rest.urns import last_part
 from cluster.rpc.v1 import devices_pb2, vrm_pb2
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, unsupported
 from cluster.frontends.rest.annotations import (
     annotate,
     annotations_below,
@@ -11,11 +13,9 @@ from cluster.frontends.rest.annotations import (
     refuse_changes,
 )
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, unsupported
 from cluster.frontends.rest.host_addresses import host_addresses
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.network_queries import find_switch
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.rules import is_in, rule_with_index
 from cluster.frontends.rest.views.clusters import cpu_resource, memory_resource

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.images import Disks, disks_of_image
 from cluster.frontends.rest.labels import IMAGE_OF, label_messages
 from cluster.frontends.rest.names import create_named
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.clones import make_template
 from cluster.frontends.rest.routes.vms import VM, create_with_disks
 from cluster.frontends.rest.routing import SITE, Routes

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import unsupported
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Handler, Routes
 
 routes = Routes()

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import labels_of
 from cluster.frontends.rest.recorder import recorder_of
 from cluster.frontends.rest.relabelling import relabel
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.vm_queries import find_vm

@@ -6,8 +6,8 @@ import math
 from datetime import UTC
 from typing import NamedTuple
 
+from cluster.frontends.http.errors import invalid, not_found
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.measurements import KINDS, SAME, UNITS, Reading, read_some
 from cluster.frontends.rest.recorder import recorder_of

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found, unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found, unsupported
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.network_queries import is_switched
 from cluster.frontends.rest.relabelling import relabel
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.vm_config import card_labels, network_card, with_possible_addresses

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found, unsupported
 from cluster.frontends.rest.annotations import Labels, described
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found, unsupported
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
@@ -20,7 +21,6 @@ from cluster.frontends.rest.port_group_names import (
     port_group_name,
     port_group_texts,
 )
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.switches import SWITCH
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.networks import MBIT, port_group_view, subnet_vlans, vlan_of

@@ -9,13 +9,13 @@ from contextlib import suppress
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.client_objects import add_object, find_object
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import RESOURCE_GROUP, labels_of
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.clusters import CLUSTER, cluster_of
 from cluster.frontends.rest.routing import Routes
 from cluster.rpc.v1 import balancing_pb2 as pb
@@ -105,7 +105,7 @@ def _rule_name(group: str) -> str:
 
 
 async def check_group(call: Call) -> bool:
-    """Return whether the body puts a VM into a group. Raises ``RestError`` if there is no such."""
+    """Return whether the body puts a VM into a group. Raises ``HttpError`` if there is no such."""
     urn = call.body.text(RESOURCE_GROUP)
     if urn is not None:
         await find_object(call, *call.urns.parts(urn))

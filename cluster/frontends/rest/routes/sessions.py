@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import wrong_login
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import wrong_login
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.users import read_accounts
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.sessions import IDLE_S

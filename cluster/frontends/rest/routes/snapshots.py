@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError, invalid
 from cluster.frontends.rest.annotations import Labels, annotate, annotations_below, described
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import RestError, invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.views.snapshots import snapshot_tree, snapshot_view
@@ -44,7 +44,7 @@ async def _snapshot(call: Call) -> snapshots_pb2.VmSnapshot:
     for snapshot in await _snapshots(call, call.path["vm"]):
         if str(snapshot.number) == number:
             return snapshot
-    raise RestError(404, MISSING, f"VM {call.path['vm']} has no snapshot {number}")
+    raise HttpError(404, MISSING, f"VM {call.path['vm']} has no snapshot {number}")
 
 
 @routes.get(f"{VM}/snapshots")

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError, not_found, unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import RestError, not_found, unsupported
 from cluster.frontends.rest.joint_tasks import joint
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.hosts import list_hosts
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.storage_queries import all_units, datastores, layouts
@@ -44,7 +44,7 @@ async def list_resources(call: Call) -> Json:
 async def add_resource(call: Call) -> Json:
     name = call.body.text("name")
     if any(array.array == name for array in await layouts(call)):
-        raise RestError(409, EXISTS, f"there is a storage resource {name} already")
+        raise HttpError(409, EXISTS, f"there is a storage resource {name} already")
     raise unsupported("the emulator does not have arrays besides those of its datacenter file")
 
 

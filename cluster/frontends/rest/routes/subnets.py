@@ -6,16 +6,16 @@ from ipaddress import IPv4Network
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, not_found
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.annotations import annotate, annotations_below, described, forget
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
 from cluster.frontends.rest.names import with_free_name
 from cluster.frontends.rest.network_queries import read_network
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
-from cluster.frontends.rest.urns import Urns
 from cluster.rpc.v1 import network_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 

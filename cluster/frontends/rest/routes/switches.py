@@ -6,13 +6,13 @@ from collections.abc import Iterable
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, unsupported
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import labels_of
 from cluster.frontends.rest.network_queries import find_switch, is_switched, read_network
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.networks import (
     security_group_view,

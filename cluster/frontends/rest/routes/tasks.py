@@ -7,9 +7,9 @@ from contextlib import suppress
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.joint_tasks import is_joint, joint_view, parts_of, vrm_tasks
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.tasks import STATUS, entity_urn, is_of_type, task_view
 from cluster.frontends.rest.vm_lists import all_vms

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from cluster.frontends.rest.accounts import set_password
+from cluster.frontends.accounts.rights import BUILT_IN_ROLES, Right
+from cluster.frontends.accounts.users import set_password
+from cluster.frontends.http.errors import invalid, not_found, refused
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, not_found, refused
 from cluster.frontends.rest.fields import Fields
-from cluster.frontends.rest.rights import BUILT_IN_ROLES, Right
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.views.users import right_view, role_view, user_view
 from cluster.rpc.v1 import accounts_pb2 as pb

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, refused, unsupported
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, refused, unsupported
 from cluster.frontends.rest.labels import IS_TEMPLATE, RESOURCE_GROUP, labels_of
 from cluster.frontends.rest.relabelling import relabel
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.resource_groups import check_group, renew_group_rule
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes

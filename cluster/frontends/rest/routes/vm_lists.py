@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.labels import IS_TEMPLATE
 from cluster.frontends.rest.measurements import latest_use
 from cluster.frontends.rest.routing import SITE, Routes

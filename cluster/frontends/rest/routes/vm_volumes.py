@@ -6,12 +6,12 @@ from contextlib import suppress
 
 import grpc
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError, invalid
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import RestError, invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.images import exported_image, store_image
 from cluster.frontends.rest.joint_tasks import joint
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes
 from cluster.frontends.rest.views.clusters import MIB
@@ -50,9 +50,9 @@ async def create_attached_volume(call: Call) -> Json:
     volume = (await ended(call, await create_described_volume(call))).entity
     try:
         task = await ended(call, await attach_as(call, vm, volume, number))
-    except (grpc.aio.AioRpcError, RestError):
+    except (grpc.aio.AioRpcError, HttpError):
         order = volumes_pb2.VolumeOrder(request_id=call.request_id(), volume=volume)
-        with suppress(grpc.aio.AioRpcError, RestError):  # the client needs the first reason
+        with suppress(grpc.aio.AioRpcError, HttpError):  # the client needs the first reason
             await ended(call, await call.ask(call.stub(VolumesStub).DeleteVolume, order))
         raise
     return call.started(task, "volumes", volume)
@@ -85,7 +85,7 @@ async def expand_volume(call: Call) -> Json:
 
 
 async def _attached(call: Call) -> tuple[str, str]:
-    """Return the VM in the path and the volume in the body. Raises ``RestError`` if it lacks it."""
+    """Return the VM in the path and the volume in the body. Raises ``HttpError`` if it lacks it."""
     vm, volume = await find_vm(call), _volume(call)
     if volume not in volumes_of(vm):
         raise invalid(f"volUrn: volume {volume} is not attached to VM {vm.spec.name}")

@@ -8,9 +8,10 @@ from contextlib import suppress
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid, refused, unsupported
 from cluster.frontends.rest.annotations import annotate, forget
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid, refused, unsupported
 from cluster.frontends.rest.images import Disks
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import (
@@ -22,7 +23,6 @@ from cluster.frontends.rest.labels import (
     name_label,
 )
 from cluster.frontends.rest.names import create_named
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.resource_groups import check_group, renew_group_rule
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.tolerance import tolerate

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.errors import invalid
 from cluster.frontends.rest.images import disk_for, disks_of_image, exported_image, store_image
 from cluster.frontends.rest.joint_tasks import joint
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.vm_config import datastore_of, size_of
 from cluster.frontends.rest.volume_labels import given_volume_labels

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError, invalid
 from cluster.frontends.rest.call import Call, Json, is_cinder
-from cluster.frontends.rest.errors import RestError, invalid
 from cluster.frontends.rest.joint_tasks import joint
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routing import SITE, Routes
 from cluster.frontends.rest.views.vms import GIB
 from cluster.frontends.rest.views.volume_snapshots import volume_snapshot_view
@@ -32,7 +32,7 @@ async def _find(call: Call, uuid: str) -> volumes_pb2.VolumeSnapshotEntry:
     for snapshot in await _snapshots(call):
         if _digits(snapshot.name) == _digits(uuid):
             return snapshot
-    raise RestError(404, MISSING, f"there is no volume snapshot {uuid}")
+    raise HttpError(404, MISSING, f"there is no volume snapshot {uuid}")
 
 
 def _digits(uuid: str) -> str:
@@ -55,7 +55,7 @@ async def list_volume_snapshots(call: Call) -> Json:
 async def get_volume_snapshot(call: Call) -> Json | bytes:
     try:
         found = await _find(call, call.path["snapshot"])
-    except RestError:
+    except HttpError:
         if not is_cinder(call.headers):
             raise
         return b"null"

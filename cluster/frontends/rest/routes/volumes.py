@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.http.errors import HttpError, invalid
+from cluster.frontends.identities import last_part
 from cluster.frontends.rest.call import Call, Json, is_cinder
-from cluster.frontends.rest.errors import RestError, invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes.vm_volumes import create_described_volume, resize_volume
 from cluster.frontends.rest.routing import SITE, Routes
-from cluster.frontends.rest.urns import last_part
 from cluster.frontends.rest.views.vms import BUS, GIB
 from cluster.frontends.rest.views.volumes import LIMITS, vms_of, volume_uuid, volume_view
 from cluster.frontends.rest.vm_config import datastore_of
@@ -225,7 +225,7 @@ async def delete_volume(call: Call) -> Json:
     """Delete a volume; with ``isOnlyDelDB``, clients only give it up, and its content stays."""
     try:
         volume = await find_volume(call)
-    except RestError:
+    except HttpError:
         if not is_cinder(call.headers):
             raise
         return joint(call, "volume.remove", ("volumes", call.path["volume"]))

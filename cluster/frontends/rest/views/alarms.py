@@ -6,7 +6,7 @@ import re
 from typing import Any
 from zlib import crc32
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from fusion.availability.alarms import ALARMS
 

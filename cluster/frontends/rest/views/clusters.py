@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 
 MIB = 1 << 20

@@ -6,8 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
-from cluster.frontends.rest.labels import uuid_of
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns, uuid_of
 from cluster.frontends.rest.views.clusters import MIB, cpu_resource, memory_resource
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import network_pb2
 from fusion.networks.switching.config import PortMode, SwitchKind
 from fusion.vms.states import vm_id

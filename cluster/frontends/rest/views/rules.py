@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 from zlib import crc32
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import balancing_pb2, vrm_pb2
 
 #: Kinds of rules with their numbers in the product.

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.settings import RestSettings
-from cluster.frontends.rest.urns import Urns
 
 
 def site_view(urns: Urns, settings: RestSettings) -> dict[str, Any]:

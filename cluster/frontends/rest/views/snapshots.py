@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from cluster.frontends.rest.labels import uuid_of
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns, uuid_of
 from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.views.vms import STORAGE_TYPE, volume_id_of
 from cluster.rpc.v1 import snapshots_pb2, vrm_pb2

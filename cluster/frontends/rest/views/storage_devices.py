@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.views.vms import GIB, STORAGE_TYPE
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.views.vms import id_by_name
 from cluster.rpc.v1 import vrm_pb2
 

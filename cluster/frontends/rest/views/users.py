@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from cluster.rpc.v1 import accounts_pb2 as pb
 
 

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from hashlib import sha256
 from typing import Any
 
-from cluster.frontends.rest.labels import IS_TEMPLATE, labels_of, shown_name, uuid_of
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns, uuid_of
+from cluster.frontends.rest.labels import IS_TEMPLATE, labels_of, shown_name
 from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.views.network_cards import nic_view, nic_views
 from cluster.rpc.v1 import clones_pb2, common_pb2, network_pb2, vrm_pb2

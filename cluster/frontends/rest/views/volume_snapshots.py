@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.views.snapshots import STATUS, Date
 from cluster.frontends.rest.views.vms import STORAGE_TYPE, whole_gb
 from cluster.rpc.v1 import volumes_pb2

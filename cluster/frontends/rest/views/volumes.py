@@ -6,8 +6,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import Any
 
-from cluster.frontends.rest.labels import uuid_of
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns, uuid_of
 from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.views.vms import BUS, GIB, STORAGE_TYPE, VOLUME_FORMAT, whole_gb
 from cluster.frontends.rest.volume_labels import SHARE, custom_properties, labels_of_volume

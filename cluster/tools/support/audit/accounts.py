@@ -10,8 +10,8 @@ from pathlib import Path
 
 from google.protobuf.message import DecodeError
 
-from cluster.frontends.rest.accounts import Accounts, set_password
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.accounts.users import Accounts, set_password
 from cluster.live.servers import login
 from cluster.rpc.v1 import accounts_pb2 as pb
 from cluster.runtime.parties import VRM, VRM_NODES

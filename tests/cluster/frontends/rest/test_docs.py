@@ -3,8 +3,8 @@
 import re
 from pathlib import Path
 
-from cluster.frontends.rest import errors
-from cluster.frontends.rest.rights import BUILT_IN_ROLES, Right
+from cluster.frontends.accounts.rights import BUILT_IN_ROLES, Right
+from cluster.frontends.http import errors
 
 PAGE = (Path(__file__).parents[4] / "docs" / "rest.md").read_text(encoding="utf-8")
 

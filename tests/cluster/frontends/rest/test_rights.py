@@ -2,8 +2,8 @@
 
 import re
 
+from cluster.frontends.accounts.rights import Right
 from cluster.frontends.rest.app import ROUTES
-from cluster.frontends.rest.rights import Right
 from cluster.frontends.rest.routes import lacking, sessions
 
 #: Requests that only read, though clients send them as POST; and the own password.

@@ -2,7 +2,7 @@
 
 import pytest
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from cluster.frontends.rest.views.tasks import task_view
 from cluster.rpc.v1 import vrm_pb2
 

@@ -1,6 +1,6 @@
 """Whole sessions of known clients with VMs, in their order and with their spelling."""
 
-from cluster.frontends.rest.urns import Urns
+from cluster.frontends.identities import Urns
 from tests.support.ha_world import disk_vm, stored
 from tests.support.rest_client import RestClient, with_rest
 from tests.support.switched_datacenter import SWITCH, switched

@@ -8,7 +8,7 @@ import pytest
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.app import build
 from tests.browser.server import TOKEN, VIEWER, Server

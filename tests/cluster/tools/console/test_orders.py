@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.access import Visitor

@@ -11,8 +11,8 @@ from typing import Any
 import grpc
 import pytest
 
-from cluster.frontends.rest.accounts import Accounts, set_password
-from cluster.frontends.rest.rights import Right
+from cluster.frontends.accounts.rights import Right
+from cluster.frontends.accounts.users import Accounts, set_password
 from cluster.rpc.v1 import accounts_pb2 as pb
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build

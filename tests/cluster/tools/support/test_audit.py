@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.frontends.rest.accounts import set_password
+from cluster.frontends.accounts.users import set_password
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.permissions import protect_runs

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from starlette.requests import Request
 
-from cluster.frontends.rest.bodies import LIMIT_BYTES, parse_body, read_body
-from cluster.frontends.rest.errors import RestError
+from cluster.frontends.http.bodies import LIMIT_BYTES, parse_body, read_body
+from cluster.frontends.http.errors import HttpError
 
 END = {"type": "http.disconnect"}
 
@@ -38,7 +38,7 @@ def test_a_body_in_parts_is_joined():
     ],
 )
 def test_too_large_and_broken_bodies_are_refused(parts: list, headers: dict, end: Any, status: int):
-    with pytest.raises(RestError) as refused:
+    with pytest.raises(HttpError) as refused:
         received(*parts, headers=headers, end=end)
     assert refused.value.status == status
 

@@ -1,10 +1,14 @@
-"""URNs and URIs of objects. They are made of names, so they survive every restart."""
+"""URNs, URIs and UUIDs of objects, which are the same in all front ends.
+
+They are made of names, so they survive every restart.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from hashlib import sha256
 
-from cluster.frontends.rest.errors import not_found
+from cluster.frontends.http.errors import not_found
 
 
 class Urns:
@@ -32,7 +36,7 @@ class Urns:
     def parts(self, written: str) -> tuple[str, ...]:
         """Return the parts of a URN or URI below the site: ``("vms", "i-00000001")``.
 
-        Raises ``RestError`` where it belongs to no object of this site.
+        Raises ``HttpError`` where it belongs to no object of this site.
         """
         parts = written.strip().strip("/").replace("/", ":").split(":")
         if parts[0] in ("urn", "service") and parts[1:3] == ["sites", self.site_id]:
@@ -55,3 +59,13 @@ def last_part(written: str) -> str:
 
 def uri_of(urn: str) -> str:
     return "/service" + urn.removeprefix("urn").replace(":", "/")
+
+
+def uuid_of(urn: str, labels: Mapping[str, str]) -> str:
+    """Return the UUID that a client gave the VM with ``urn``, or one that never changes."""
+    if labels.get("uuid"):
+        return labels["uuid"]
+    digits = sha256(urn.encode()).hexdigest()
+    return "-".join(
+        (digits[:8], digits[8:12], f"8{digits[13:16]}", f"8{digits[17:20]}", digits[20:32])
+    )

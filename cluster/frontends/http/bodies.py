@@ -7,7 +7,7 @@ from typing import Any, NoReturn
 
 from starlette.requests import ClientDisconnect, Request
 
-from cluster.frontends.rest.errors import RestError, invalid, too_large
+from cluster.frontends.http.errors import HttpError, invalid, too_large
 
 LIMIT_BYTES = 1 << 20
 
@@ -16,7 +16,7 @@ _DISCARDED_BYTES = 256 << 20
 
 
 async def read_body(request: Request) -> bytes:
-    """Return the body of ``request``. Raises ``RestError`` where it is larger than 1 MiB.
+    """Return the body of ``request``. Raises ``HttpError`` where it is larger than 1 MiB.
 
     The rest of such a body is received, but not kept, so that the client gets the response.
     """
@@ -39,7 +39,7 @@ async def read_body(request: Request) -> bytes:
     return b"".join(kept)
 
 
-def _too_large() -> RestError:
+def _too_large() -> HttpError:
     return too_large(f"the body is larger than {LIMIT_BYTES >> 20} MiB")
 
 

@@ -1,4 +1,4 @@
-"""Users of the REST interface with their passwords and rights.
+"""Users of the REST interface and the console, with their passwords and rights.
 
 The VRM stores them, except for the first user, whose login comes with the launch. Only this process
 changes them, so it needs to read them at logins only.
@@ -10,8 +10,8 @@ from collections.abc import Iterable
 from hashlib import scrypt, sha256
 from hmac import compare_digest
 
-from cluster.frontends.rest.errors import invalid
-from cluster.frontends.rest.rights import ADMINISTRATOR, BUILT_IN_ROLES, Right
+from cluster.frontends.accounts.rights import ADMINISTRATOR, BUILT_IN_ROLES, Right
+from cluster.frontends.http.errors import invalid
 from cluster.rpc.v1 import accounts_pb2 as pb
 
 _SHA256_DIGITS = 64
@@ -63,7 +63,7 @@ class Accounts:
         return frozenset[Right]().union(*(self._roles.get(role, ()) for role in roles))
 
     def check_roles(self, roles: Iterable[str]) -> list[str]:
-        """Return ``roles``. Raises ``RestError`` where one does not exist."""
+        """Return ``roles``. Raises ``HttpError`` where one does not exist."""
         wanted = [*roles]
         for role in wanted:
             if role not in self._roles:

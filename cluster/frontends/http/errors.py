@@ -8,7 +8,7 @@ from cluster.rpc.errors import NO_ANSWER, error_of
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
 
-class RestError(Exception):
+class HttpError(Exception):
     """Error with the HTTP status and the code that clients receive."""
 
     def __init__(self, status: int, code: str, text: str) -> None:
@@ -17,54 +17,54 @@ class RestError(Exception):
         self.code = code
 
 
-def invalid(text: str) -> RestError:
+def invalid(text: str) -> HttpError:
     """Return the error for a request that can never work as written."""
-    return RestError(400, "10000001", text)
+    return HttpError(400, "10000001", text)
 
 
-def too_large(text: str) -> RestError:
-    return RestError(413, "10000002", text)
+def too_large(text: str) -> HttpError:
+    return HttpError(413, "10000002", text)
 
 
-def wrong_login(text: str) -> RestError:
-    return RestError(401, "10100103", text)
+def wrong_login(text: str) -> HttpError:
+    return HttpError(401, "10100103", text)
 
 
-def not_logged_in(text: str) -> RestError:
-    return RestError(401, "10100112", text)
+def not_logged_in(text: str) -> HttpError:
+    return HttpError(401, "10100112", text)
 
 
-def forbidden(text: str) -> RestError:
-    return RestError(403, "10000004", text)
+def forbidden(text: str) -> HttpError:
+    return HttpError(403, "10000004", text)
 
 
-def not_found(text: str) -> RestError:
-    return RestError(404, "10000005", text)
+def not_found(text: str) -> HttpError:
+    return HttpError(404, "10000005", text)
 
 
-def wrong_method(text: str) -> RestError:
-    return RestError(405, "10000006", text)
+def wrong_method(text: str) -> HttpError:
+    return HttpError(405, "10000006", text)
 
 
-def refused(text: str) -> RestError:
+def refused(text: str) -> HttpError:
     """Return the error for a request that is not possible in the present state."""
-    return RestError(409, "10000007", text)
+    return HttpError(409, "10000007", text)
 
 
-def unsupported(text: str) -> RestError:
+def unsupported(text: str) -> HttpError:
     """Return the error for a function of FusionCompute that the emulator does not have."""
-    return RestError(501, "10000008", text)
+    return HttpError(501, "10000008", text)
 
 
-def unavailable(text: str) -> RestError:
-    return RestError(503, "10000009", text)
+def unavailable(text: str) -> HttpError:
+    return HttpError(503, "10000009", text)
 
 
-def internal() -> RestError:
-    return RestError(500, "10000010", "internal error; see the log of the REST interface")
+def internal() -> HttpError:
+    return HttpError(500, "10000010", "internal error; see the log of the REST interface")
 
 
-def rest_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = True) -> RestError:
+def http_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = True) -> HttpError:
     """Return the error for clients after the VRM, or code of the model, refused something.
 
     A request in which nothing is ``written`` but an object that exists is refused for its state.
