@@ -1,4 +1,10 @@
-"""Environments for Gymnasium, in which agents decide about the datacenter of a study."""
+"""Environments for Gymnasium, in which agents decide about the datacenter of a study.
+
+Libraries for reinforcement learning expect the interface of Gymnasium. This package adapts studies
+to it, and is separate so that the rest of the emulator does not depend on Gymnasium. Start with
+``environment``, on which the three environments are built. Observations and rewards come from
+``fusion.agents``.
+"""
 
 import gymnasium
 

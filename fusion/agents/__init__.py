@@ -1,6 +1,9 @@
-"""Interface of trained agents: what they see, and what they can choose.
+"""Interface of trained agents: their observations, and their choices.
 
-It is the same in environments, studies, simulations and live datacenters.
+An agent that was trained in an environment of ``fusion_gym`` is only useful if it can run unchanged
+as a policy. Its observations and choices are therefore defined once, for environments, studies,
+simulations and live datacenters. The agent of a host is unrelated: that is ``cluster.roles.agent``.
+Authors of agents start with the base classes in ``policies``.
 """
 
 from fusion.agents.policies import ConsolidationAgent, PlacementAgent, PowerManagementAgent

@@ -1,5 +1,10 @@
 """The invariants of the design, checked at the end of every instant of a simulated run.
 
+Random faults find a defect only if something detects the wrong state, ideally at the instant at
+which it arises. Invariants do that. They only read the state that the roles publish, so that
+checking does not change a run. Start with ``invariant`` for the interface, and ``instances`` for an
+example.
+
 ``Watch`` checks them. Each has a file of its own here, where ``watch.INVARIANTS`` finds it.
 """
 

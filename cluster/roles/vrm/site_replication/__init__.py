@@ -1,5 +1,9 @@
 """Copies of groups of VMs at another datacenter.
 
+Disaster recovery needs a recent and consistent copy of each group at the other site. This package
+makes and keeps such copies. It does not decide when to copy, or which site serves a group:
+``cluster.roles.vrm.sites`` does that.
+
 ``GroupCopies`` in ``copies.py`` is the interface, at both datacenters:
 
 - ``copy`` takes the volumes of all VMs of a group at one instant, and sends the peer what changed

@@ -1,4 +1,9 @@
-"""Dashboards, each in its own file."""
+"""Dashboards, each in its own file.
+
+The JSON of Grafana is long and hard to review, so each dashboard is written as Python, from the
+panels in ``cluster.telemetry.observe.panels``. A module here only chooses queries and their
+arrangement for one topic. ``datacenter`` is the overview, and a good one to read first.
+"""
 
 from __future__ import annotations
 

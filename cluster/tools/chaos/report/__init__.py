@@ -1,4 +1,9 @@
-"""Reports of experiments: HTML pages, JSON, and JUnit XML for CI."""
+"""Reports of experiments: HTML pages, JSON, and JUnit XML for CI.
+
+A verdict alone does not explain why an experiment failed. These modules present the evidence of
+finished runs, to people and to programs, and do not influence the verdict. Start with ``page`` for
+one run, and ``many`` for many seeds; ``document`` and ``junit`` write the other formats.
+"""
 
 from __future__ import annotations
 
