@@ -15,6 +15,11 @@ PART_BYTES = 1 << 20
 class StoreCopy:
     """Content of a ``database`` with the first ``records`` of a run, for which the other node asked
     since its ``start``.
+
+    A node that joins, or that has missed transactions, needs the whole database, which is too large
+    for one message. Until ``is_sent``, the sender calls ``next_part``, and ``advance`` once that
+    part is accepted, so a lost part is sent again. Then it sends the result of ``describe``, and
+    calls ``close``.
     """
 
     def __init__(self, database: BinaryIO, *, start: str, generation: int, records: int) -> None:

@@ -19,6 +19,11 @@ class Waits:
 class Gate:
     """Opens for a message when the standby has all that was committed before it.
 
+    Without the gate, a takeover could lose a transaction on which a host or a client has already
+    acted. A sender therefore awaits ``passed``; it may first try ``opens``, which does not wait.
+    The replication raises ``records`` at each commit, and calls ``update`` when the node state
+    changes.
+
     ``records`` counts the transactions of this run, and ``may_act`` decides by that number.
     Something has left that depends on the first ``shown`` of them.
     """

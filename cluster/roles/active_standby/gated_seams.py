@@ -20,6 +20,10 @@ from cluster.runtime.power import Power
 class HeldNetwork:
     """``Network`` whose calls and replies wait at the gate.
 
+    The role uses it in place of the plain network, and so needs no code of its own to wait for the
+    standby. A call passes the gate before it is sent; a reply or an error passes it after the
+    handler has made it.
+
     Servers listen on the network ``own``, and ``serving`` is called once one does.
     """
 
@@ -59,7 +63,12 @@ class HeldNetwork:
 
 
 class HeldChannel(WrappedChannel):
-    """Channel whose calls wait at the gate, and carry the generation of the VRM."""
+    """Channel whose calls wait at the gate, and carry the generation of the VRM.
+
+    The generation lets a receiver refuse a VRM whose standby has taken over. A call is sent at once
+    if the gate is open. Otherwise the caller gets a ``HeldCall``, which is sent when the gate
+    opens.
+    """
 
     def __init__(self, plain: grpc.aio.Channel, gate: Gate) -> None:
         super().__init__(plain)
@@ -94,7 +103,12 @@ class HeldChannel(WrappedChannel):
 
 
 class HeldPower:
-    """``Power`` whose orders wait at the gate."""
+    """``Power`` whose orders wait at the gate.
+
+    A node that has lost its role must not switch hosts, and an order must not depend on a
+    transaction that the standby lacks. So each order first passes the gate. ``lost_ago_s`` changes
+    nothing, and does not wait.
+    """
 
     def __init__(self, plain: Power, gate: Gate) -> None:
         self._plain = plain

@@ -39,7 +39,12 @@ LEASE = 6.0
 
 
 class ActiveRole(Role, Protocol):
-    """Role of a pair."""
+    """Role that the active node of a pair runs: a VRM or an array.
+
+    The node depends on this interface alone, so one implementation serves both. It makes a new role
+    each time that it becomes active, and calls ``run``. While the role runs, ``note_standby``
+    reports whether the pair has a standby, so that operators can be warned.
+    """
 
     def note_standby(self, ready: bool) -> None:
         """Record that the other node has become the standby, or that there is none."""
@@ -48,7 +53,12 @@ class ActiveRole(Role, Protocol):
 
 @runtime_checkable
 class RecordsTakeovers(Protocol):
-    """Role with a log of events."""
+    """Role with a log of events.
+
+    A takeover happens below the role, but operators look for it among the role's events. So the
+    node calls ``note_takeover`` when the role begins to serve, if the last switchover has no event
+    yet. Roles without this method are not called.
+    """
 
     def note_takeover(self, switchover: Switchover) -> None:
         """Record that this node has become active in place of the other one."""
@@ -89,8 +99,14 @@ class NodeNames:
 
 
 class PairNode:
-    """Process of a node. ``lost_role`` is called when its role has ended because the other node is
-    active, or because its disk has failed.
+    """Process of one node of a pair, which is in turn the active node and the other one.
+
+    ``run`` first checks that the stores are not older than the pair's records. Then it alternates
+    between two phases: it stores the records of the active node until the witness grants it a term,
+    and it runs the role until the other node is active. ``release`` begins a planned switchover.
+
+    ``lost_role`` is called when its role has ended because the other node is active, or because its
+    disk has failed.
 
     ``boot`` names the present start of its machine. Stores do not survive power failures, so those
     of an earlier start may be old.

@@ -14,7 +14,13 @@ NO_STANDBY = "there is no standby that could take over"
 
 
 class NodeService(replicas_pb2_grpc.VrmNodeServicer):
-    """``describe`` returns the role of the node, ``release`` begins a planned switchover.
+    """Service by which operators read the role of a node, and request a planned switchover.
+
+    It is served under the name of the node, so it also answers on a standby, where no role runs. A
+    client calls ``GetRole`` on both nodes, then ``GiveRole`` on the active one, and then
+    ``GetRole`` until the other one serves.
+
+    ``describe`` returns the role of the node, ``release`` begins a planned switchover.
 
     ``ask_other`` returns the role of the other node, with the answer of the witness to it if
     wanted, and ``ask_witness`` the present term; both return ``None`` without an answer.

@@ -29,7 +29,13 @@ class _Collected(NamedTuple):
 class Replica(replicas_pb2_grpc.ReplicaServicer):
     """Stores what the active node sends into the database ``name``.
 
-    One replica lasts as long as the node is not active. Outside that time it refuses everything.
+    A standby can take over only if it has every transaction that the active node has relied on.
+    After ``begin``, the active node sends a whole copy with ``AddPart``, completes it with
+    ``Store``, and sends all later transactions with ``Store`` too. Each accepted ``Store`` renews
+    this node's promise not to ask for the role; ``Release`` ends the promise early.
+
+    ``end`` closes the database for the role, and ``forget`` follows once the role has run. Outside
+    the time from ``begin`` to ``end``, the replica stores nothing.
     """
 
     def __init__(

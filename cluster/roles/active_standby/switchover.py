@@ -24,7 +24,12 @@ POLL_S = 0.1
 
 @dataclass(frozen=True, slots=True)
 class PairState:
-    """Answers of both nodes; ``None`` for one that gave none."""
+    """Answers of both nodes; ``None`` for one that gave none.
+
+    No single party has the state of a pair: a node may have been replaced without detecting it. So
+    the properties first find the latest ``term`` in all answers, and derive ``active`` and
+    ``standby`` from that.
+    """
 
     roles: Mapping[str, pb.NodeRole | None]
 
@@ -70,7 +75,12 @@ class PairState:
 
 
 class PairClient:
-    """Operator's client of the ``nodes`` of a pair. ``title`` names that in messages."""
+    """Operator's client of the ``nodes`` of a pair. ``title`` names that in messages.
+
+    It calls both nodes by their own names, so it also works while none is active. ``state`` only
+    reads. ``switch`` waits until there is a standby, requests the active node to release its role,
+    and polls until the standby serves.
+    """
 
     def __init__(self, nodes: Sequence[str], title: str, network: Network, clock: Clock) -> None:
         self._nodes = nodes

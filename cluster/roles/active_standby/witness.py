@@ -18,7 +18,12 @@ from fusion.policy.active_standby import Change, Term
 
 
 class WitnessService(replicas_pb2_grpc.WitnessServicer):
-    """Grants terms. ``store`` saves each, after the name of its pair, before the node gets it."""
+    """Grants terms. ``store`` saves each, after the name of its pair, before the node gets it.
+
+    Two nodes alone cannot distinguish a dead peer from a cut link, and both could become active. So
+    a third party decides. A node calls ``Read`` for the present term, and ``Change`` to replace it.
+    Of several requests to replace the same term, only the first is granted.
+    """
 
     def __init__(self, store: Callable[[str, Term], None] = lambda *_: None) -> None:
         #: Present terms, by the name of the pair.
@@ -40,7 +45,12 @@ class WitnessService(replicas_pb2_grpc.WitnessServicer):
 
 
 class WitnessClient:
-    """Requests of ``node`` of a ``pair`` to the witness; its node state follows the answers."""
+    """Requests of ``node`` of a ``pair`` to the witness; its node state follows the answers.
+
+    A request without an answer may still have been granted. So the node first stores it in its node
+    state, as ``asked``, and then calls ``resolve``, which repeats it until it is answered, also
+    after a restart. ``read`` requests no change, but can reveal that the node was replaced.
+    """
 
     def __init__(
         self,

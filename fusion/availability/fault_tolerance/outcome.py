@@ -8,9 +8,14 @@ from fusion.availability.fault_tolerance.primary import Epochs
 
 
 class Outcome(Enum):
-    """Owner of the VM of a pair."""
+    """Owner of the VM of a pair.
 
-    PRIMARY = auto()  #: alone, or still copying; the pair is over once the primary says so
+    Both hosts of a pair may be dead or cut off, so the VRM cannot rely on their reports. The epoch
+    at the home array always identifies the owner, and ``outcome_at`` converts it to one of these
+    values.
+    """
+
+    PRIMARY = auto()  #: alone, or still copying; the pair is over once the primary reports that
     PAIR = auto()  #: both hosts, so that the VM is lost only with both
     STANDBY = auto()  #: it has taken over
     ANOTHER = auto()  #: a host that a later order gave it to

@@ -11,7 +11,12 @@ from typing import NamedTuple
 
 
 class Phase(Enum):
-    """Phases of a pair at one of its hosts."""
+    """Phases of a pair at one of its hosts.
+
+    A pair begins with ``COPYING``. Each request to the home array passes through ``CHANGING``: the
+    first leads to ``PROTECTED``, the last to ``ALONE``, and a refused one to ``LOST``. A pair that
+    ends during the copy needs no request.
+    """
 
     COPYING = "copying"  # the standby is not complete; the VM is its holder's alone
     PROTECTED = "protected"
@@ -25,7 +30,12 @@ class Phase(Enum):
 
 
 class Epochs(NamedTuple):
-    """Epochs of a VM before, during and after a pair; each change has one of its own."""
+    """Epochs of a VM before, during and after a pair; each change has one of its own.
+
+    The VM has ``before`` during the first copy, and ``paired`` while it is protected. From there,
+    the primary requests ``alone`` and the standby ``taken``. The home array grants only one of the
+    two, so the hosts cannot both continue the VM.
+    """
 
     before: int
     paired: int
@@ -41,7 +51,16 @@ class Change(NamedTuple):
 
 
 class PrimaryStateMachine:
-    """Course of a pair at its primary."""
+    """State of a pair at its primary, which decides when output may leave the guest.
+
+    Clients must never see a state that the standby could not continue from. For each checkpoint,
+    the host calls ``take``, and ``acknowledge`` when the standby has it; ``may_leave`` then
+    releases the output.
+
+    After the first checkpoint, the host sends the result of ``change_to_pair`` to the home array,
+    and passes the answer to ``decide``. A pair ends in the same way with ``change_to_alone``, or
+    with ``end_copying`` if the standby never had the right to take over.
+    """
 
     def __init__(self, epochs: Epochs) -> None:
         self.epochs = epochs

@@ -6,8 +6,9 @@ from __future__ import annotations
 class Silence:
     """Silence of a peer, as of regular checks.
 
-    A host that was suspended finds messages of its peer only after it has looked. So time between
-    two checks counts only up to twice their interval.
+    A host calls ``hear`` for each message of its peer, and ``check`` every ``check_s``. A host that
+    was suspended may run its check before it reads the messages that have arrived meanwhile, and
+    would suspect a healthy peer. So time between two checks counts only up to twice their interval.
     """
 
     def __init__(self, timeout_s: float, check_s: float, now_s: float) -> None:

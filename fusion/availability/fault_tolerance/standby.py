@@ -4,7 +4,13 @@ from __future__ import annotations
 
 
 class StandbyStateMachine:
-    """Course of a pair at its standby."""
+    """State of a pair at its standby, which decides when that may take over.
+
+    A standby must continue from a whole checkpoint, and must not acknowledge one that it will not
+    use. The host calls ``receive`` for each checkpoint. When the primary is silent, or has
+    ``requested`` a takeover, the host calls ``may_ask``, and sets ``asked`` before it sends its
+    request to the home array.
+    """
 
     def __init__(self) -> None:
         self.complete = 0  # number of the last checkpoint that it has completely
