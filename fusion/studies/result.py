@@ -13,7 +13,7 @@ from fusion.arrays import Floats, Ints
 
 @dataclass(frozen=True, slots=True)
 class Steps:
-    """Course of a study: T steps, each from ``at_s`` for ``lasting_s``.
+    """Timeline of a study: T steps, each from ``at_s`` for ``lasting_s``.
 
     ``utilisation`` ``[T, H]`` is the use of each host as a share of its processors, NaN while it
     is off; without rows unless it was asked for.
@@ -31,7 +31,7 @@ class Steps:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """Measures of each cluster ``[C]``, of VMs ``[V]`` and hosts ``[H]``, and the course.
+    """Measures of each cluster ``[C]``, of VMs ``[V]`` and hosts ``[H]``, and the timeline.
 
     ``energy_kwh`` includes the factor of the building, and is NaN where a host has no power curve.
     ``slatah``, ``pdm``, ``slav`` and ``esv`` are those of ``fusion.studies.fleet_measures``.

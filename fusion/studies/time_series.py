@@ -1,4 +1,4 @@
-"""Course of a study on an even grid of time, small enough for charts."""
+"""Time series of a study on an even grid of time, small enough for charts."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from fusion.arrays import Floats, Ints
 from fusion.studies.definitions import JOULES_PER_KWH
 from fusion.studies.result import Steps
 
-#: Columns of a chart, one every five minutes of a day, and rows of a picture of all hosts.
+#: Columns of a chart, one every five minutes of a day, and rows of a heat map of all hosts.
 COLUMNS = 288
 MOST_ROWS = 240
 
-#: Entry of a picture where no host is on.
+#: Entry of a heat map where no host is on.
 OFF = 255
 
 
@@ -23,8 +23,8 @@ class TimeSeries(NamedTuple):
     """Means over T periods of equal length, up to ``until_s``; migrations are sums. ``watts`` are
     NaN where the power of a host is not known.
 
-    ``picture`` ``[R, T]`` is the use of the hosts in per cent, ``OFF`` while they are off. Each row
-    has ``hosts_per_row`` neighbouring hosts.
+    ``picture`` ``[R, T]`` is a heat map: the use of the hosts in per cent, ``OFF`` while they are
+    off. Each row has ``hosts_per_row`` neighbouring hosts.
     """
 
     until_s: float
@@ -38,7 +38,7 @@ class TimeSeries(NamedTuple):
 
 
 def course_of(steps: Steps, until_s: float, *, metered: bool = True) -> TimeSeries:
-    """Return the course of ``steps``, which end at ``until_s``.
+    """Return the time series of ``steps``, which end at ``until_s``.
 
     Hosts are ``metered`` if the power of all of them is known.
     """
@@ -50,7 +50,7 @@ def course_of(steps: Steps, until_s: float, *, metered: bool = True) -> TimeSeri
         columns,
     )
     joules = steps.energy_kwh * (JOULES_PER_KWH if metered else np.nan)
-    picture, hosts_per_row = _picture(steps, edges)
+    heat_map, hosts_per_row = _heat_map(steps, edges)
     return TimeSeries(
         until_s=until_s,
         hosts_on=_means(steps, steps.hosts_on, edges),
@@ -58,7 +58,7 @@ def course_of(steps: Steps, until_s: float, *, metered: bool = True) -> TimeSeri
         granted_mhz=_means(steps, steps.granted_mhz, edges),
         watts=_means(steps, joules / steps.lasting_s, edges),
         migrations=began.astype(np.int64),
-        picture=picture,
+        picture=heat_map,
         hosts_per_row=hosts_per_row,
     )
 
@@ -71,7 +71,7 @@ def _means(steps: Steps, values: Floats | Ints, edges: Floats) -> Floats:
     return means
 
 
-def _picture(steps: Steps, edges: Floats) -> tuple[NDArray[np.uint8], int]:
+def _heat_map(steps: Steps, edges: Floats) -> tuple[NDArray[np.uint8], int]:
     """Return the use of hosts in the middle of each period."""
     hosts = steps.utilisation.shape[1]
     if not steps.utilisation.size:

@@ -26,7 +26,7 @@ class RunPage:
     """The page, once the run is over; ``text`` is empty if there is none."""
 
     def __init__(self, history_files: Path | None) -> None:
-        #: Folder for pictures of simulated runs; ``None`` if nobody wants the page.
+        #: Folder for history files of simulated runs; ``None`` if nobody wants the page.
         self.history_files = history_files
         self.text = ""
 
@@ -70,7 +70,7 @@ def _view(evidence: Evidence) -> str:
 
 @contextmanager
 def run_page(report: Path | None) -> Iterator[RunPage]:
-    """Yield the page for ``report``; it has room for pictures until the end of the block."""
+    """Yield the page for ``report``; it has room for history files until the end of the block."""
     if report is None:
         yield RunPage(None)
         return

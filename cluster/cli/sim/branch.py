@@ -83,7 +83,7 @@ def run_branches(arguments: BranchArguments, live: LiveRecord | None, *, json: b
     changes = differences(manifest.origin, origin)
     for sentence in changes:
         output.warning(sentence)
-    # A live datacenter has no pictures of its repetition.
+    # A live datacenter has no state history of its repetition.
     unchanged = out / UNCHANGED.name if out is not None and live is not None else None
     if out is not None:
         new_folder(out)

@@ -15,7 +15,7 @@ from fusion.errors import InvalidInput
 #: Name of the page in the folder of the report.
 NAME = "run.html"
 
-#: Largest pictures of all runs together that one page can show without delay.
+#: Largest total size of history files that one page can show without delay.
 MOST_BYTES = 50_000_000
 
 

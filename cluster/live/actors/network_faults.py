@@ -79,7 +79,7 @@ class RecordedLinks:
 
 
 def is_recorded(written: WrittenFault) -> bool:
-    """Return whether a fault is in the fault book, and does not just follow from others."""
+    """Return whether a fault is in the fault registry, and does not just follow from others."""
     return not written.name.startswith(_DERIVED)
 
 

@@ -1,4 +1,4 @@
-"""Runs on disk: a manifest, tables of their course, and pictures."""
+"""Runs on disk: a manifest, tables over time, and the state history."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pictures of a simulated run, taken by the recorder that follows live datacenters."""
+"""State history of a simulated run, sampled by the recorder that follows live datacenters."""
 
 from __future__ import annotations
 
@@ -29,14 +29,15 @@ MOST_FRAMES = 3600
 
 
 class HistoryObserver:
-    """Observer that writes a history file. It asks past the network, so that the run stays the
-    same.
+    """Observer that writes the history file of a run.
+
+    Its requests bypass the simulated network, so that recording does not change the run.
     """
 
     def __init__(
         self, folder: Path, request: RunRequest, more: Mapping[str, Any] | None = None
     ) -> None:
-        """Take pictures of ``request``; the page gets ``more`` with its constant facts."""
+        """Record the run of ``request``; the page gets ``more`` with its constant facts."""
         self._datacenter = request.datacenter
         self._period_s = max(1.0, request.for_s / MOST_FRAMES)
         self._due_s = 0.0
@@ -71,7 +72,7 @@ class HistoryObserver:
         self.history_file.go_on(folder)
 
     def observe(self, world: SimulatedWorld) -> None:
-        """Take a picture if one is due."""
+        """Take a sample if one is due."""
         now_s = world.loop.now_s
         due = now_s >= self._due_s or now_s == self._end_s
         if not due or self.history_file.problem is not None:
@@ -79,9 +80,9 @@ class HistoryObserver:
         self._due_s = now_s + self._period_s * 0.999
         self._channel.follow(world)
         self._gateway.world = world
-        look = at_once(self._recorder.look(now_s))
-        self._faults.read({str(n): span for n, span in enumerate(world.faults)}, look.patch)
-        self.history_file.add(look)
+        sample = at_once(self._recorder.look(now_s))
+        self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
+        self.history_file.add(sample)
 
 
 def _choices(request: RunRequest) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Pictures of the use of all hosts over time."""
+"""Heat maps of the use of all hosts over time."""
 
 from __future__ import annotations
 

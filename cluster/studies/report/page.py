@@ -1,4 +1,4 @@
-"""Page of a comparison: measures, trade-off, and the course of each variant."""
+"""Page of a comparison: measures, trade-off, and the time series of each variant."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from fusion.studies.settings import NO_SETTINGS
 from fusion.studies.tariff import Tariff, currency_of, tariff_of
 from fusion.units import format_duration
 
-#: Variants whose course is drawn; the tables have all.
+#: Variants whose time series are drawn; the tables have all.
 _MOST_DRAWN = 12
 
 

@@ -8,10 +8,10 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 | 8 | emulated seconds, a double |
 | 4 | number of VMs |
 | 4 | 1: the VRM does not answer, and the columns are those of the frame before |
-| 1 for each host | look (``HostDisplayState``) |
+| 1 for each host | ``host_look``: its ``HostDisplayState`` |
 | 1 for each host | load of its processors, 255 is full |
 | 2 for each VM | row of its host, or of the last one that it had; 65535: none yet |
-| 1 for each VM | look (``VmDisplayState``) |
+| 1 for each VM | ``vm_look``: its ``VmDisplayState`` |
 | 1 for each VM | load of its vCPUs, 255 is full |
 | 1 for each host | what its VMs want of its processors, in per cent; 255 at most |
 """
@@ -48,8 +48,8 @@ class Frame:
     def empty(hosts: int) -> Frame:
         """Return a frame without VMs, from which the first one of a chunk differs."""
         none = np.zeros(0, np.uint8)
-        look, load, demand = np.zeros((3, hosts), np.uint8)
-        return Frame(0.0, look, load, np.zeros(0, np.uint16), none, none, demand)
+        states, load, demand = np.zeros((3, hosts), np.uint8)
+        return Frame(0.0, states, load, np.zeros(0, np.uint16), none, none, demand)
 
     def packed(self, before: Frame) -> bytes:
         """Return this frame as its difference from ``before``, which has at most as many VMs."""

@@ -1,7 +1,7 @@
-"""Kept frames: in chunks that can be read alone, and as a history file on disk.
+"""Frames and tables of a state history in memory; frames are in chunks that can be read alone.
 
 A chunk is deflated, and begins with a whole frame. The page asks for the chunks that it shows. What
-the timeline needs of each frame, the numbers of VMs by their looks, is in a list of its own.
+the timeline needs of each frame, the numbers of VMs by display state, is in a list of its own.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class History:
         self._first_s = 0.0
         self._before = Frame.empty(hosts)
         self._number = 0
-        #: For each frame: its instant, and numbers of VMs by look.
+        #: For each frame: its instant, and numbers of VMs by display state.
         self.counts: deque[list[float]] = deque()
 
     def add(self, frame: Frame) -> bytes:
@@ -66,8 +66,8 @@ class History:
             self._first_s = frame.time_s
         self._open.append(frame.packed(Frame.empty(self._hosts)) if whole else packed)
         self._before = frame
-        looks = np.bincount(frame.vm_look, minlength=len(VmDisplayState)).tolist()
-        self.counts.append([round(frame.time_s, 3), *looks, int(frame.gap)])
+        by_state = np.bincount(frame.vm_look, minlength=len(VmDisplayState)).tolist()
+        self.counts.append([round(frame.time_s, 3), *by_state, int(frame.gap)])
         self._trim(frame.time_s)
         return packed
 
@@ -117,7 +117,7 @@ class History:
 
 
 class CurrentTables:
-    """All tables as they are now, for those who come later."""
+    """Present rows of all tables, for readers that have not received the earlier changes."""
 
     def __init__(self, most_rows: int = 20_000) -> None:
         self._most = most_rows

@@ -1,4 +1,4 @@
-"""Pictures of a run on disk: tables in ``picture.json``, frames in chunks in ``picture.bin``."""
+"""History file of a run: its tables in ``picture.json``, frames in chunks in ``picture.bin``."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class HistoryFileWriter:
     def __init__(self, folder: Path, about: dict[str, Any]) -> None:
         self._folder = folder
         self.about = about
-        self._book = CurrentTables(most_rows=1_000_000)
+        self._tables = CurrentTables(most_rows=1_000_000)
         self._history = History(len(about["hosts"]))
         self._chunks: list[list[float]] = []
         self._file: BinaryIO | None = None
@@ -61,9 +61,9 @@ class HistoryFileWriter:
         except Unwritten as problem:
             self.problem = self.problem or problem
 
-    def add(self, look: StateSample) -> None:
-        self._book.apply(look.patch)
-        self._history.add(look.frame)
+    def add(self, sample: StateSample) -> None:
+        self._tables.apply(sample.patch)
+        self._history.add(sample.frame)
         self._flush(len(self._history.index()) - 1)
 
     def _flush(self, until: int) -> None:
@@ -91,7 +91,7 @@ class HistoryFileWriter:
             "format": FORMAT,
             "summary": {},  # comes first, so that lists of runs read only this
             "about": self.about,
-            **self._book.document(),
+            **self._tables.document(),
             "counts": list(self._history.counts),
             "chunks": self._chunks,
         }

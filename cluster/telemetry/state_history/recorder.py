@@ -1,4 +1,4 @@
-"""Recorder: asks the VRM for everything that a picture shows, once for all who look at it.
+"""Recorder: takes the samples of a state history from the VRM, once for all readers.
 
 The same code follows a running datacenter and a simulated one: it asks through a channel, and a
 simulation answers in the same step (``cluster.simulated.runs``).
@@ -34,7 +34,7 @@ from fusion.spec import Datacenter
 
 log = structlog.get_logger()
 
-#: Seconds until an answer of the VRM comes too late for a look.
+#: Seconds until an answer of the VRM comes too late for a sample.
 PATIENCE_S = 5.0
 
 #: Tables, in the order in which they are read.
@@ -54,14 +54,14 @@ SECTIONS: Sequence[MakeSection] = (
 
 @dataclass(slots=True)
 class StateSample:
-    """A frame, and the changes of tables since the look before."""
+    """A frame, and the changes of tables since the previous sample."""
 
     frame: Frame
     patch: Patch
 
 
 class Recorder:
-    """Looks at a datacenter. Without an answer, the last picture stays, and is marked."""
+    """Samples a datacenter. Without an answer, it repeats the last frame, marked as a gap."""
 
     def __init__(
         self,
@@ -80,7 +80,7 @@ class Recorder:
         self._reports_s = 3 * datacenter.heartbeat_interval_s
 
     async def look(self, now_s: float) -> StateSample:
-        """Return what is to be seen at ``now_s``, the time of frames without an answer."""
+        """Take a sample. ``now_s`` is the time of its frame if the VRM does not answer."""
         patch = Patch()
         try:
             request = vrm_pb2.GetStatesRequest(names=self.sampler.names)
@@ -110,7 +110,7 @@ class Recorder:
                     return
 
     def _note_hosts(self, frame: Frame, patch: Patch) -> None:
-        """Add hosts whose look has changed, with the number of VMs that are on there."""
+        """Add hosts whose display state has changed, with the number of VMs that are on there."""
         changed = np.flatnonzero(frame.host_look != self._last.host_look)
         if len(changed):
             off = (VmDisplayState.GONE, VmDisplayState.OFF, VmDisplayState.HIBERNATED)
@@ -122,7 +122,7 @@ class Recorder:
             ]
 
     def _began_anew(self, states: vrm_pb2.States, frame: Frame) -> bool:
-        """Return whether the VRM has started again, and has yet to hear from hosts in use."""
+        """Return whether the VRM has started again, and still lacks reports of hosts in use."""
         if states.generation != self._generation:
             self._began_s = states.now_s if self._generation else -np.inf
             self._generation = states.generation

@@ -19,16 +19,16 @@ from cluster.telemetry.state_history.states import (
 )
 from fusion.arrays import grown
 
-#: Heartbeat intervals without a report after which a host looks silent: one may be late.
+#: Heartbeat intervals without a report after which a host is shown as silent: one may be late.
 PATIENCE = 1.7
 
 
-def _are(looks: Iterable[IntEnum], all_looks: type[IntEnum]) -> NDArray[np.bool_]:
-    """Return for each number of ``all_looks`` whether it is one of ``looks``."""
-    return np.isin(np.arange(len(all_looks)), list(looks))
+def _are(shown: Iterable[IntEnum], all_states: type[IntEnum]) -> NDArray[np.bool_]:
+    """Return for each number of ``all_states`` whether it is one of ``shown``."""
+    return np.isin(np.arange(len(all_states)), list(shown))
 
 
-#: Tables by look, which take a tenth of the time of ``np.isin``.
+#: Tables by display state, which take a tenth of the time of ``np.isin``.
 _REPORT = _are(REPORTING, HostDisplayState)
 _UNHEARD = _are((HostDisplayState.SILENT, HostDisplayState.ISOLATED), HostDisplayState)
 _WORK = _are((VmDisplayState.RUNS, VmDisplayState.MOVES, VmDisplayState.PROTECTED), VmDisplayState)
@@ -68,29 +68,29 @@ class FrameSampler:
         """Return the frame of ``states``, and the rows whose VMs are new or have new names."""
         renamed = self._learn_names(states) if states.names != self._names else []
         hosts, count = len(self._hosts), len(self.vms)
-        looks = HOST_LOOKS[np.fromiter(states.host_state, np.int64, hosts)]
+        shown = HOST_LOOKS[np.fromiter(states.host_state, np.int64, hosts)]
         reports_s = np.fromiter(states.last_report_s, np.float64, hosts)
         late = states.now_s - reports_s > self._patience_s
         standby = np.array(states.standby_host, np.int64)
-        looks[standby[looks[standby] == HostDisplayState.OFF]] = HostDisplayState.STANDBY
+        shown[standby[shown[standby] == HostDisplayState.OFF]] = HostDisplayState.STANDBY
         storage_less = np.array(states.storage_less_host, np.int64)
-        looks[storage_less[looks[storage_less] == HostDisplayState.IN_USE]] = (
+        shown[storage_less[shown[storage_less] == HostDisplayState.IN_USE]] = (
             HostDisplayState.STORAGE_LESS
         )
-        looks[_REPORT[looks] & late] = HostDisplayState.SILENT
+        shown[_REPORT[shown] & late] = HostDisplayState.SILENT
         capacity_mhz = np.maximum(np.fromiter(states.cpu_capacity_mhz, np.float64, hosts), 1.0)
         share = np.fromiter(states.cpu_used_mhz, np.float64, hosts) / capacity_mhz
         wanted = np.fromiter(states.cpu_demand_mhz, np.float64, hosts) / capacity_mhz
-        unknown = ~_REPORT[looks]
+        unknown = ~_REPORT[shown]
         share[unknown] = wanted[unknown] = 0.0
-        vm_look, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
-        vm_look[self._rows], vm_load[self._rows] = self._vms(states, looks)
+        vm_shown, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
+        vm_shown[self._rows], vm_load[self._rows] = self._vms(states, shown)
         return Frame(
             states.now_s,
-            self._by_row(looks),
+            self._by_row(shown),
             self._by_row(as_load(share)),
             self._vm_host.copy(),
-            vm_look,
+            vm_shown,
             vm_load,
             self._by_row(as_percent(wanted)),
         ), renamed
@@ -103,35 +103,35 @@ class FrameSampler:
     def _vms(
         self, states: vrm_pb2.States, hosts: NDArray[np.uint8]
     ) -> tuple[NDArray[np.uint8], NDArray[np.uint8]]:
-        """Return looks and loads of the VMs of ``states``, and remember their hosts."""
+        """Return display states and loads of the VMs of ``states``, and remember their hosts."""
         count = len(self._rows)
-        looks = VM_LOOKS[np.fromiter(states.vm_state, np.int64, count)]
+        shown = VM_LOOKS[np.fromiter(states.vm_state, np.int64, count)]
         host = np.fromiter(states.host_row, np.int64, count)
         placed = host >= 0
         self._vm_host[self._rows[placed]] = self._order[host[placed]]
         there = np.where(placed, hosts[host], HostDisplayState.IN_USE)
-        runs = (looks == VmDisplayState.RUNS) | (looks == VmDisplayState.MOVES)
-        looks[runs & _UNHEARD[there]] = VmDisplayState.SILENT
+        runs = (shown == VmDisplayState.RUNS) | (shown == VmDisplayState.MOVES)
+        shown[runs & _UNHEARD[there]] = VmDisplayState.SILENT
         # Its host was given up, and it is about to get another one.
-        looks[(looks == VmDisplayState.SILENT) & (there == HostDisplayState.FAILED)] = (
+        shown[(shown == VmDisplayState.SILENT) & (there == HostDisplayState.FAILED)] = (
             VmDisplayState.WAITS
         )
         # The guest of a VM that waits on a host in use has crashed, and is started again there.
-        looks[placed & (looks == VmDisplayState.WAITS) & _REPORT[there]] = VmDisplayState.BOOTS
-        looks[~placed & (looks == VmDisplayState.BOOTS)] = VmDisplayState.WAITS
+        shown[placed & (shown == VmDisplayState.WAITS) & _REPORT[there]] = VmDisplayState.BOOTS
+        shown[~placed & (shown == VmDisplayState.BOOTS)] = VmDisplayState.WAITS
         protected = np.array(states.protected_vm, np.int64)
-        looks[protected[looks[protected] == VmDisplayState.RUNS]] = VmDisplayState.PROTECTED
-        self._mark_abandoned(states, looks)
+        shown[protected[shown[protected] == VmDisplayState.RUNS]] = VmDisplayState.PROTECTED
+        self._mark_abandoned(states, shown)
         load = as_load(np.fromiter(states.vm_cpu_used_mhz, np.float64, count) / self._cpu_mhz)
-        load[~_WORK[looks]] = 0
-        return looks, load
+        load[~_WORK[shown]] = 0
+        return shown, load
 
-    def _mark_abandoned(self, states: vrm_pb2.States, looks: NDArray[np.uint8]) -> None:
+    def _mark_abandoned(self, states: vrm_pb2.States, shown: NDArray[np.uint8]) -> None:
         """Tell VMs that a failure stopped from others; a VRM that started again does not know."""
         self._abandoned.update(self._rows[states.abandoned_vm].tolist())
         if self._abandoned:
-            left = np.isin(self._rows, list(self._abandoned)) & (looks == VmDisplayState.OFF)
-            looks[left] = VmDisplayState.ABANDONED
+            left = np.isin(self._rows, list(self._abandoned)) & (shown == VmDisplayState.OFF)
+            shown[left] = VmDisplayState.ABANDONED
             self._abandoned = set(self._rows[left].tolist())
 
     def _learn_names(self, states: vrm_pb2.States) -> list[int]:

@@ -1,4 +1,4 @@
-"""States of hosts and VMs as people tell them apart in a picture."""
+"""Display states: the states of hosts and VMs that the console distinguishes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cluster.rpc.v1 import common_pb2 as pb
 
 
 class VmDisplayState(IntEnum):
-    """Looks of a VM. The page knows them by these numbers."""
+    """Display state of a VM. The page and history files depend on these numbers."""
 
     RUNS = 0
     SILENT = 1  # on a host that does not report
@@ -27,7 +27,7 @@ class VmDisplayState(IntEnum):
 
 
 class HostDisplayState(IntEnum):
-    """Looks of a host."""
+    """Display state of a host."""
 
     IN_USE = 0
     SILENT = 1
@@ -40,17 +40,17 @@ class HostDisplayState(IntEnum):
     STORAGE_LESS = 8  # it does not reach an array that it should
 
 
-#: Looks of hosts whose reports arrive, so that their loads are known.
+#: Display states of hosts whose reports arrive, so that their loads are known.
 REPORTING = (HostDisplayState.IN_USE, HostDisplayState.MAINTENANCE, HostDisplayState.STORAGE_LESS)
 
 
-def _table(looks: dict[int, int], size: int, other: int) -> NDArray[np.uint8]:
+def _table(display_states: dict[int, int], size: int, other: int) -> NDArray[np.uint8]:
     table = np.full(size, other, np.uint8)
-    table[list(looks)] = list(looks.values())
+    table[list(display_states)] = list(display_states.values())
     return table
 
 
-#: Looks by the numbers of the protocol.
+#: Display states by the numbers of the protocol.
 VM_LOOKS = _table(
     {
         pb.VM_STATE_RUNNING: VmDisplayState.RUNS,

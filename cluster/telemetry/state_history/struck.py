@@ -33,13 +33,13 @@ def silenced(frame: Frame, row_of: Mapping[str, int], stopped: Iterable[str]) ->
     hosts = [row for row in rows if frame.host_look[row] in REPORTING]
     if not hosts:
         return frame
-    host_look, host_load = frame.host_look.copy(), frame.host_load.copy()
-    host_look[hosts], host_load[hosts] = HostDisplayState.SILENT, 0
+    host_states, host_load = frame.host_look.copy(), frame.host_load.copy()
+    host_states[hosts], host_load[hosts] = HostDisplayState.SILENT, 0
     lost = np.isin(frame.vm_host, hosts) & np.isin(
         frame.vm_look, (VmDisplayState.RUNS, VmDisplayState.MOVES)
     )
-    vm_look = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_look)
+    vm_states = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_look)
     vm_load = np.where(lost, np.uint8(0), frame.vm_load)
     return replace(
-        frame, host_look=host_look, host_load=host_load, vm_look=vm_look, vm_load=vm_load
+        frame, host_look=host_states, host_load=host_load, vm_look=vm_states, vm_load=vm_load
     )

@@ -93,8 +93,8 @@ def run_in_new_world(
     interrupted: Callable[[], bool] = never_interrupted,
     history_file: Path | None = None,
 ) -> CompletedRun:
-    """Run an experiment in a new world, with pictures in ``history_file`` if it is given. Failures
-    are recorded in the evidence.
+    """Run an experiment in a new world, with its state history in ``history_file`` if it is given.
+    Failures are recorded in the evidence.
 
     Raises ``Refused`` if a fault is impossible in the simulated world.
     """

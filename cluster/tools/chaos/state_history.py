@@ -1,4 +1,4 @@
-"""Pictures of simulated experiments, which the console shows second by second."""
+"""State history of simulated experiments, which the console shows second by second."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ _VARIANTS = {True: "with its faults", False: "without them"}
 def taken(
     world: SimulatedWorld, experiment: Experiment, folder: Path | None, *, disturbed: bool
 ) -> Iterator[None]:
-    """Take pictures of ``world`` during the block, and write them to ``folder``.
+    """Record the state history of ``world`` during the block, and write it to ``folder``.
 
-    This does not affect the run. Nor does a disk that is full: then there are none.
+    This does not affect the run. Nor does a disk that is full: then there is no history.
     """
     if folder is None:
         yield
@@ -36,7 +36,7 @@ def taken(
     with ExitStack() as stack:
         try:
             folder.mkdir(parents=True, exist_ok=True)
-            pictures = stack.enter_context(HistoryObserver(folder, request, facts))
+            observer = stack.enter_context(HistoryObserver(folder, request, facts))
         except (OSError, Unwritten):
             yield
             return
@@ -44,18 +44,18 @@ def taken(
         loop, tick_s = world.loop, world.datacenter.tick_s
         timer: asyncio.TimerHandle
 
-        def look() -> None:
+        def take_sample() -> None:
             nonlocal timer
             asyncio._set_running_loop(None)  # readers wait for nothing outside of loops
             try:
-                pictures.observe(world)
+                observer.observe(world)
             finally:
                 asyncio._set_running_loop(loop)
-            timer = loop.call_at(loop.now_s + tick_s, look, context=Context())
+            timer = loop.call_at(loop.now_s + tick_s, take_sample, context=Context())
 
         # In the middle of ticks, as in other simulated runs: all effects have settled there.
         first_s = (math.floor(loop.now_s / tick_s) + 1.5) * tick_s
-        timer = loop.call_at(first_s, look, context=Context())
+        timer = loop.call_at(first_s, take_sample, context=Context())
         try:
             yield
         finally:

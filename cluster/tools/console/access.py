@@ -87,7 +87,7 @@ class Access:
         origin = request.headers.get("origin")
         if (origin is not None or changes) and origin != f"{self._scheme}://{host}":
             return "only the page itself can use this address; open it and try again there"
-        # Requests of other pages for scripts and pictures have no origin.
+        # Requests of other pages for scripts and images have no origin.
         foreign = request.headers.get("sec-fetch-site") in ("cross-site", "same-site")
         if foreign and request.headers.get("sec-fetch-mode") != "navigate":
             return "other pages cannot use this address; open it in a tab of its own"

@@ -4,7 +4,7 @@ The stream of a page is one deflate stream without a header. Each update ends at
 which the next one does not look back. So an update is deflated once, and appended to every stream.
 
 An update is a series of records: four bytes with the length of the rest, a byte for the kind, and
-the content. Kind 1 is a frame, 2 a JSON document with changes of tables, and 3 the whole picture as
+the content. Kind 1 is a frame, 2 a JSON document with changes of tables, and 3 the whole state as
 JSON, with which a stream begins.
 """
 

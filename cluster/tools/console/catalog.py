@@ -29,7 +29,8 @@ class Recording(Protocol):
 def read(folder: Path) -> Recording:
     """Return the run in ``folder``. Raises ``InvalidInput`` where there is none, or a damaged one.
 
-    Without pictures, its tables are shown: of runs of released versions, and of those that go on.
+    Without a history file, its tables are shown: of runs of released versions, and of those that go
+    on.
     """
     if (folder / TABLES).exists():
         return HistoryFile(folder)

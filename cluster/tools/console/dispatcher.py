@@ -1,4 +1,4 @@
-"""Everything that the page asks for or changes, behind one address."""
+"""Dispatch of all questions and orders of the page, which arrive at one address."""
 
 from __future__ import annotations
 
@@ -24,13 +24,17 @@ Question = Callable[[Json], Awaitable[Json]]
 
 
 class RequestDispatcher:
-    """Answers documents with a key ``do``. Those that change something name the right they need."""
+    """Dispatches the JSON requests of the console's page by their key ``do``.
+
+    Each question and order names the right that it needs, which is checked before the VRM is
+    called.
+    """
 
     def __init__(self, channel: grpc.aio.Channel, faults: FaultRequests | None = None) -> None:
         self._caller = Caller(channel)
         self._questions: Mapping[str, tuple[Right, Question]] = {
-            "vm.look": (Right.VIEW, self._look_at_vm),
-            "host.look": (Right.VIEW, self._look_at_host),
+            "vm.look": (Right.VIEW, self._describe_vm),
+            "host.look": (Right.VIEW, self._describe_host),
         }
         if faults:
             self._questions |= {
@@ -66,10 +70,10 @@ class RequestDispatcher:
         rights |= {do: right for do, (right, _) in self._questions.items()}
         return [do for do, right in rights.items() if right in visitor.rights]
 
-    async def _look_at_vm(self, document: Json) -> Json:
+    async def _describe_vm(self, document: Json) -> Json:
         return await look_at_vm(self._caller, _named(document, "vm"))
 
-    async def _look_at_host(self, document: Json) -> Json:
+    async def _describe_host(self, document: Json) -> Json:
         return await look_at_host(self._caller, _named(document, "host"))
 
 

@@ -32,7 +32,7 @@ PAUSE_S = 3.0
 MOST_NAMES = 20
 MOST_REQUESTS = 1000
 
-#: Roles whose names the page knows from the picture.
+#: Roles whose names the page has from the state history.
 _KNOWN = (PartyRole.HOST, PartyRole.VM)
 
 Json = dict[str, Any]
@@ -66,7 +66,7 @@ class FaultRequests:
             log.info("fault ended", fault=each.written.name, failure=each.failure)
 
     async def kinds(self, document: Json) -> Json:
-        """Return all kinds with their parameters, and the names that the picture does not have."""
+        """Return all kinds with their parameters, and the names that the state history lacks."""
         values_of(document, {})
         names = self._service.parties.names
         return {
@@ -158,7 +158,7 @@ class FaultRequests:
 
     def read(self, patch: Patch) -> None:
         """Add what has changed in the table ``faults`` to ``patch``."""
-        with suppress(FusionError):  # a damaged record; the others are shown by the next look
+        with suppress(FusionError):  # a damaged record; the others are shown by the next sample
             active = {each.name: each for each in self._service.under_way()}
             for name, each in active.items():
                 if name not in self._spans:

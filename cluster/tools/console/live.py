@@ -1,4 +1,4 @@
-"""The picture of a running datacenter: looked at once a second, for all pages together."""
+"""State history of a running datacenter: sampled once a second, for all pages together."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ PERIOD_S = 1.0
 
 
 class LiveState:
-    """Follows a datacenter, and serves what pages ask for."""
+    """Keeps the recent state history of a datacenter, and sends each sample to all open pages."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class LiveState:
         self._now_s = now_s
         self._beside = beside
         self._without_power = without_power
-        self._book = CurrentTables()
+        self._tables = CurrentTables()
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
         self.pages = Broadcast()
         self._row_of = {name: row for row, name in enumerate(about["hosts"])}
@@ -60,36 +60,36 @@ class LiveState:
         self._chunk = -1.0  # number of the last one that pages know
 
     async def run(self, sleep: Callable[[float], Awaitable[object]]) -> None:
-        """Look once a second until cancelled."""
+        """Take a sample once a second until cancelled."""
         while True:
             began_s = time.monotonic()
             try:
                 await self.look()
-            except Exception:  # one unexpected answer must not end the picture
+            except Exception:  # one unexpected answer must not end the sampling
                 log.exception("look failed")
             await sleep(max(0.1, PERIOD_S - (time.monotonic() - began_s)))
 
     async def look(self) -> None:
-        look = await self._recorder.look(self._now_s())
+        sample = await self._recorder.look(self._now_s())
         if self._beside:
-            self._beside(look.patch)
+            self._beside(sample.patch)
         self._whole = b""
-        self._book.apply(look.patch)
-        seen = look.frame
+        self._tables.apply(sample.patch)
+        seen = sample.frame
         if not seen.gap:
             seen = silenced(seen, self._row_of, await self._stopped())
         frame = record(FRAME, self.history.add(seen))
-        changes, chunks = look.patch.document(), self.history.index()
+        changes, chunks = sample.patch.document(), self.history.index()
         if chunks[-1][0] != self._chunk:  # about once a minute
             self._chunk = chunks[-1][0]
-            self._book.forget_before(self.history.first_s)
+            self._tables.forget_before(self.history.first_s)
             changes["chunks"] = chunks
         self.pages.send((json_record(CHANGES, changes) if changes else b"") + frame)
         self._recorder.sampler.forget_before(self.history.first_s)
 
     async def _stopped(self) -> set[str]:
         """Return hosts that have stopped, whether or not the VRM has detected that."""
-        stopped = set(stopped_by(self._book.tables.get("faults", {}).values()))
+        stopped = set(stopped_by(self._tables.tables.get("faults", {}).values()))
         if self._without_power:
             with suppress(FusionError):
                 stopped.update(await self._without_power())
@@ -100,7 +100,7 @@ class LiveState:
         """Everything but the frames."""
         return {
             "about": self._about,
-            **self._book.document(),
+            **self._tables.document(),
             "counts": list(self.history.counts),
             "chunks": self.history.index(),
         }

@@ -52,7 +52,7 @@ def routes(catalog: RunCatalog) -> Mapping[str, Handler]:
 
         return handler
 
-    def picture(_: Request, key: str) -> Response:
+    def tables(_: Request, key: str) -> Response:
         return JSONResponse(catalog.run(key).document)
 
     def chunk(request: Request, key: str) -> Response:
@@ -72,6 +72,6 @@ def routes(catalog: RunCatalog) -> Mapping[str, Handler]:
     return {
         "/run.html": one_file,
         "/runs.json": everything,
-        "/runs/{run:int}/picture.json": of_run(picture),
+        "/runs/{run:int}/picture.json": of_run(tables),
         "/runs/{run:int}/chunks/{number:int}": of_run(chunk),
     }

@@ -46,7 +46,7 @@ from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.users import LoggedIn
 
-#: Wall time limit for the launcher's answer: the picture comes once a second.
+#: Wall time limit for the launcher's answer: a sample is taken once a second.
 _POWER_S = 0.5
 
 
@@ -65,7 +65,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     now_s = LiveClock(run.launched_at, speed=run.speed).now
     everybody = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
     faults = FaultRequests(FaultService(run, everybody), run.launched_at, run.speed, now_s)
-    picture = LiveState(
+    live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
         Recorder(vrm, datacenter, _sections(run)),
         now_s,
@@ -88,9 +88,9 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     )
     config = uvicorn.Config(
         build(
-            picture,
+            live_state,
             access,
-            {"/run.html": saved(picture)},
+            {"/run.html": saved(live_state)},
             users=users,
             orders={"/orders": RequestDispatcher(vrm, faults).handle},
         ),
@@ -98,9 +98,9 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         **SETTINGS,
         **_certificate(folder, place),
     )
-    working = [asyncio.create_task(picture.run(asyncio.sleep))]
+    working = [asyncio.create_task(live_state.run(asyncio.sleep))]
     working.append(asyncio.create_task(faults.end_left()))
-    await _Server(config, picture.pages.close).serve([listener(place.address, port)])
+    await _Server(config, live_state.pages.close).serve([listener(place.address, port)])
     for task in working:
         task.cancel()
 

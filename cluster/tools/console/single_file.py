@@ -50,11 +50,11 @@ def page_of(runs: Mapping[str, Recording]) -> str:
     return _document(f"{title} · Fusion", data.replace("<", "\\u003c"))
 
 
-def saved(picture: LiveState) -> Handler:
+def saved(live_state: LiveState) -> Handler:
     """Return the handler for the page with everything that is known of a running datacenter."""
 
     async def answer(_: Request) -> Response:
-        copy = _Copy(picture)
+        copy = _Copy(live_state)
         return HTMLResponse(page_of({copy.document["about"]["datacenter"]: copy}))
 
     return answer
@@ -63,13 +63,13 @@ def saved(picture: LiveState) -> Handler:
 class _Copy:
     """A running datacenter up to this second."""
 
-    def __init__(self, picture: LiveState) -> None:
-        document = picture.document
+    def __init__(self, live_state: LiveState) -> None:
+        document = live_state.document
         self.document = {
             **document,
             "about": {**document["about"], "source": "recorded run", "orders": False},
         }
-        self.chunk = picture.history.chunk
+        self.chunk = live_state.history.chunk
 
 
 def _document(title: str, data: str) -> str:

@@ -82,7 +82,7 @@ class LoggedIn:
         if name != self._accounts.first.name and not await self._read():
             self._attempts.succeeded(client)
             raise FusionError("the VRM does not answer; log in when it does")
-        # Slow on purpose, so not in the thread that sends pictures.
+        # Slow on purpose, so not in the thread that sends samples.
         if not await asyncio.to_thread(self._accounts.accepts, name, password):
             raise WrongLogin("wrong user name or password")
         self._attempts.succeeded(client)

@@ -20,7 +20,7 @@ class FaultInstants:
 
     @staticmethod
     def of(began_s: float, lasts_s: float, restarts_s: float, returns_s: float) -> FaultInstants:
-        """Return the course of a fault that ``lasts_s`` (0: until it is healed), in a datacenter
+        """Return the instants of a fault that ``lasts_s`` (0: until it is healed), in a datacenter
         that restarts all VMs within ``restarts_s``. Its targets are back ``returns_s`` after its
         end.
         """

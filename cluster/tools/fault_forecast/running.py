@@ -28,7 +28,7 @@ async def read_running(run: RunState) -> Present:
     clock = LiveClock(run.launched_at, run.speed)
 
     def active(written: WrittenFault) -> ActiveFault:
-        """Return a fault of the book, whose instants are Unix times, with emulated ones."""
+        """Return a recorded fault, whose instants are Unix times, with emulated ones."""
         left_s = float("inf")
         if written.until:
             left_s = (written.until - run.launched_at) * run.speed - clock.now()

@@ -1,4 +1,4 @@
-"""Course of a run: the instants from which on nothing would happen any more."""
+"""Monitor of a run: it detects the instants from which on nothing would happen any more."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Roles of members, and their next step after a look at the volume."""
+"""Roles of members, and their next step after an observation of the volume."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ class Entry:
 
 
 class DomainList:
-    """Follows the states of VMs, by their numbers, and reports each change."""
+    """VMs that one host lists, by their numbers. Each change of their states is reported."""
 
     def __init__(self, report: Callable[[Change], None]) -> None:
         self._report = report

@@ -80,7 +80,7 @@ class Balance:
                 patch.tables.setdefault("loadsBefore", {})[str(at)] = {"ended": at, "loads": loads}
 
     def _remember_loads(self, states: vrm_pb2.States) -> None:
-        """Keep what VMs want of each host, in per cent, until the next look."""
+        """Keep what VMs want of each host, in per cent, until the next sample."""
         if states.host:
             self._hosts = list(states.host)
         wanted = zip(states.cpu_demand_mhz, states.cpu_capacity_mhz, strict=True)

@@ -13,11 +13,11 @@ from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from fusion.arrays import grown
 
-#: Seconds until an answer of the gateway comes too late for a look.
+#: Seconds until an answer of the gateway comes too late for a sample.
 PATIENCE_S = 1.0
-#: Looks that are left out after a gateway did not answer, so that it delays no picture.
+#: Samples without a request to a gateway that did not answer, so that it does not delay them.
 PAUSE = 10
-#: Requests before the first look that are read at most.
+#: Requests before the first sample that are read at most.
 MOST_ATTEMPTS = 200_000
 
 

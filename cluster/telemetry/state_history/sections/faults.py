@@ -37,7 +37,7 @@ class Faults:
         self._known: dict[str, tuple[float | None, float | None]] = {}
 
     def read(self, spans: Mapping[str, FaultSpan], patch: Patch) -> None:
-        """Add the faults that have begun or ended since the last look to ``patch``."""
+        """Add the faults that have begun or ended since the last sample to ``patch``."""
         changed = {}
         for key, span in spans.items():
             if self._known.get(key) != (state := (span.ends_s, span.ended_s)):

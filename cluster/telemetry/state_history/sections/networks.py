@@ -46,7 +46,7 @@ class Networks:
         self._groups: list[int] = []
         self._questions: list[tuple[str, str, str, int]] = []
         self._asked: set[tuple[str, str, str, int]] = set()
-        self._courses = StateTimeline("networks"), StateTimeline("ways")
+        self._timelines = StateTimeline("networks"), StateTimeline("ways")
         self._rows = 0
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
@@ -114,7 +114,7 @@ class Networks:
         ports = (await self._networks.ListPorts(pb.ListPortsRequest())).ports
         settings["closed"] = [[each.vm, each.port.group] for each in ports if each.port.down]
         self._questions = _questions(ports, found.security_groups)
-        self._courses[0].put("", settings, now_s, patch)
+        self._timelines[0].put("", settings, now_s, patch)
 
     async def _read_loads(self, now_s: float, patch: Patch) -> None:
         found = await self._networks.GetNetwork(pb.GetNetworkRequest(parts=_LOADS))
@@ -138,7 +138,7 @@ class Networks:
 
     async def _ask(self, now_s: float, patch: Patch) -> None:
         for gone in self._asked - set(self._questions):
-            self._courses[1].end(gone, now_s, patch)
+            self._timelines[1].end(gone, now_s, patch)
         self._asked = set(self._questions)
         for question in self._questions:
             source, destination, protocol, port = question
@@ -165,7 +165,7 @@ class Networks:
                     for each in way.steps
                 ],
             }  # fmt: skip
-            self._courses[1].put(question, answer, now_s, patch)
+            self._timelines[1].put(question, answer, now_s, patch)
 
 
 def _rule(rule: pb.SecurityRule) -> dict[str, Any]:

@@ -10,20 +10,20 @@ import grpc
 
 T = TypeVar("T")
 
-#: Time that a look waits for an answer that may take longer, since a silent array delays it.
+#: Time that a sample waits for an answer that may take longer, since a silent array delays it.
 PATIENCE_S = 0.2
 
 
 class Pace:
-    """Decides at each look whether to ask.
+    """Decides at each sample whether to ask.
 
-    It is time when something has changed since the last question, at ``soonest`` looks after it.
-    Without a change, it is time after ``latest`` looks.
+    It is time when something has changed since the last question, at ``soonest`` samples after it.
+    Without a change, it is time after ``latest`` samples.
     """
 
     def __init__(self, soonest: int, latest: int) -> None:
         self._usual = self._soonest, self._latest = soonest, latest
-        self._looks = latest
+        self._samples = latest
         self._seen: object = None
 
     def slow_down(self, times: float) -> None:
@@ -33,23 +33,23 @@ class Pace:
         self._latest = round(max(1.0, times) * latest)
 
     def hurry(self) -> None:
-        """Ask at the next look."""
-        self._looks = self._latest
+        """Ask at the next sample."""
+        self._samples = self._latest
 
     def is_time(self, changes: object) -> bool:
         """Return whether to ask now; ``changes`` differs whenever something has changed."""
-        self._looks += 1
+        self._samples += 1
         changed = changes != self._seen
-        if self._looks <= (self._soonest if changed else self._latest):
+        if self._samples <= (self._soonest if changed else self._latest):
             return False
-        self._looks, self._seen = 0, changes
+        self._samples, self._seen = 0, changes
         return True
 
 
 class Slow(Generic[T]):
-    """Question whose answer may come at a later look.
+    """Question whose answer may come at a later sample.
 
-    A simulation has no running event loop while it is looked at, and answers at once.
+    A simulation has no running event loop while it is sampled, and answers at once.
     """
 
     def __init__(self, question: Callable[[], Awaitable[T]]) -> None:

@@ -13,7 +13,7 @@ from cluster.rpc.v1 import vrm_pb2
 
 @dataclass(slots=True)
 class Patch:
-    """Changes of the tables since the last look.
+    """Changes of the tables since the last sample.
 
     ``tables`` has changed rows by table and key, each whole; ``None`` removes a row. ``logs`` has
     new rows of tables that only grow. ``facts`` replaces single values.
@@ -36,7 +36,7 @@ class Section(Protocol):
     """One or several tables."""
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
-        """Add what has changed to ``patch``. Errors of gRPC end this look, and are no failure."""
+        """Add what has changed to ``patch``. Errors of gRPC end this read, and are no failure."""
 
 
 def instants(message: Any, *names: str) -> Mapping[str, float | None]:

@@ -154,13 +154,13 @@ _ALL_VOLUMES = volumes_pb2.ListVolumesQuery()
 
 
 class _Volume:
-    """Volume with its course: instant, datastore, VM, size and bytes in use, at each change."""
+    """Volume with its timeline: instant, datastore, VM, size and bytes in use, at each change."""
 
     def __init__(self, entry: volumes_pb2.VolumeEntry, now_s: float) -> None:
         self._name = entry.name
         self._thick = entry.thick
         self._began_s = round(now_s, 1)
-        self._course: list[list[Any]] = []
+        self._timeline: list[list[Any]] = []
         self.used = 0
 
     def take(self, entry: volumes_pb2.VolumeEntry, now_s: float) -> bool:
@@ -169,13 +169,13 @@ class _Volume:
             self.used = entry.allocated_bytes
         vms = entry.vm or ", ".join(member.vm for member in entry.members)
         now = [entry.datastore, vms, entry.size_bytes, self.used]
-        if self._course:
-            *place, used = self._course[-1][1:]
+        if self._timeline:
+            *place, used = self._timeline[-1][1:]
             step = abs(self.used - used) >= max(1, entry.size_bytes * _VOLUME_STEP)
             if place == now[:3] and not step:
                 return False
-        self._course.append([round(now_s, 1), *now])
-        del self._course[:-_MOST_CHANGES]
+        self._timeline.append([round(now_s, 1), *now])
+        del self._timeline[:-_MOST_CHANGES]
         return True
 
     def row(self, ended_s: float | None = None) -> dict[str, Any]:
@@ -184,7 +184,7 @@ class _Volume:
             "thick": self._thick,
             "began": self._began_s,
             "ended": None if ended_s is None else round(ended_s, 1),
-            "course": list(self._course),
+            "course": list(self._timeline),
         }
 
 

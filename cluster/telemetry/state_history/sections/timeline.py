@@ -11,8 +11,8 @@ from cluster.telemetry.state_history.sections.section import Patch
 class StateTimeline:
     """A table with one row for each state of each object.
 
-    Rows have ``began``, and ``ended`` once another state follows. So whoever keeps the last hour
-    knows what to drop, and still has states that are older.
+    Rows have ``began``, and ``ended`` once another state follows. So a reader that keeps the last
+    hour can drop the rows that ended before it, and still has older states that last.
     """
 
     def __init__(self, table: str) -> None:

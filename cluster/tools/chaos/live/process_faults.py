@@ -1,4 +1,4 @@
-"""Faults that processes apply to themselves, as they are recorded in the fault book."""
+"""Faults that processes apply to themselves, as they are recorded in the fault registry."""
 
 from __future__ import annotations
 

@@ -53,19 +53,19 @@ def run(
         hosts = replace(hosts, memory=np.full(len(rows), math.inf))
         parts.append(Part(Cluster(hosts, vms, first, overload), rows, members))
         ends.append(_Ends(vms, link_bps[rows]))
-    course = StepColumns(parts, utilisation)
+    step_columns = StepColumns(parts, utilisation)
     at_s = LAUNCH_S + STEP_S
     while at_s <= until_s:
         loads = _Loads(estate, at_s, until_s)
         begun = [part.cluster.begin_step(at_s, loads.at(at_s)[part.vms]) for part in parts]
-        course.begin_step(at_s, sum(map(len, begun)))
+        step_columns.begin_step(at_s, sum(map(len, begun)))
         for part, its, moves in zip(parts, ends, begun, strict=True):
             for end_s, ended in its.by_instant(at_s, moves):
                 if end_s <= until_s:
                     part.cluster.end_moves(end_s, loads.at(end_s)[part.vms], ended)
-        course.end_step()
+        step_columns.end_step()
         at_s += STEP_S
-    return course.result(estate, pue)
+    return step_columns.result(estate, pue)
 
 
 def _check(estate: Estate, until_s: float, moves: bool) -> None:

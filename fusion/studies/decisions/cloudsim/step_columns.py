@@ -1,4 +1,4 @@
-"""Course of a study by the rules of CloudSim, and its result."""
+"""Steps of a study by the rules of CloudSim, and its result."""
 
 from __future__ import annotations
 
