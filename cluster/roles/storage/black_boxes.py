@@ -25,7 +25,10 @@ _NO_BASE = _Base(b"")
 
 @dataclass(slots=True, eq=False)
 class _Copy:
-    """Newest journal of a series of equal renewals, which all have the same ``reply``."""
+    """Newest journal of a series of equal renewals, which all have the same ``reply``.
+
+    All hosts of these renewals share this object, so one assignment updates the copy of each.
+    """
 
     reply: RenewReply
     base: _Base
@@ -35,6 +38,14 @@ class _Copy:
 
 class ArrayBlackBoxes(BlackBoxesServicer):
     """Newest journal of the last incarnations of each host, in memory, as heartbeats are.
+
+    A dead host cannot be asked for its black box, so each renewal of leases carries the recent
+    journal of its process. For each renewal, the array calls ``take_from``, then grants the leases,
+    and then calls ``keep`` with the reply.
+
+    Without its journal, a renewal nearly always equals the previous one of its process: it has the
+    same hosts, incarnations, VMs and base. Such renewals form a *series*, for which only the
+    journal has to be replaced, however many hosts the process has.
 
     Journals are decoded only when they are read.
     """
@@ -53,7 +64,14 @@ class ArrayBlackBoxes(BlackBoxesServicer):
         return parts
 
     def keep(self, parts: tuple[bytes, bytes], request: RenewRequest, reply: RenewReply) -> None:
-        """Keep a journal for the hosts that ``request`` names, unless it has been overtaken."""
+        """Keep a journal for the hosts that ``request`` names, unless a newer one is here.
+
+        The storage service has already compared ``request`` with the previous renewal, and reuses
+        the same ``reply`` object only if they are equal. So the identity of ``reply`` proves that a
+        series goes on, without a second comparison. Equality would not: replies can be equal
+        although an incarnation has changed. Any other reply is recorded for each host, and gets the
+        checksum of the base if the array has that.
+        """
         journal, older = parts
         if not journal or not request.host:
             return
