@@ -13,9 +13,6 @@ _MARKS = (
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
 
-#: Length of the beginning of a file that ``marked_encoding`` needs.
-LONGEST_MARK = 4
-
 
 def marked_encoding(beginning: bytes) -> str | None:
     """Return the encoding that a byte-order mark at the ``beginning`` of a text names, if any."""

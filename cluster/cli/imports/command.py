@@ -59,7 +59,8 @@ def import_estate(
     encoding: Annotated[
         str | None,
         typer.Option(
-            metavar="NAME", help="Encoding of CSV files that are not Unicode; default: cp1252."
+            metavar="NAME",
+            help="Encoding of CSV files without a byte-order mark; default: UTF-8 or cp1252.",
         ),
     ] = None,
     force: Annotated[bool, typer.Option("--force", help="Replace FILE if it exists.")] = False,

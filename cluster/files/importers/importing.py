@@ -64,7 +64,7 @@ def import_export(
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
     exported = totals(inventory)
-    joined = None if loads is None else loads.join(inventory)
+    joined = None if loads is None else loads.join(inventory, encoding)
     fit(inventory)
     renamed = rename(inventory)
     if loads is not None:

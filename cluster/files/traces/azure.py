@@ -10,12 +10,11 @@ from array import array
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import islice
 from pathlib import Path
 
 import numpy as np
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.dates import is_date
 from cluster.files.traces.sampling import held
 from cluster.files.traces.selection import Selection
@@ -57,10 +56,9 @@ def _form(
     """Return the header of a file whose first rows have so many columns, with these ``numbers``
     and, in the column ``text``, something else.
     """
-    with tables.open_text(path) as file:
-        lines = [line for line in islice(file, tables.HEADER_LINES) if line.strip()]
+    lines = [line for line in tables.first_lines(path, tables.HEADER_LINES) if line.strip()]
     for skipped, line in enumerate(lines[:2]):  # some copies have names in the first line
-        for delimiter in tables.DELIMITERS:
+        for delimiter in tables.possible_separators(lines):
             cells = tables.cells_of(line, delimiter)
             if (
                 len(cells) == columns

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import numpy as np
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.alignment import from_launch
 from cluster.files.traces.instants import Instants, scale_of, seconds
 from cluster.files.traces.quantities import title_of

@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 from enum import StrEnum
-from itertools import islice
 from pathlib import Path
 
 from cluster.files.traces.selection import Selection, part_of
@@ -49,7 +48,8 @@ def recognised(path: Path) -> Format:
     first = next(iter(trace_files(path)), None)
     if first is None or is_planetlab(first):
         return Format.PLANETLAB
-    from cluster.files.traces import azure, bitbrains, huawei, plain_csv, tables
+    from cluster.files import tables
+    from cluster.files.traces import azure, bitbrains, huawei, plain_csv
 
     for found, recognises in (
         (Format.BITBRAINS, bitbrains.recognises),
@@ -142,10 +142,9 @@ def has_one_column(file: Path) -> bool:
 
     That is PlanetLab's format, in all forms that people give it.
     """
-    from cluster.files.traces.tables import open_text
+    from cluster.files.tables import first_lines
 
-    with open_text(file) as opened:
-        lines = [line.strip() for line in islice(opened, 1 + _FEW_LINES)]
+    lines = [line.strip() for line in first_lines(file, 1 + _FEW_LINES)]
     return any(lines) and all(
         not line or _ONE_NUMBER.fullmatch(line) for line in lines[1:] or lines
     )

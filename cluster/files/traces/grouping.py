@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from fusion.errors import InvalidInput
 
 #: Number that can have separators of thousands, or three digits after its point.

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import TracedVm, TraceSet
 from fusion.errors import InvalidInput

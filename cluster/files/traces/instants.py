@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from pathlib import Path
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.dates import NO_TIME, date_in, day_comes_first, plain
 from cluster.files.traces.quantities import title_of
 from cluster.files.traces.zones import LocalTime, without_zone

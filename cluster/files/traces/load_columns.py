@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.quantities import CORES, MHZ, PERCENT, quantity, title_of, unit_of_load
 from fusion.base.plausible import CORE, GUEST_MEMORY
 from fusion.errors import InvalidInput

@@ -13,7 +13,7 @@ from typing import Protocol
 
 import numpy as np
 
-from cluster.files.traces import tables
+from cluster.files import tables
 from cluster.files.traces.alignment import from_launch
 from cluster.files.traces.grouping import GroupedNumbers
 from cluster.files.traces.instants import Instants

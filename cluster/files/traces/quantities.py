@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
-from cluster.files.traces.tables import GROUPED, number, without_thousands
+from cluster.files.tables import GROUPED, number, without_thousands
 from fusion.base.plausible import Plausible
 from fusion.errors import InvalidInput
 

@@ -6,17 +6,17 @@ the encoding may be other ones, and rows may be missing.
 
 from __future__ import annotations
 
-import csv
-import io
 import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
+from cluster.files.tables import TextFile, all_rows
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.history import History
@@ -63,8 +63,8 @@ class TableRun:
         hosts, vms = self._by_time("hosts"), self._by_time("vms")
         if not hosts:
             raise InvalidInput(f"{folder / 'hosts.csv'} has no rows; record the run again")
-        all_rows = (row for rows in hosts.values() for row in rows)
-        self._cluster = {row["host"]: row.get("cluster", "") for row in all_rows}
+        host_rows = (row for rows in hosts.values() for row in rows)
+        self._cluster = {row["host"]: row.get("cluster", "") for row in host_rows}
         self._racks = {host["name"]: str(host["rack"]) for host in configuration.get("hosts", ())}
         self._hosts = {name: row for row, name in enumerate(self._cluster)}
         self._vms: dict[str, int] = {}
@@ -248,34 +248,18 @@ def _rows(path: Path, needed: tuple[str, ...], *, growing: bool) -> Iterator[Row
     The last line of a table that is ``growing`` may be half of one.
     """
     try:
-        data = path.read_bytes()
+        with TextFile(path) as file:
+            lines = (line for line in file if not growing or line.endswith("\n"))
+            rows = filter(None, all_rows(lines, str(path)))
+            columns = [name.strip() for name in next(rows, ())]
+            for name in needed:
+                if name not in columns:
+                    raise InvalidInput(
+                        f"{path}: its first line has no column {name!r}; record the run again"
+                    )
+            for cells in rows:
+                row = dict(zip_longest(columns, cells[: len(columns)], fillvalue=""))
+                if all(row[name] for name in needed[:2]):
+                    yield row
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from None
-    text = _text(data)
-    lines = text.splitlines()
-    if growing and not text.endswith("\n"):
-        del lines[-1:]
-    if lines and lines[0].startswith("sep="):  # a note for spreadsheets
-        del lines[0]
-    head = lines[0] if lines else ""
-    separator = max(",;\t", key=head.count)
-    reader = csv.DictReader(io.StringIO("\n".join(lines), newline=""), delimiter=separator)
-    columns = [name.strip() for name in reader.fieldnames or ()]
-    reader.fieldnames = columns
-    for name in needed:
-        if name not in columns:
-            raise InvalidInput(
-                f"{path}: its first line has no column {name!r}; record the run again"
-            )
-    for row in reader:
-        if all(row.get(name) for name in needed[:2]):
-            yield {name: value or "" for name, value in row.items() if isinstance(name, str)}
-
-
-def _text(data: bytes) -> str:
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        return data.decode("utf-16", "replace")
-    try:
-        return data.decode("utf-8-sig")
-    except UnicodeDecodeError:
-        return data.decode("cp1252", "replace")

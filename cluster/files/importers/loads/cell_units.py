@@ -6,9 +6,9 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from cluster.files import tables
 from cluster.files.importers.loads.metrics import Unit, unit_of
 from cluster.files.importers.loads.readings import Load
-from cluster.files.traces import tables
 from cluster.files.traces.grouping import GroupedNumbers
 from fusion.errors import InvalidInput
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
+from cluster.files import tables
 from cluster.files.importers.inventory import Inventory
 from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.loads.joining import join_loads
@@ -19,13 +20,10 @@ from cluster.files.importers.loads.tables import read_table
 from cluster.files.importers.loads.workbooks import read_workbook
 from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, is_workbook
 from cluster.files.output_files import reported, title_of, write_new_files
-from cluster.files.traces import plain_csv, tables
+from cluster.files.traces import plain_csv
 from cluster.files.traces.formats import trace_files
 from cluster.files.traces.trace_set import DIGITS
 from fusion.errors import InvalidInput, Refused
-
-#: Characters at the beginning of a file that show whether it is JSON.
-_BEGINNING = 1000
 
 #: Load that is no share of a VM.
 _MOST_PERCENT = 100.0
@@ -42,13 +40,13 @@ class LoadFiles:
     folder: Path
     unit: str | None = None
 
-    def join(self, inventory: Inventory) -> Joined:
+    def join(self, inventory: Inventory, encoding: str | None = None) -> Joined:
         """Give the VMs of ``inventory`` these loads. Raises ``InvalidInput``."""
         unit = None if self.unit is None else unit_named(self.unit)
         exports = []
         for path in self.paths:
             try:
-                exports.append(read_loads(path))
+                exports.append(read_loads(path, encoding=encoding))
             except OSError as error:
                 raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
         return join_loads(inventory, exports, unit)
@@ -89,14 +87,14 @@ def write_traces(traces: Iterable[tuple[Path, str]], *, force: bool) -> None:
     write_new_files(texts)
 
 
-def read_loads(path: Path, source: str | None = None) -> Measured:
+def read_loads(path: Path, source: str | None = None, encoding: str | None = None) -> Measured:
     """Return the loads in the export at ``path``, or in all files of a folder.
 
-    Raises ``InvalidInput``, and ``OSError`` if it cannot be read.
+    ``encoding`` is that of tables. Raises ``InvalidInput``, and ``OSError`` if it cannot be read.
     """
     source = path.name if source is None else source
     if path.is_dir():
-        return _read_folder(path)
+        return _read_folder(path, encoding)
     if path.stat().st_size > MAX_FILE_BYTES:
         raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
     if tables.is_empty(path):
@@ -105,16 +103,16 @@ def read_loads(path: Path, source: str | None = None) -> Measured:
         beginning = file.read(4)
     if is_workbook(beginning):
         return read_workbook(path, source)
-    with tables.open_text(path) as text:
-        is_json = text.read(_BEGINNING).lstrip().startswith(JSON)
-    return read_json(path, source) if is_json else read_table(path, source)
+    if tables.beginning_of(path).lstrip().startswith(JSON):
+        return read_json(path, source)
+    return read_table(path, source, encoding)
 
 
-def _read_folder(folder: Path) -> Measured:
+def _read_folder(folder: Path, encoding: str | None) -> Measured:
     files = trace_files(folder)
     if not files:
         raise InvalidInput(f"{folder} has no files with loads")
-    found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/")) for file in files]
+    found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/"), encoding) for file in files]
     return Measured(
         [series for each in found for series in each.series],
         [summary for each in found for summary in each.summaries],

@@ -7,23 +7,23 @@ import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from cluster.files import tables
 from cluster.files.importers.loads.cell_units import LoadCells
 from cluster.files.importers.loads.metrics import Metric, metric_of
 from cluster.files.importers.loads.readings import Load, Measured, Summary
 from cluster.files.importers.loads.table_form import identities_in, vms_in
-from cluster.files.traces import tables
 from cluster.files.traces.load_columns import TIMES
 from fusion.errors import InvalidInput
 
 _PEAK = re.compile(r"\b(?:max(?:imum)?|peak)\b")
 
 
-def read_summaries(path: Path, source: str) -> Measured | None:
+def read_summaries(path: Path, source: str, encoding: str | None = None) -> Measured | None:
     """Return the means and peaks in the table at ``path``, None if it is another one.
 
     Raises ``InvalidInput`` with the line and column of a mistake, or if no VM has a load.
     """
-    header = summaries_in(path)
+    header = summaries_in(path, encoding)
     if header is None:
         return None
     vm, identity = vms_in(header.names), identities_in(header.names)
@@ -50,9 +50,9 @@ def read_summaries(path: Path, source: str) -> Measured | None:
     return Measured(summaries=summaries)
 
 
-def summaries_in(path: Path) -> tables.Header | None:
+def summaries_in(path: Path, encoding: str | None = None) -> tables.Header | None:
     """Return the header of a table with the means of VMs, None if ``path`` is another one."""
-    return tables.find_header(path, _recognises)
+    return tables.find_header(path, _recognises, encoding)
 
 
 def _recognises(names: Sequence[str]) -> bool:

@@ -6,11 +6,11 @@ import csv
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import islice, pairwise, zip_longest
+from itertools import pairwise, zip_longest
 from pathlib import Path
 
+from cluster.files import tables
 from cluster.files.importers.loads.metrics import Metric, metric_of, unit_of
-from cluster.files.traces import tables
 from cluster.files.traces.dates import is_date
 from cluster.files.traces.load_columns import TIMES
 from cluster.files.traces.quantities import title_of
@@ -60,11 +60,10 @@ def identities_in(names: Sequence[str]) -> int | None:
     return _named([each.replace("_", " ") for each in names], _IDENTITIES)
 
 
-def form_of(path: Path) -> TableForm | None:
+def form_of(path: Path, encoding: str | None = None) -> TableForm | None:
     """Return the form of the table at ``path``, None if it has no times."""
-    with tables.open_text(path) as file:
-        lines = list(islice(file, tables.HEADER_LINES + 1))
-    for delimiter in tables.DELIMITERS:
+    lines = tables.first_lines(path, tables.HEADER_LINES + 1, encoding)
+    for delimiter in tables.possible_separators(lines):
         rows = _records(lines, delimiter)
         for place, ((number, written), (_, first)) in enumerate(pairwise(rows)):
             time = _time(written, first)
@@ -73,7 +72,7 @@ def form_of(path: Path) -> TableForm | None:
                 if place and all(not each.strip() or unit_of(each) for each in written):
                     titles = _with_units(rows[place - 1][1], written)
                 names = tuple(map(tables.normalised, titles))
-                header = tables.Header(names, tuple(titles), delimiter, number)
+                header = tables.Header(names, tuple(titles), delimiter, number, encoding)
                 return _columns(header, time, first)
     return None
 

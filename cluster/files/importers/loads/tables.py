@@ -8,12 +8,12 @@ from array import array
 from collections.abc import Sequence
 from pathlib import Path
 
+from cluster.files import tables
 from cluster.files.importers.loads.cell_units import LoadCells
 from cluster.files.importers.loads.metrics import Metric, Unit, metric_of, unit_of
 from cluster.files.importers.loads.readings import Measured, Readings
 from cluster.files.importers.loads.summaries import read_summaries
 from cluster.files.importers.loads.table_form import TableForm, form_of
-from cluster.files.traces import tables
 from cluster.files.traces.instants import Instants
 from cluster.files.traces.plain_csv import convert_day_numbers
 from cluster.files.traces.quantities import PERCENT, title_of
@@ -28,14 +28,14 @@ _DIGIT = re.compile("[0-9]")
 _UNKNOWN = Metric(9, None)
 
 
-def read_table(path: Path, source: str) -> Measured:
+def read_table(path: Path, source: str, encoding: str | None = None) -> Measured:
     """Return the loads in the table at ``path``, which the user calls ``source``.
 
     Raises ``InvalidInput`` with the line and column of a mistake.
     """
-    form = form_of(path)
+    form = form_of(path, encoding)
     if form is None:
-        summaries = read_summaries(path, source)
+        summaries = read_summaries(path, source, encoding)
         if summaries is not None:
             return summaries
         raise InvalidInput(

@@ -23,6 +23,8 @@ from fusion.errors import InvalidInput
 #: Sheets without which there is no datacenter.
 _REQUIRED = {"vinfo": "vInfo", "vhost": "vHost"}
 
+_CSV = (".csv", ".csv.gz")
+
 #: Form of traces for users whose files are of no known one.
 TABLE_OF_LOADS = "a table of loads has the columns time, vm and cpu"
 
@@ -34,7 +36,7 @@ def is_export(source: Path) -> bool:
 
 def is_sheet(name: str) -> bool:
     """Return whether a file of this name is one sheet of an export, as a CSV file."""
-    return name.lower().endswith(".csv") and _kind(name) is not None
+    return name.lower().endswith(_CSV) and _kind(name) is not None
 
 
 def read_folder(source: Path, encoding: str | None = None) -> Inventory:
@@ -42,7 +44,8 @@ def read_folder(source: Path, encoding: str | None = None) -> Inventory:
 
     Raises ``InvalidInput`` if it is no export of RVTools, or has cells that cannot be read.
     """
-    names = sorted(path.name for path in source.iterdir() if path.suffix.lower() == ".csv")
+    files = {path.name for path in source.iterdir() if path.name.lower().endswith(_CSV)}
+    names = sorted(files - {f"{name}.gz" for name in files})  # unpacking can leave both
     sheets = _sheets(
         source, names, lambda wanted: [read_csv(source / name, encoding) for name in wanted]
     )

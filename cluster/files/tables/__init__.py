@@ -1,0 +1,51 @@
+"""Reader of text tables, as programs and spreadsheets save them.
+
+Traces, inventories, loads, tariffs and the tables of recorded runs all come as CSV files from other
+programs. They are all read here, so that one set of rules for encodings, gzip and separators
+applies to each of them. Files are read in blocks, so their size does not matter.
+"""
+
+from cluster.files.tables.numbers import (
+    GROUPED,
+    MISSING,
+    cell_number,
+    number,
+    number_at,
+    plain_numbers,
+    without_thousands,
+)
+from cluster.files.tables.records import (
+    HEADER_LINES,
+    Header,
+    all_rows,
+    cells_of,
+    find_header,
+    normalised,
+    place_of,
+    rows,
+)
+from cluster.files.tables.separators import possible_separators
+from cluster.files.tables.text_file import TextFile, beginning_of, first_lines, is_empty
+
+__all__ = [
+    "GROUPED",
+    "HEADER_LINES",
+    "MISSING",
+    "Header",
+    "TextFile",
+    "all_rows",
+    "beginning_of",
+    "cell_number",
+    "cells_of",
+    "find_header",
+    "first_lines",
+    "is_empty",
+    "normalised",
+    "number",
+    "number_at",
+    "place_of",
+    "plain_numbers",
+    "possible_separators",
+    "rows",
+    "without_thousands",
+]

@@ -1,0 +1,158 @@
+"""Lines of a text file in any encoding, also of a gzipped one."""
+
+from __future__ import annotations
+
+import codecs
+import gzip
+import io
+import zlib
+from collections.abc import Generator, Iterator
+from contextlib import closing
+from itertools import chain, islice
+from pathlib import Path
+
+from cluster.files.text_encoding import marked_encoding
+from fusion.errors import InvalidInput
+
+#: Encoding of files on Windows that are not marked as Unicode.
+_WINDOWS = "cp1252"
+_BLOCK_BYTES = 1 << 16
+#: Beginning of a file in which a zero byte shows that it is not text.
+_TEXT_BYTES = 1000
+_GZIP = b"\x1f\x8b"
+
+
+class TextFile:
+    """Lines of the file at ``path``, with ``\\n`` as line ends. Use it in a ``with`` block.
+
+    The encoding is that of a byte-order mark, or else ``encoding``, which the user has named.
+    Without either it is UTF-8, or Windows-1252 if the first letters outside of ASCII are not valid
+    UTF-8. ``assumed_encoding`` is set in the last case, once these letters have been read.
+
+    Reading raises ``InvalidInput`` if the file is not text or has more than ``most_bytes`` when
+    unpacked, and ``OSError`` if it cannot be read.
+    """
+
+    def __init__(
+        self, path: Path, encoding: str | None = None, most_bytes: int | None = None
+    ) -> None:
+        self.assumed_encoding = ""
+        self._path, self._encoding = path, encoding
+        self._blocks = _blocks(path, most_bytes)
+        self._lines = chain.from_iterable(map(io.StringIO, _whole_lines(self._texts())))
+
+    def __enter__(self) -> TextFile:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._blocks.close()
+
+    def __iter__(self) -> Iterator[str]:
+        return self._lines
+
+    def _texts(self) -> Iterator[str]:
+        """Yield the text of each block."""
+        named = None if self._encoding is None else _codec_name(self._encoding)
+        first = next(self._blocks, b"")
+        blocks = chain([first], self._blocks)
+        if marked := marked_encoding(first):
+            yield from codecs.iterdecode(blocks, marked, "replace")
+        elif named:
+            try:
+                yield from codecs.iterdecode(blocks, named)
+            except UnicodeError:
+                raise InvalidInput(
+                    f"--encoding: {self._path} is not text in {self._encoding}; name another "
+                    "encoding"
+                ) from None
+        elif b"\0" in first[:_TEXT_BYTES]:
+            raise InvalidInput(
+                f"{self._path} is not a text file; save the table as CSV, in UTF-8 or with a "
+                "byte-order mark"
+            )
+        else:
+            yield from self._unmarked_texts(blocks)
+
+    def _unmarked_texts(self, blocks: Iterator[bytes]) -> Iterator[str]:
+        """Yield the text of each block. ASCII is the same in both encodings, so the choice between
+        them waits for another letter, and needs no pass over the file.
+        """
+        for block in blocks:
+            if block.isascii():
+                yield block.decode("ascii")
+                continue
+            following = next(blocks, b"")
+            sample = block + following
+            if not _is_utf8(sample, is_whole=len(following) < _BLOCK_BYTES):
+                self.assumed_encoding = _WINDOWS
+            encoding = self.assumed_encoding or "utf-8"
+            yield from codecs.iterdecode(chain([sample], blocks), encoding, "replace")
+
+
+def first_lines(path: Path, count: int, encoding: str | None = None) -> list[str]:
+    """Return up to ``count`` lines from the beginning of a file."""
+    with TextFile(path, encoding) as lines:
+        return list(islice(lines, count))
+
+
+def beginning_of(path: Path) -> str:
+    """Return the beginning of any file as text that shows its kind; some letters may be wrong."""
+    with closing(_blocks(path)) as blocks:
+        first = next(blocks, b"")
+    return first.decode(marked_encoding(first) or "utf-8", "replace")
+
+
+def is_empty(path: Path) -> bool:
+    """Return whether a file has nothing but white space at its beginning."""
+    return not beginning_of(path).strip()
+
+
+def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes, None, None]:
+    """Yield the content of a file, unpacked if it is gzipped."""
+    with path.open("rb") as file:
+        content = gzip.GzipFile(fileobj=file) if file.peek().startswith(_GZIP) else file
+        size_bytes = 0
+        try:
+            while block := content.read(_BLOCK_BYTES):
+                size_bytes += len(block)
+                if most_bytes is not None and size_bytes > most_bytes:
+                    raise InvalidInput(
+                        f"{path} is too large; at most {most_bytes >> 20} MiB are read"
+                    )
+                yield block
+        except (EOFError, gzip.BadGzipFile, zlib.error) as error:
+            raise InvalidInput(f"{path} cannot be unpacked: {error}; copy it again") from None
+
+
+def _whole_lines(texts: Iterator[str]) -> Iterator[str]:
+    """Yield the same text in parts that end where a line ends."""
+    line_ends = io.IncrementalNewlineDecoder(None, translate=True)
+    begun: list[str] = []
+    for text in texts:
+        lines, end, rest = line_ends.decode(text).rpartition("\n")
+        if end:
+            yield "".join([*begun, lines, end])
+            begun.clear()
+        begun.append(rest)
+    yield "".join(begun) + line_ends.decode("", final=True)
+
+
+def _codec_name(encoding: str) -> str:
+    """Return the codec for files in ``encoding`` without a mark. Raises ``InvalidInput``."""
+    try:
+        "".encode(encoding)  # unlike a look-up, this refuses codecs that are not for text
+    except (LookupError, ValueError):
+        raise InvalidInput(
+            f"--encoding: {encoding!r} is unknown; write for example cp1252 or latin-1"
+        ) from None
+    name = codecs.lookup(encoding).name
+    return f"{name}-le" if name in ("utf-16", "utf-32") else name
+
+
+def _is_utf8(sample: bytes, *, is_whole: bool) -> bool:
+    """Return whether ``sample`` is valid UTF-8; unless it ``is_whole``, it may end in a letter."""
+    try:
+        codecs.getincrementaldecoder("utf-8")().decode(sample, final=is_whole)
+    except UnicodeDecodeError:
+        return False
+    return True
