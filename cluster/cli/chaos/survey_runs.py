@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 
-from cluster.cli.chaos.survey_progress import SurveyProgress
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
+from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.room import vms_without_room
@@ -78,9 +78,9 @@ def survey_designs(
     with first_interrupt() as interrupted:
         limit = TimeLimit(interrupted, began_s + limit_s)
         at_once = jobs if nodes is None else nodes.jobs
-        progress, found = SurveyProgress(limit, at_once), []
+        progress, found = RunProgress(at_once, limit=limit, logged=True), []
         for number, design in enumerate(designs):
-            progress.of = f" of {design.title}" if len(designs) > 1 else ""
+            progress.title = design.title if len(designs) > 1 else ""
             part = limit.part(1.0 / (len(designs) - number))
             found.append(_surveyed(design, jobs, nodes, part, progress))
         output.note(f"surveyed in {span(time.monotonic() - began_s)}")
@@ -97,7 +97,7 @@ def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
 
 
 def _surveyed(
-    design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: SurveyProgress
+    design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: RunProgress
 ) -> Surveyed:
     """Survey ``design``; after an interruption, or the end of its time, return what there is."""
     try:
@@ -124,10 +124,10 @@ def _surveyed(
     except Refused as problem:
         raise Refused(f"{design.title}: {problem}") from None
     finally:
-        progress.end()
+        progress.clear()
 
 
-def _try_all(survey: Survey, limit: TimeLimit, progress: SurveyProgress) -> None:
+def _try_all(survey: Survey, limit: TimeLimit, progress: RunProgress) -> None:
     """Try single failures, and then pairs."""
     known = survey.run.known
     of_singles = limit.part(1.0 - _FORECAST_SHARE)
@@ -138,7 +138,7 @@ def _try_all(survey: Survey, limit: TimeLimit, progress: SurveyProgress) -> None
             check_answers(first)
         return of_singles.ended()
 
-    progress.begin("single failures")
+    progress.begin("single failures", is_last=False)
     survey.try_singles(singles_ended)
     singles_ended()
     problems = {result.problem for result in known.values()}
@@ -152,5 +152,5 @@ def _try_all(survey: Survey, limit: TimeLimit, progress: SurveyProgress) -> None
         progress.show(len(known) - before, survey.pairs)
         return of_pairs.ended()
 
-    progress.begin("pairs")
+    progress.begin("pairs", is_last=False)
     survey.try_pairs(pairs_ended)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -195,41 +194,11 @@ def names(several: Sequence[str]) -> str:
     return format_names(several, MOST_NAMES) or "none"
 
 
-def whole_seconds(wall_s: float) -> str:
-    """Return a waiting time in whole seconds, at least one."""
-    return format_duration(float(max(round(wall_s), 1)))
-
-
-class StatusLine:
-    """Progress of an experiment in one line of a terminal, which each update overwrites."""
-
-    def __init__(self) -> None:
-        self._shown = sys.stderr.isatty()
-        self._width = 0
-
-    def show(self, glance: ExperimentProgress) -> None:
-        if not self._shown:
-            return
-        running = "" if glance.look is None else _running(glance.look.values)
-        faults = "".join(f"; {name}: {health.detail}" for name, health in glance.faults.items())
-        self.write(f"{glance.phase} {glance.at_s:.0f} of {glance.of_s:.0f} s{running}{faults}")
-
-    def note(self, text: str) -> None:
-        """Print a message that stays."""
-        self.clear()
-        output.note(text)
-
-    def clear(self) -> None:
-        self.write("")
-
-    def write(self, text: str) -> None:
-        """Replace the line by ``text``, cut to the width of the terminal."""
-        if not self._shown:
-            return
-        # Three columns stay free for the ^C of an interrupt: a longer line could not be removed.
-        line = text[: shutil.get_terminal_size().columns - 3]
-        print(f"\r{line:<{self._width + 2}}\r{line}", end="", file=sys.stderr, flush=True)
-        self._width = len(line)
+def progress_text(glance: ExperimentProgress) -> str:
+    """Return the phase and the faults of a running experiment in one line."""
+    running = "" if glance.look is None else _running(glance.look.values)
+    faults = "".join(f"; {name}: {health.detail}" for name, health in glance.faults.items())
+    return f"{glance.phase} {glance.at_s:.0f} of {glance.of_s:.0f} s{running}{faults}"
 
 
 def _running(values: dict[str, float]) -> str:

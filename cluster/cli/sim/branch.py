@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from json import dumps
 from pathlib import Path
 from typing import Any
-
-from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
 from cluster.cli.sim.branch_runs import write_runs
 from cluster.cli.sim.branch_text import comparison_lines
@@ -22,6 +20,7 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.options import duration
 from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.run_progress import RunProgress
 from cluster.files.output_files import write_text
 from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.simulated.runs.provenance import Provenance, current_origin
@@ -162,40 +161,17 @@ def _run(
 ) -> list[BranchResult]:
     """Return the results of ``branches`` in their order."""
     ended: dict[str, BranchResult] = {}
-    with _bar(len(branches)) as advance:
+    jobs = jobs or len(os.sched_getaffinity(0))
+    with RunProgress(jobs) as progress:
+        progress.begin("branches")
 
         def stopping() -> bool:
-            advance(len(ended))
+            progress.show(len(ended), len(branches))
             return interrupted()
 
-        jobs = jobs or len(os.sched_getaffinity(0))
         for result in follow(past, branches, origin, jobs=jobs, interrupted=stopping):
             ended[result.name] = result
     return [ended[branch.name] for branch in branches]
-
-
-@contextmanager
-def _bar(count: int) -> Iterator[Callable[[int], None]]:
-    """Yield a function that shows the number of branches that have ended."""
-    console = output.error_console()
-    if not console.is_terminal:
-        yield lambda _: None
-        return
-    with Progress(
-        BarColumn(bar_width=32),
-        MofNCompleteColumn(),
-        TextColumn("branches"),
-        console=console,
-        auto_refresh=False,  # only a process without other threads can be copied
-        transient=True,
-    ) as progress:
-        bar = progress.add_task("", total=count)
-
-        def advance(ended: int) -> None:
-            progress.update(bar, completed=ended)
-            progress.refresh()
-
-        yield advance
 
 
 def _succeeded(branch: BranchResult, original: BranchResult) -> bool:
