@@ -13,6 +13,8 @@ from decimal import Decimal
 
 from fusion.errors import InvalidInput
 
+KIB, MIB, GIB, TIB = 1 << 10, 1 << 20, 1 << 30, 1 << 40
+
 _PREFIXES = {
     "k": "kilo",
     "m": "mega",
@@ -359,6 +361,11 @@ def _trimmed(amount: float) -> str:
     return text.removesuffix(".0")
 
 
+def format_percent(share: float, decimals: int = 0) -> str:
+    """Return a share from 0 to 1 with a fixed number of decimals: ``25 %``, ``25.0 %``."""
+    return f"{100 * share:.{decimals}f} %"
+
+
 def format_count(number: int, noun: str) -> str:
     """Return ``1 host``, ``3 hosts``."""
     return f"{number:,} {noun if number == 1 else _many(noun)}"
@@ -367,4 +374,4 @@ def format_count(number: int, noun: str) -> str:
 def _many(noun: str) -> str:
     if noun.endswith("ch"):
         return f"{noun}es"
-    return f"{noun.removesuffix('y')}ies" if noun.endswith("y") else f"{noun}s"
+    return f"{noun[:-1]}ies" if re.search("[^aeou]y$", noun) else f"{noun}s"

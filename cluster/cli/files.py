@@ -11,7 +11,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.options import Datasets, Json, Speed
 from cluster.files.output_files import write_new_files
 from fusion.errors import InvalidInput, Refused
-from fusion.units import format_mhz, format_size
+from fusion.units import format_count, format_mhz, format_size
 
 #: Enough for ten thousand VMs over five weeks.
 MAX_SAMPLES = 100_000_000
@@ -80,9 +80,10 @@ def validate(
         )
         return
     print(
-        f"{source} is valid: datacenter {found.name} with {_count(len(found.clusters), 'cluster')},"
-        f" {_count(len(found.hosts), 'host')} ({format_mhz(cpu_mhz)} and "
-        f"{format_size(memory_bytes)} for VMs) and {_count(len(found.vms), 'VM')}"
+        f"{source} is valid: datacenter {found.name} with "
+        f"{format_count(len(found.clusters), 'cluster')},"
+        f" {format_count(len(found.hosts), 'host')} ({format_mhz(cpu_mhz)} and "
+        f"{format_size(memory_bytes)} for VMs) and {format_count(len(found.vms), 'VM')}"
     )
 
 
@@ -99,7 +100,7 @@ def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None
         return
     print(
         f"{source} is valid: experiment {found.name} on {found.scenario} with "
-        f"{_count(len(found.faults), 'fault')} and {_count(conditions, 'condition')}"
+        f"{format_count(len(found.faults), 'fault')} and {format_count(conditions, 'condition')}"
     )
 
 
@@ -144,8 +145,4 @@ def traces(
     if json:
         output.document({"folder": str(folder), "traces": count, "samples": samples, "seed": seed})
     else:
-        print(f"{folder}: {_count(count, 'trace')} of {_count(samples, 'sample')}")
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+        print(f"{folder}: {format_count(count, 'trace')} of {format_count(samples, 'sample')}")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.rpc.v1 import common_pb2
-from fusion.spec import GIB
+from fusion.units import GIB
 
 
 def usual_vm(name: str, cluster: str) -> common_pb2.VmSpec:

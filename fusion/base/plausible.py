@@ -11,6 +11,10 @@ from dataclasses import dataclass
 
 from fusion.errors import InvalidInput
 from fusion.units import (
+    GIB,
+    KIB,
+    MIB,
+    TIB,
     format_mhz,
     format_rate,
     format_size,
@@ -77,25 +81,24 @@ def _number(written: object) -> str:
     return found[1] if found and found[1].strip(".") else ""
 
 
-_KIB, _MIB, _GIB, _TIB = 1 << 10, 1 << 20, 1 << 30, 1 << 40
 _SIZES = ("KiB", "MiB", "GiB", "TiB")
 
 GUEST_MEMORY = Plausible(
-    "the memory of a guest", 16 * _MIB, (128 * _MIB, 16 * _TIB), _SIZES, parse_size, format_size
+    "the memory of a guest", 16 * MIB, (128 * MIB, 16 * TIB), _SIZES, parse_size, format_size
 )
 HOST_MEMORY = Plausible(
-    "the memory of a host", 256 * _MIB, (_GIB, 64 * _TIB), _SIZES, parse_size, format_size
+    "the memory of a host", 256 * MIB, (GIB, 64 * TIB), _SIZES, parse_size, format_size
 )
-VOLUME = Plausible("a volume", _MIB, (_GIB, 1024 * _TIB), _SIZES, parse_size, format_size)
+VOLUME = Plausible("a volume", MIB, (GIB, 1024 * TIB), _SIZES, parse_size, format_size)
 DATASTORE = Plausible(
-    "a datastore", _MIB, (100 * _GIB, 1024 * 1024 * _TIB), _SIZES, parse_size, format_size
+    "a datastore", MIB, (100 * GIB, 1024 * 1024 * TIB), _SIZES, parse_size, format_size
 )
 #: One page: no smaller amount can be written, or be a part of a memory.
-PAGES = Plausible("pages of 4 KiB", 4 * _KIB, (_MIB, _TIB), _SIZES, parse_size, format_size)
+PAGES = Plausible("pages of 4 KiB", 4 * KIB, (MIB, TIB), _SIZES, parse_size, format_size)
 WRITES = Plausible(
     "writes to memory",
     1000,
-    (_MIB, _TIB),
+    (MIB, TIB),
     [f"{unit}/s" for unit in _SIZES],
     parse_byte_rate,
     lambda rate_bytes_s: f"{format_size(rate_bytes_s)}/s",

@@ -11,8 +11,8 @@ from fusion.arrays import Bools
 from fusion.studies.estate import Estate
 from fusion.studies.result import Result
 from fusion.studies.settings import Prices
+from fusion.units import GIB
 
-_GIB = 1 << 30
 #: A VM whose delivered share is this close to the promised one has it: sums of floats are rounded.
 _ROUNDING = 1e-9
 
@@ -66,7 +66,7 @@ def bill(
     tiers = []
     for place, tier in enumerate(prices.tiers):
         rows: Bools = tier_of == place
-        per_hour = tier.vcpu_hour * sizes.vcpus + tier.gib_hour * sizes.memory_bytes / _GIB
+        per_hour = tier.vcpu_hour * sizes.vcpus + tier.gib_hour * sizes.memory_bytes / GIB
         charged = per_hour[group[rows]] * hours[rows]
         below = (share[rows] < tier.level - _ROUNDING) & (hours[rows] > 0)
         demand = float(wanted[rows].sum())

@@ -42,7 +42,7 @@ from fusion.spec import (
     Workload,
 )
 from fusion.storage.load_spec import NO_QOS, DiskLoad, VolumeQos
-from fusion.units import format_duration, format_mhz, format_size
+from fusion.units import format_count, format_duration, format_mhz, format_size
 from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds
 from fusion.vms.states import VmState
 
@@ -284,7 +284,7 @@ def scale_violations(
     elif not bounds.least <= vcpus <= bounds.most:
         yield Violation(
             "auto_scale",
-            f"the VM has {vcpus} vCPU{'s' * (vcpus != 1)}, outside {bounds}",
+            f"the VM has {format_count(vcpus, 'vCPU')}, outside {bounds}",
             "change either of them",
         )
     elif system is GuestSystem.OTHER:

@@ -9,7 +9,7 @@ from fusion.hosts.gpus.spec import gpu_text
 from fusion.hosts.numa.rules import numa_text
 from fusion.policy.hibernation_plan import HibernationPlan, format_plan
 from fusion.spec import CpuQos, VmSpec
-from fusion.units import format_duration, format_mhz, format_size
+from fusion.units import format_count, format_duration, format_mhz, format_size
 from fusion.vms.rules import changed_fields
 
 
@@ -37,7 +37,7 @@ def value_text(spec: VmSpec, field: str) -> str:
     if isinstance(value, HibernationPlan):
         return f"hibernation: {format_plan(value)}"
     if field == "vnics":
-        return f"{len(spec.vnics)} network card{'s' * (len(spec.vnics) != 1)}"
+        return format_count(len(spec.vnics), "network card")
     if field == "auto_scale":
         return f"auto_scale {value or 'none'}"
     if field == "gpu":

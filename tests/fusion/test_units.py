@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from fusion import units
 from fusion.errors import InvalidInput
+from fusion.units import format_count, format_percent
 
 PARSERS: tuple[Callable[[object], float], ...] = (
     units.parse_size,
@@ -313,3 +314,17 @@ def test_quantities_on_a_terminal(text: str, expected: str) -> None:
 def test_a_number_too_long_to_write_out_is_refused_all_the_same() -> None:
     with pytest.raises(InvalidInput, match="this number is not a duration"):
         units.parse_duration(10**5000)
+
+
+def test_counts_have_the_plural_of_their_noun() -> None:
+    nouns = ("array", "policy", "branch", "VM")
+    assert [format_count(2, noun) for noun in nouns] == [
+        "2 arrays",
+        "2 policies",
+        "2 branches",
+        "2 VMs",
+    ]
+
+
+def test_shares_are_shown_in_per_cent() -> None:
+    assert (format_percent(0.254), format_percent(0.254, 1)) == ("25 %", "25.4 %")

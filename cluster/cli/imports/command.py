@@ -14,7 +14,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.options import Json
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from fusion.errors import InvalidInput
-from fusion.units import format_size
+from fusion.units import format_count, format_size
 
 if TYPE_CHECKING:
     from cluster.files.importers.importing import Imported
@@ -187,12 +187,9 @@ def _summary(inventory: Inventory) -> str:
 
     found = totals(inventory)
     return (
-        f"{_count(found['hosts'], 'host')} in {_count(found['clusters'], 'cluster')}, "
-        f"{_count(found['vms'], 'VM')} ({found['running']} running) with {found['vcpus']} vCPUs, "
+        f"{format_count(found['hosts'], 'host')} in {format_count(found['clusters'], 'cluster')}, "
+        f"{format_count(found['vms'], 'VM')} ({found['running']} running) "
+        f"with {found['vcpus']} vCPUs, "
         f"{format_size(found['memory_bytes'])} of memory and {format_size(found['disk_bytes'])} "
         "of disks"
     )
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"

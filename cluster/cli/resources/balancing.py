@@ -20,7 +20,7 @@ from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import balancing_pb2 as pb
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import USUAL_LEVEL, levels_of
-from fusion.units import format_count, format_duration
+from fusion.units import format_count, format_duration, format_percent
 
 balancing = typer.Typer(help="Balance of clusters, and why VMs are moved.", no_args_is_help=True)
 balancing.add_typer(rules, name="rule")
@@ -249,7 +249,7 @@ def _facts(cluster: pb.ClusterBalancing) -> dict[str, str]:
         "cluster": cluster.cluster,
         "DRS": f"{settings.automation}, by {settings.criterion}, level {cluster.level} now",
         "power management": f"{power.automation}, level {cluster.power_level} now",
-        "mean load": _percent(cluster.mean),
+        "mean load": format_percent(cluster.mean),
         "deviation": f"{_points(cluster.deviation)}, at most {_points(cluster.furthest)}",
     }
     if cluster.planned_s >= 0:
@@ -274,10 +274,12 @@ def _host_columns(hosts: Sequence[Row], cluster: pb.ClusterBalancing) -> list[Co
     return [
         Column("HOST", [host["host"] for host in hosts]),
         Column("STATE", [_state(host) for host in hosts], coloured=True),
-        Column("LOAD", [_percent(host["load"]) for host in hosts], right=True),
+        Column("LOAD", [format_percent(host["load"]) for host in hosts], right=True),
         Column("FROM MEAN", [f"{100 * each:+.0f}" for each in away], right=True, dispensable=1),
-        Column("CPU", [_percent(host["cpu"]) for host in hosts], right=True, dispensable=2),
-        Column("MEMORY", [_percent(host["memory"]) for host in hosts], right=True, dispensable=3),
+        Column("CPU", [format_percent(host["cpu"]) for host in hosts], right=True, dispensable=2),
+        Column(
+            "MEMORY", [format_percent(host["memory"]) for host in hosts], right=True, dispensable=3
+        ),
         Column("VMS", [str(host["vms"]) for host in hosts], right=True),
     ]
 
@@ -306,10 +308,6 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         Column("COST", [_cpu_time(row["cost_s"]) for row in rows], right=True, dispensable=2),
         Column("OUTCOME", [row["outcome"] or "" for row in rows], dispensable=7),
     ]
-
-
-def _percent(share: float) -> str:
-    return f"{100.0 * share:.0f} %"
 
 
 def _points(share: float) -> str:

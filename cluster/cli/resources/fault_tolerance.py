@@ -22,7 +22,7 @@ from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
-from fusion.units import format_duration
+from fusion.units import format_duration, format_percent
 
 fault_tolerance = typer.Typer(
     help="Fault tolerance: VMs with a standby on another host.", no_args_is_help=True
@@ -81,4 +81,4 @@ def _time(duration_s: float | None) -> str:
 
 
 def _share(value: float | None) -> str:
-    return "-" if value is None else f"{100 * value:.0f} %"
+    return "-" if value is None else format_percent(value)

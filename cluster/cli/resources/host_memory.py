@@ -13,7 +13,7 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
-from fusion.units import format_size
+from fusion.units import format_percent, format_size
 from fusion.vms.states import vm_id
 
 #: Names of the mechanisms in a table of facts, by their names in messages.
@@ -130,7 +130,7 @@ def _columns(vms: list[Row]) -> list[Column]:
 
 
 def _percent(share: float) -> str:
-    return f"{100 * share:.1f} %" if share > _LITTLE else "-"
+    return format_percent(share, 1) if share > _LITTLE else "-"
 
 
 def _reason(vm: Row) -> str:

@@ -14,7 +14,7 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.hosts.numa.rules import format_numbers
-from fusion.units import format_mhz, format_size
+from fusion.units import format_mhz, format_percent, format_size
 from fusion.vms.states import vm_id
 
 #: Share below which nothing is worth a figure.
@@ -108,4 +108,4 @@ def _vm_columns(vms: list[Row]) -> list[Column]:
 
 
 def _percent(share: float) -> str:
-    return f"{100 * share:.1f} %" if share > _LITTLE else "-"
+    return format_percent(share, 1) if share > _LITTLE else "-"

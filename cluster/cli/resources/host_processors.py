@@ -12,7 +12,7 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
-from fusion.units import format_duration, format_mhz
+from fusion.units import format_duration, format_mhz, format_percent
 from fusion.vms.states import vm_id
 
 
@@ -70,16 +70,12 @@ def _columns(vms: list[Row]) -> list[Column]:
         Column("VM", [vm["name"] for vm in vms]),
         Column("DEMAND", [format_mhz(vm["demand_mhz"]) for vm in vms], right=True),
         Column("GETS", [format_mhz(vm["used_mhz"]) for vm in vms], right=True),
-        Column("SPEED", [_percent(vm["speed"]) for vm in vms], right=True),
-        Column("OF A CORE", [_percent(vm["core_speed"]) for vm in vms], right=True),
-        Column("WAITS FOR MEMORY", [_percent(vm["memory_share"]) for vm in vms], right=True),
+        Column("SPEED", [format_percent(vm["speed"]) for vm in vms], right=True),
+        Column("OF A CORE", [format_percent(vm["core_speed"]) for vm in vms], right=True),
+        Column("WAITS FOR MEMORY", [format_percent(vm["memory_share"]) for vm in vms], right=True),
         Column("WAKES IN", [_wake(vm["wake_s"]) for vm in vms], right=True),
         Column("CLASS", [vm["scheduling"] for vm in vms], dispensable=1),
     ]
-
-
-def _percent(share: float) -> str:
-    return f"{100 * share:.0f} %"
 
 
 def _wake(duration_s: float) -> str:

@@ -12,7 +12,7 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.errors import InvalidInput
 from fusion.networks.addresses import plain_address
-from fusion.units import parse_rate
+from fusion.units import format_count, parse_rate
 
 #: Word for the answer of a DHCP server, with its ports.
 _DHCP, _SERVER, _CLIENT = "dhcp", 67, 68
@@ -101,7 +101,7 @@ def _verdict(found: pb.TracePacketResponse, destination: str) -> str:
         return f"does not reach {where}" + (f": {found.sentence}" if found.sentence else "")
     if destination != _TO_ALL:
         return f"reaches {destination}"
-    count = f"{len(found.ports)} port{'s' if len(found.ports) != 1 else ''}"
+    count = format_count(len(found.ports), "port")
     more = ", …" if len(found.ports) > _PORTS_NAMED else ""
     return f"reaches {count}: {', '.join(found.ports[:_PORTS_NAMED])}{more}"
 

@@ -87,7 +87,7 @@ from fusion.hosts.numa.rules import numa_text
 from fusion.policy.hibernation_plan import format_plan
 from fusion.spec import SHARES_PER_VCPU, Constant, CpuQos, VmSpec
 from fusion.storage.load_spec import DISK_PROFILES, DiskLoad
-from fusion.units import format_duration, format_mhz, format_size
+from fusion.units import format_count, format_duration, format_mhz, format_size
 from fusion.vms.guest_faults.faults import GuestFault, GuestFaultResponse
 from fusion.vms.properties import word_of
 
@@ -603,7 +603,7 @@ def _memory(vm: vrm.Vm) -> str:
     shared, clones = format_size(vm.shared_memory.bytes), vm.shared_memory.clones
     if not clones:
         return f"{size}, {profile}"
-    return f"{size}, {profile}; {shared} of it shared with {clones} clone{'s' * (clones > 1)}"
+    return f"{size}, {profile}; {shared} of it shared with {format_count(clones, 'clone')}"
 
 
 def _workload(row: Row) -> str:

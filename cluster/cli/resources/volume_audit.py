@@ -10,6 +10,7 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
+from fusion.units import format_count
 
 _FIELDS = ("party", "vm", "volume", "aspect", "stored", "found")
 
@@ -70,4 +71,4 @@ def _show(answer: pb.AuditVolumesAnswer) -> None:
 
 
 def _count(number: int, noun: str) -> str:
-    return f"{number or 'no'} {noun}{'' if number == 1 else 's'}"
+    return format_count(number, noun) if number else f"no {noun}s"

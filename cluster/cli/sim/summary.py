@@ -12,7 +12,7 @@ from cluster.simulated.runs.service_measures import ServiceMeasures
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import sentences
 from fusion.chaos.experiment.formatting import format_count
-from fusion.units import format_duration
+from fusion.units import format_duration, format_percent
 
 #: The summary omits what took a smaller share of the time.
 LEAST_SHARE = 0.0005
@@ -60,10 +60,6 @@ def _time(duration_s: float) -> str:
     return format_duration(round(duration_s, 1))
 
 
-def _percent(share: float) -> str:
-    return f"{100 * share:.1f} %"
-
-
 def _facts(cluster: ClusterMeasures) -> Iterator[tuple[str, str]]:
     hosts = cluster.hosts
     with_vms = f"{cluster.hosts_with_vms:,.1f}".removesuffix(".0")
@@ -72,13 +68,16 @@ def _facts(cluster: ClusterMeasures) -> Iterator[tuple[str, str]]:
         f"{with_vms} of {cluster.host_count:,} had VMs on average, "
         f"{cluster.hosts_with_vms_at_end:,} at the end",
     )
-    limit = f"; hosts with VMs were at their limit for {_percent(hosts.slatah)} of the time"
+    limit = (
+        f"; hosts with VMs were at their limit for {format_percent(hosts.slatah, 1)} of the time"
+    )
     yield (
         "processors",
-        f"{_percent(hosts.utilisation)} used{limit if hosts.slatah >= LEAST_SHARE else ''}",
+        f"{format_percent(hosts.utilisation, 1)} used"
+        f"{limit if hosts.slatah >= LEAST_SHARE else ''}",
     )
     if cluster.ready_share >= LEAST_SHARE:
-        waited = _percent(cluster.ready_share)
+        waited = format_percent(cluster.ready_share, 1)
         yield "waiting", f"VMs waited for {waited} of the processor time that they needed"
     if hosts.energy_kwh is not None:
         yield "energy", f"{hosts.energy_kwh:,.1f} kWh"
@@ -96,7 +95,9 @@ def _states(cluster: ClusterMeasures) -> str:
     total_s = sum(cluster.vm_seconds.values())
     shares = {state: s / total_s for state, s in cluster.vm_seconds.items() if s > 0}
     ordered = sorted(shares.items(), key=lambda each: -each[1])
-    shown = [f"{state} {_percent(share)}" for state, share in ordered if share >= LEAST_SHARE]
+    shown = [
+        f"{state} {format_percent(share, 1)}" for state, share in ordered if share >= LEAST_SHARE
+    ]
     if not shown:
         return "none"
     return ", ".join([f"{shown[0]} of the time", *shown[1:]])

@@ -9,7 +9,7 @@ from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.hosts.gpus.spec import gpu_text
 from fusion.policy.hibernation_plan import format_times
-from fusion.units import format_size
+from fusion.units import format_count, format_size
 from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.properties import PLAIN, WORDS
 
@@ -73,9 +73,9 @@ def at_restart_row(change: vrm.ReconfigureVmOrder) -> Row:
 def changes_at_restart(vm: vrm.Vm) -> str:
     """Return a phrase such as ``4 vCPUs, 8 GiB of memory``."""
     texts = {
-        "vcpus": lambda spec: f"{spec.vcpus} vCPU{'s' * (spec.vcpus != 1)}",
+        "vcpus": lambda spec: format_count(spec.vcpus, "vCPU"),
         "memory_bytes": lambda spec: f"{format_size(spec.memory_bytes)} of memory",
-        "vnics": lambda spec: f"{len(spec.vnics)} network card{'s' * (len(spec.vnics) != 1)}",
+        "vnics": lambda spec: format_count(len(spec.vnics), "network card"),
         "gpu": lambda spec: gpu_text(spec.gpu, shared=spec.gpu_shared),
     }
     change = vm.at_restart

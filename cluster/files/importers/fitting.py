@@ -7,9 +7,8 @@ from collections import Counter
 from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm, Volume
 from fusion.base.plausible import GUEST_MEMORY
 from fusion.spec import MOST_MEMORY_RATIO
-from fusion.units import format_size
+from fusion.units import TIB, format_size
 
-_TIB = 1 << 40
 #: Volumes of one VM that the datacenter file allows.
 _MOST_VOLUMES = 64
 _LEAST_VOLUME_BYTES = 1 << 20
@@ -123,7 +122,7 @@ def _fit_datastores(inventory: Inventory) -> None:
     full = set()
     for datastore in inventory.datastores:
         if not datastore.capacity_bytes:
-            datastore.capacity_bytes = (2 * sizes[datastore] // _TIB + 1) * _TIB
+            datastore.capacity_bytes = (2 * sizes[datastore] // TIB + 1) * TIB
             datastore.remarks.append("assumed capacity")
         if thick[datastore] > datastore.capacity_bytes:
             full.add(datastore)

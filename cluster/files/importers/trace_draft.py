@@ -17,8 +17,8 @@ from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
 from fusion.errors import InvalidInput
 from fusion.hosts.compute.power_classes import assumed_watts
-from fusion.spec import GIB, Dom0
-from fusion.units import format_count, format_size
+from fusion.spec import Dom0
+from fusion.units import GIB, format_count, format_size
 
 #: Size of a VM where the trace does not have it.
 VCPUS, MHZ, MEMORY_GIB = 1, 2600, 2

@@ -20,7 +20,7 @@ from cluster.files.traces.sampling import held
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import FILLED, Samples, TracedVm, TraceSet
 from fusion.errors import InvalidInput
-from fusion.spec import GIB
+from fusion.units import GIB
 
 INTERVAL_S = 300.0
 

@@ -14,7 +14,7 @@ from cluster.files import tables
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import TracedVm, TraceSet
 from fusion.errors import InvalidInput
-from fusion.spec import GIB
+from fusion.units import GIB
 
 COLUMNS = ("vmid", "cpu", "memory", "time", "type")
 CREATION, DELETION = 0, 1

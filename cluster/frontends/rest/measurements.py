@@ -11,6 +11,7 @@ from cluster.frontends.rest.call import Call
 from cluster.frontends.rest.labels import labels_of, shown_name
 from cluster.rpc.v1 import agent_pb2, capture_pb2, common_pb2, vrm_pb2
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
+from fusion.units import KIB
 
 #: Units by metric. The order is that of the columns in the history.
 UNITS = {
@@ -35,7 +36,6 @@ AT_ONCE = 200
 #: Hosts in datacenters whose samples have the memory of VMs.
 MOST_HOSTS = 100
 
-_KIB = 1024.0
 
 #: Names in place of that of a memory profile.
 _NO_PROFILE = ("", "none")
@@ -121,10 +121,10 @@ async def _traffic(call: Call) -> _Traffic:
     hosts: dict[str, list[float]] = {}
     for port in use.ports:
         rates = port.per_second
-        _add(vms, port.vm, rates.received_bytes / _KIB, rates.sent_bytes / _KIB)
+        _add(vms, port.vm, rates.received_bytes / KIB, rates.sent_bytes / KIB)
     for uplink in use.uplinks:
         received, sent = uplink.received_bps, uplink.sent_bps
-        _add(hosts, uplink.host, received / 8 / _KIB, sent / 8 / _KIB)
+        _add(hosts, uplink.host, received / 8 / KIB, sent / 8 / KIB)
     return _Traffic(vms, hosts)
 
 
@@ -255,7 +255,7 @@ def _disk(vm: vrm_pb2.Vm) -> dict[str, float]:
     read_share = sum(each.iops * each.read_share for each in loads) / iops if iops else 0.0
     reads = vm.disk_served_iops * (read_share if iops else loads[0].read_share)
     writes = vm.disk_served_iops - reads
-    size_kb = sum(each.bytes_s for each in loads) / iops / _KIB if iops else 0.0
+    size_kb = sum(each.bytes_s for each in loads) / iops / KIB if iops else 0.0
     return {
         "disk_io_in": writes * size_kb,
         "disk_io_out": reads * size_kb,

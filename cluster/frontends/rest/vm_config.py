@@ -12,13 +12,13 @@ from cluster.frontends.rest.call import Call
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.labels import emulator_name, given_labels, label_messages
 from cluster.frontends.rest.network_queries import is_switched
-from cluster.frontends.rest.views.clusters import MIB
-from cluster.frontends.rest.views.vms import FAULT_RESPONSES, GIB
+from cluster.frontends.rest.views.vms import FAULT_RESPONSES
 from cluster.frontends.rest.vm_queries import location
 from cluster.frontends.usual_vm import usual_vm
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from fusion.base.plausible import CPU_LIMIT
 from fusion.networks.switching.addressing import is_mac_address
+from fusion.units import GIB, MIB
 
 #: Keys of clients for fields of the emulator that have other names.
 _KEYS = {

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import replace
 
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, SITE_MARK
@@ -47,11 +46,6 @@ class SiteLine:
         """Set the quality of both directions, or (None) reset it to the usual one."""
         for link in self._links():
             self._wires.shape(*link, quality or self._quality)
-
-    def impair(self, *, delay_s: float = 0.0, loss: float = 0.0) -> None:
-        """Delay messages further, and lose a share of the calls, until ``shape`` resets it."""
-        usual = self._quality
-        self.shape(replace(usual, latency_s=usual.latency_s + delay_s, loss=max(usual.loss, loss)))
 
     @contextmanager
     def cut(self) -> Iterator[None]:

@@ -16,7 +16,7 @@ from fusion.chaos.experiment.formatting import NOTHING
 from fusion.studies.growth import FullWhen, shown_months, soonest_first
 from fusion.studies.headroom import FewestHosts, Headroom
 from fusion.studies.losses import Loss
-from fusion.units import format_count, format_size
+from fusion.units import format_count, format_percent, format_size
 
 _MOST_ROWS = 200
 _MOST_NAMED = 5
@@ -68,10 +68,6 @@ def write_answers(found: Answers, folder: Path) -> None:
         write_table(folder / "oversized.csv", _oversized_rows(found.too_large))
 
 
-def _percent(share: float) -> str:
-    return f"{100 * share:.0f} %"
-
-
 def _reasons(reasons: Sequence[SharedReason]) -> Markup:
     rows: list[Cells] = [
         (f"{len(each.vms):,}", ", ".join(each.vms[:_MOST_NAMED]), each.why) for each in reasons
@@ -104,9 +100,9 @@ def _loss_table(title: str, losses: Sequence[Loss]) -> Markup | None:
             loss.what,
             f"{loss.vms:,}",
             f"{loss.without_host:,}",
-            _percent(loss.memory_load),
-            _percent(loss.cpu_load),
-            _percent(loss.cpu_short),
+            format_percent(loss.memory_load),
+            format_percent(loss.cpu_load),
+            format_percent(loss.cpu_short),
             loss.left_out[0].why if loss.left_out else "",
         )
         for loss in losses[:_MOST_ROWS]

@@ -7,8 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from cluster.telemetry.black_boxes.journal import Source
 from cluster.telemetry.black_boxes.rows import Document
-
-_GIB = 1 << 30
+from fusion.units import GIB
 
 
 def text(box: Document) -> str:
@@ -59,7 +58,7 @@ def _cells(row: Document) -> list[str]:
     return [
         _seconds(row["at_s"]),
         *(f"{100 * mhz / capacity_mhz:.0f} %" if capacity_mhz else "-" for mhz in shares),
-        f"{row['memory_used_bytes'] / _GIB:.1f} GiB",
+        f"{row['memory_used_bytes'] / GIB:.1f} GiB",
         "ended" if left_s is not None and left_s <= 0 else _seconds(left_s),
         *map(_seconds, (row["vrm_age_s"], *row["array_ages_s"].values(), row["peer_age_s"])),
         ", ".join(f"{count} {state}" for state, count in states.items()) or "none",

@@ -113,10 +113,6 @@ class Harm:
         """Return the time that is lost before the repair if the failure lasts ``lasts_s``."""
         return max(self.lost_s + self.stuck * (lasts_s - self.lasted_s), 0.0)
 
-    def with_repair(self, repair_s: float) -> float:
-        """Return the time that is lost in all if the repair takes ``repair_s``."""
-        return self.until_repair(repair_s) + self.after_s
-
 
 @dataclass(frozen=True, slots=True)
 class Result:

@@ -10,8 +10,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from fusion.policy.cpu_models import plain
-
-_GIB = 1 << 30
+from fusion.units import GIB
 
 
 class _Class(NamedTuple):
@@ -69,6 +68,6 @@ def assumed_watts(generation: str, cores: int, memory_bytes: int) -> tuple[float
     found = CLASSES.get(plain(generation))
     if found is None:
         return ()
-    memory_watts = _GIB_WATTS * max(memory_bytes / _GIB - cores * found.gib, 0.0)
+    memory_watts = _GIB_WATTS * max(memory_bytes / GIB - cores * found.gib, 0.0)
     idle, full = (cores * each + memory_watts for each in (found.idle_watts, found.full_watts))
     return tuple(round(idle + part * (full - idle), 1) for part in _SHAPE)

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.hosts.numa.spec import HostNuma, VmNuma
-from fusion.units import format_mhz
+from fusion.units import format_count, format_mhz
 
 #: More nodes and CPUs than any host has; longer lists are refused before they are expanded.
 MOST_NODES, MOST_CPUS = 64, 65_536
@@ -78,7 +78,7 @@ def numa_violations(
     if numa.virtual_nodes > vcpus:
         yield Violation(
             "numa.virtual_nodes",
-            f"{numa.virtual_nodes} are more than its {vcpus} vCPU{'s' * (vcpus != 1)}",
+            f"{numa.virtual_nodes} are more than its {format_count(vcpus, 'vCPU')}",
             f"write at most {vcpus}",
         )
 

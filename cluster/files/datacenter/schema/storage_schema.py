@@ -21,7 +21,7 @@ from cluster.files.datacenter.schema.values import (
 )
 from fusion import spec
 from fusion.errors import InvalidInput
-from fusion.spec import GIB
+from fusion.units import GIB
 
 #: Size of the volume of a VM whose entry has no ``volumes``.
 DEFAULT_VOLUME_BYTES = spec.DEFAULT_VOLUME_BYTES

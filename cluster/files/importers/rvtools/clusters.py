@@ -8,6 +8,7 @@ from cluster.files.importers.inventory import Cluster
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.tables.table import Row, Table
 from fusion.errors import InvalidInput
+from fusion.units import format_count
 
 _MANUAL = ("manual", "partiallyautomated")
 
@@ -53,7 +54,7 @@ def _apply(row: Row, cluster: Cluster) -> None:
     cluster.stops_isolated_vms = isolation in ("poweroff", "shutdown")
     if row.yes("admission"):
         level = row.whole("failover")
-        hosts = f", for {level} host{'s' if level > 1 else ''}" if level else ""
+        hosts = f", for {format_count(level, 'host')}" if level else ""
         cluster.remarks.append(f"admission control is on there{hosts}")
 
 

@@ -10,8 +10,8 @@ from cluster.files.importers.processors import class_of
 from cluster.files.importers.tables.table import Row, Table
 from fusion.errors import InvalidInput
 from fusion.policy.cpu_models import has_all_of
+from fusion.units import MIB
 
-MIB = 1 << 20
 #: Memory of a host above which a number is one of bytes, as some versions write them.
 _MOST_MIB = 1 << 26
 

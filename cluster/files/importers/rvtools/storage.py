@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 
 from cluster.files.importers.inventory import Datastore, Inventory, Vm, Volume
-from cluster.files.importers.rvtools.hosts import MIB, TOTALS
+from cluster.files.importers.rvtools.hosts import TOTALS
 from cluster.files.importers.rvtools.vms import VmRows, links_to
 from cluster.files.importers.tables.table import Row, Table
+from fusion.units import MIB
 
 #: Columns of which a datastore has at least one.
 _DETAILS = ("capacity", "server")

@@ -7,9 +7,10 @@ from typing import TypeAlias
 
 from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
 from cluster.files.importers.names import is_same_host, short
-from cluster.files.importers.rvtools.hosts import MIB, HostRow
+from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.rvtools.links import Links
 from cluster.files.importers.tables.table import Row, Table
+from fusion.units import MIB
 
 #: Restart priorities in vSphere, and the ones that stand for them.
 _PRIORITIES = {"highest": "high", "high": "high", "low": "low", "lowest": "low"}

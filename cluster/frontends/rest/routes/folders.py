@@ -12,9 +12,8 @@ from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import labels_of
 from cluster.frontends.rest.relabelling import relabel
 from cluster.frontends.rest.routing import SITE, Routes
-from cluster.frontends.rest.views.clusters import MIB
-from cluster.frontends.rest.views.vms import GIB
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.units import GIB, MIB
 
 routes = Routes()
 

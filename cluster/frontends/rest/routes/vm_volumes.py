@@ -14,7 +14,6 @@ from cluster.frontends.rest.images import exported_image, store_image
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.routes.vms import VM
 from cluster.frontends.rest.routing import Routes
-from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.vm_config import datastore_of, size_of
 from cluster.frontends.rest.vm_disks import attach_as, move_volume
 from cluster.frontends.rest.vm_queries import ended, find_template, find_vm, volumes_of
@@ -22,6 +21,7 @@ from cluster.frontends.rest.volume_labels import given_volume_labels, wants_shar
 from cluster.frontends.rest.volume_queries import create_named_volume
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from fusion.units import MIB
 
 routes = Routes()
 

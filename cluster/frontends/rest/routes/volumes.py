@@ -13,7 +13,7 @@ from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
 from cluster.frontends.rest.routes.vm_volumes import create_described_volume, resize_volume
 from cluster.frontends.rest.routing import SITE, Routes
-from cluster.frontends.rest.views.vms import BUS, GIB
+from cluster.frontends.rest.views.vms import BUS
 from cluster.frontends.rest.views.volumes import LIMITS, vms_of, volume_uuid, volume_view
 from cluster.frontends.rest.vm_config import datastore_of
 from cluster.frontends.rest.vm_disks import move_volume
@@ -35,6 +35,7 @@ from cluster.frontends.rest.volume_queries import (
 )
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from fusion.units import GIB
 
 routes = Routes()
 

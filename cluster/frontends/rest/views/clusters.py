@@ -7,8 +7,7 @@ from typing import Any
 
 from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-
-MIB = 1 << 20
+from fusion.units import MIB
 
 
 def cluster_view(urns: Urns, cluster: vrm_pb2.Cluster) -> dict[str, Any]:

@@ -7,8 +7,9 @@ from collections.abc import Iterable
 from typing import Any
 
 from cluster.frontends.identities import Urns, uuid_of
-from cluster.frontends.rest.views.clusters import MIB, cpu_resource, memory_resource
+from cluster.frontends.rest.views.clusters import cpu_resource, memory_resource
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.units import MIB
 
 #: A host in maintenance is normal, and has ``isMaintaining``.
 STATUS = {

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from cluster.frontends.identities import Urns, uuid_of
-from cluster.frontends.rest.views.clusters import MIB
 from cluster.frontends.rest.views.vms import STORAGE_TYPE, volume_id_of
 from cluster.rpc.v1 import snapshots_pb2, vrm_pb2
+from fusion.units import MIB
 
 STATUS = {
     snapshots_pb2.SNAPSHOT_STATE_CREATING: "creating",

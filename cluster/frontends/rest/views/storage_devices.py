@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from cluster.frontends.identities import Urns
-from cluster.frontends.rest.views.vms import GIB, STORAGE_TYPE
+from cluster.frontends.rest.views.vms import STORAGE_TYPE
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout
+from fusion.units import GIB
 
 
 class Unit(NamedTuple):

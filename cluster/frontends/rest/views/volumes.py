@@ -7,10 +7,10 @@ from types import MappingProxyType
 from typing import Any
 
 from cluster.frontends.identities import Urns, uuid_of
-from cluster.frontends.rest.views.clusters import MIB
-from cluster.frontends.rest.views.vms import BUS, GIB, STORAGE_TYPE, VOLUME_FORMAT, whole_gb
+from cluster.frontends.rest.views.vms import BUS, STORAGE_TYPE, VOLUME_FORMAT, whole_gb
 from cluster.frontends.rest.volume_labels import SHARE, custom_properties, labels_of_volume
 from cluster.rpc.v1 import volumes_pb2, vrm_pb2
+from fusion.units import GIB, MIB
 
 NO_NAMES: Mapping[str, str] = MappingProxyType({})
 
