@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property
 from operator import attrgetter
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -18,7 +19,9 @@ from fusion.policy.launch import empty
 from fusion.policy.placement import PlacementRequest
 from fusion.policy.rules import RuleIndex
 from fusion.spec import VmSpec
-from fusion.studies.estate import Estate
+
+if TYPE_CHECKING:
+    from fusion.studies.estate import Estate
 
 
 class VrmHosts:
