@@ -138,6 +138,11 @@ class Stage:
                     await self._hang(context)
                 except asyncio.CancelledError:
                     self.log.append("swallowed")
+            case "raise when cancelled":
+                try:
+                    await self._hang(context)
+                except asyncio.CancelledError:
+                    raise ValueError("boo") from None
             case "cancel yourself":
                 raise asyncio.CancelledError
             case "suppress abort":

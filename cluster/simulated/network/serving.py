@@ -103,6 +103,10 @@ class ServedMethods:
         except asyncio.CancelledError:
             pass  # as in gRPC: no status is sent when a handler is cancelled
         except Exception as error:
+            if not (exchange.reset and isinstance(error, grpc.aio.InternalError)):
+                # Callers often take any status as a lost call, so the defect would pass unseen.
+                message = f"Exception in the handler of {exchange.method} at {self.name}"
+                self._fabric.loop.call_exception_handler({"message": message, "exception": error})
             if exchange.reset:
                 return  # the caller has gone, so that there is no receiver of a status
             code = StatusCode.UNKNOWN if context.code() is None else context.code()

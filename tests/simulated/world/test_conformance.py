@@ -14,11 +14,11 @@ from cluster.live.network.network import LiveNetwork
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires
-from cluster.simulated.time.loop import VirtualLoop
+from cluster.simulated.time.loop import RunFailed, VirtualLoop
 from cluster.simulated.time.trace import Trace
 from fusion.errors import FusionError
 from tests.support.rpc_calls import CASES
-from tests.support.rpc_stage import NeverBegan, Stage
+from tests.support.rpc_stage import KINDS, NeverBegan, Stage, call, outcome
 
 #: Number of cases that run over TCP at the same time.
 AT_ONCE = 8
@@ -54,9 +54,9 @@ async def play(name: str, stage: Stage) -> object:
 async def over_tcp(name: str) -> object:
     for limit_s in LIMITS_S:
         with suppress(NeverBegan):
-            outcome = await over_tcp_within(limit_s, name)
-            if not (name.startswith("deadline") and LOCALLY_CANCELLED in repr(outcome)):
-                return outcome
+            seen = await over_tcp_within(limit_s, name)
+            if not (name.startswith("deadline") and LOCALLY_CANCELLED in repr(seen)):
+                return seen
     raise NeverBegan(name)
 
 
@@ -89,13 +89,36 @@ def test_the_simulated_network_does_as_the_real_one(name: str) -> None:
     expected = real(group * AT_ONCE)[place]
     if isinstance(expected, BaseException):
         raise expected
-    loop = VirtualLoop()  # type: ignore[abstract]
-    wires = Wires(loop, 1, Quality())
-    fabric = Fabric(loop, wires, Trace())
-    stage = Stage(SimulatedNetwork(fabric, "client"), SimulatedNetwork(fabric, "peer"), "peer", "x")
-    try:
+    with simulated() as (loop, stage):
+        fail = loop.call_exception_handler
+        # Some cases raise in handlers on purpose, to compare what the caller gets.
+        loop.call_exception_handler = lambda what: "the handler of" in what["message"] or fail(what)
         assert loop.run_until_complete(play(name, stage)) == expected
+
+
+@contextmanager
+def simulated() -> Iterator[tuple[VirtualLoop, Stage]]:
+    loop = VirtualLoop()  # type: ignore[abstract]
+    fabric = Fabric(loop, Wires(loop, 1, Quality()), Trace())
+    client, server = SimulatedNetwork(fabric, "client"), SimulatedNetwork(fabric, "peer")
+    try:
+        yield loop, Stage(client, server, "peer", "x")
     finally:
         loop.end_party(loop.world)
         loop.drain()
         loop.close()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("order", [b"raise", b"raise when cancelled"])
+def test_an_exception_in_a_handler_fails_the_run(kind: str, order: bytes) -> None:
+    """The caller of the second order has gone when the handler raises."""
+
+    async def ignore_the_outcome(stage: Stage) -> None:
+        await stage.serve()
+        await outcome(call(stage, kind, order, timeout=1.0))
+        await asyncio.sleep(1.0)
+
+    failure = f"handler of /test.Calls/{kind} at peer: ValueError"
+    with simulated() as (loop, stage), pytest.raises(RunFailed, match=failure):
+        loop.run_until_complete(ignore_the_outcome(stage))
