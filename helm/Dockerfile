@@ -1,6 +1,6 @@
 # One image for every container of the chart. Built from the root of the repository:
 #
-#   docker build --file helm/Dockerfile --tag fusion-datacenter:0.1.0 .
+#   docker build --file helm/Dockerfile --tag fusion-datacenter:0.2.0 .
 
 ARG PYTHON=3.12
 
@@ -11,7 +11,7 @@ ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1
 COPY pyproject.toml constraints.txt ./
 RUN python -c 'import tomllib; print(*tomllib.load(open("pyproject.toml", "rb"))["project"]["dependencies"], sep="\n")' >requirements.txt \
     && pip install --prefix=/installed --constraint constraints.txt --requirement requirements.txt
-COPY README.md ARCHITECTURE.md setup.py ./
+COPY README.md ARCHITECTURE.md CONTRIBUTING.md setup.py ./
 COPY docs docs
 COPY examples examples
 COPY fusion fusion
