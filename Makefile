@@ -5,7 +5,7 @@ BIN := .venv/bin
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: demo test test-model test-live test-long check lint benchmark protos clean
+.PHONY: demo test test-long test-nightly test-times coverage check lint benchmark protos clean
 
 define install
 	@$(PYTHON) -c 'import sys; sys.exit(0 if (3, 11) <= sys.version_info[:2] <= (3, 14) else "python3 is %d.%d; Python 3.11 to 3.14 is needed (make PYTHON=python3.12 ...)" % sys.version_info[:2])'
@@ -22,29 +22,28 @@ endef
 	$(call install,.[dev])
 	@touch .venv/running $@
 
-# Runs the command $(2), and begins each line of its output with the label $(1).
-labelled = @bash -o pipefail -c 'PYTHONUNBUFFERED=1 $(2) | awk "{print \"$(1): \" \$$0; fflush()}"'
-
 demo: .venv/running
 	./scripts/demo.sh
 
-# Modules that launch a datacenter or a browser often wait. All other tests run meanwhile, at a
-# lower priority; those that measure times run alone.
+# tests/support/suites.py divides the tests. PART=model or PART=live runs one part of a suite.
 test: .venv/installed
-	$(MAKE) --no-print-directory --jobs=2 test-live test-model
-	./scripts/retry-tests.sh tests/live -m timed
-
-# Tests marked as long repeat rules that others test, or need much processor time.
-LENGTH := not long
-
-test-live: .venv/installed
-	$(call labelled,live,./scripts/retry-tests.sh tests/live tests/browser -m "live and not timed and $(LENGTH)" -n auto --dist loadfile)
-
-test-model: .venv/installed
-	$(call labelled,model,nice $(BIN)/python -m pytest tests -m "not live and $(LENGTH)" -n auto --dist worksteal)
+	@./scripts/run-tests.sh short $(PART)
 
 test-long: .venv/installed
-	$(MAKE) --no-print-directory --jobs=2 LENGTH=long test-live test-model
+	@./scripts/run-tests.sh long $(PART)
+
+test-nightly: .venv/installed
+	@./scripts/run-tests.sh nightly $(PART)
+
+# Records the times by which the tests are divided; TESTS=tests/simulated/sites measures only these.
+TESTS := tests
+test-times: .venv/installed
+	$(BIN)/python -m pytest $(TESTS) --record-times -n auto --dist loadfile
+
+# Lists the lines that no test without a launch reaches. Measuring makes tests three times as slow.
+coverage: .venv/installed
+	$(BIN)/python -m pytest $(TESTS) -m "not live" -n auto --dist worksteal --timeout 1800 \
+		--cov --cov-report term --cov-report html:test-results/coverage
 
 lint: .venv/installed
 	$(BIN)/ruff check .

@@ -7,7 +7,11 @@ import sys
 import pytest
 from hypothesis import settings
 
-pytest_plugins = ["tests.support.time_limits"]
+pytest_plugins = [
+    "tests.support.recorded_times",
+    "tests.support.run_notes",
+    "tests.support.time_limits",
+]
 
 # What is compiled is kept, wherever that is switched off: else each worker, and each of the many
 # processes that tests start, would compile everything anew.
@@ -21,21 +25,11 @@ settings.register_profile("fast", max_examples=20, deadline=None)
 settings.register_profile("thorough", max_examples=1000, deadline=None)
 settings.load_profile("fast")
 
-#: Time limit of long tests, which get a tenth of a core while datacenters are launched beside them.
-LONG_S = 600
-
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--benchmarks", action="store_true", help="run tests/benchmarks, which print figures"
     )
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    for item in items:
-        names = {marker.name for marker in item.iter_markers()}
-        if "long" in names and not names & {"live", "timeout"}:
-            item.add_marker(pytest.mark.timeout(LONG_S))
 
 
 def pytest_collection_finish() -> None:

@@ -20,7 +20,6 @@ def heap_bytes(page: Page) -> float:
     return next(metric["value"] for metric in metrics if metric["name"] == "JSHeapUsedSize")
 
 
-@pytest.mark.long
 @pytest.mark.timeout(600)
 def test_memory_of_a_page_does_not_grow(page: Page) -> None:
     with feeding(hosts=100, vms=1000) as feeder:

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import gymnasium
 import numpy as np
-import pytest
 
 import fusion_gym  # noqa: F401 - registers the environments
 from cluster.runtime.policies import loading as policy
@@ -64,7 +63,6 @@ def test_placement(tmp_path):
     assert_same(steps, study)
 
 
-@pytest.mark.long
 def test_consolidation(tmp_path):
     """Loads are means over slightly different times."""
     environment = gymnasium.make(

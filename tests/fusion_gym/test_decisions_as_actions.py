@@ -38,9 +38,9 @@ def assert_same(one, other):
     [
         ("consolidation", "thr-mmt", 3),
         ("nights", "vrm", 3),
-        pytest.param("nights", "vrm", 24, marks=pytest.mark.long),
-        pytest.param("consolidation", "vrm", 24, marks=pytest.mark.long),
-        pytest.param("planetlab", "thr-mmt", 24, marks=pytest.mark.long),
+        ("nights", "vrm", 24),
+        ("consolidation", "vrm", 24),
+        ("planetlab", "thr-mmt", 24),
     ],
 )
 def test_plans(file, policy, hours, tmp_path):

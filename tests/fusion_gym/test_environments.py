@@ -40,7 +40,7 @@ def masked(environment, draw):
     return np.array([what, draw.choice(hosts) if hosts.size else 0])
 
 
-@pytest.mark.parametrize("file", ["nights", pytest.param("thousand", marks=pytest.mark.long)])
+@pytest.mark.parametrize("file", ["nights", "thousand"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_gymnasium_has_no_complaint(kind, file):
     with warnings.catch_warnings():
@@ -147,7 +147,7 @@ def test_a_host_is_emptied_and_switched_off():
     assert environment.state.on.all()
 
 
-@pytest.mark.parametrize("context", ["fork", pytest.param("spawn", marks=pytest.mark.long)])
+@pytest.mark.parametrize("context", ["fork", "spawn"])
 def test_processes_give_what_one_process_gives(context):
     nights = load_estate("nights")
     each = partial(gymnasium.make, "fusion_gym:fusion/Consolidation-v0", file=nights)

@@ -35,7 +35,6 @@ def test_a_day_has_the_documented_result():
     assert not found.without_room.size
 
 
-@pytest.mark.long  # it imports PyTorch
 def test_a_few_steps_of_training_change_the_scores(monkeypatch, tmp_path):
     pytest.importorskip("sb3_contrib")
     monkeypatch.syspath_prepend(str(AGENT.parent))

@@ -25,7 +25,6 @@ from tests.helm.kubernetes_api import (
     installed,
     upgraded,
 )
-from tests.support.examples import long
 
 OWNER = {"name": RELEASE, "namespace": NAMESPACE}
 
@@ -111,9 +110,7 @@ def test_an_upgrade_from_a_stateful_head_replaces_it(tmp_path: Path) -> None:
     assert workloads_left == {f"deployments/{RELEASE}-head", f"deployments/{RELEASE}-worker"}
 
 
-@pytest.mark.parametrize(
-    ("version", "known"), [("1.26", False), ("1.27", True), long("1.35", True)]
-)
+@pytest.mark.parametrize(("version", "known"), [("1.26", False), ("1.27", True), ("1.35", True)])
 def test_pods_that_are_not_ready_do_not_hold_up_a_drain(version: str, known: bool) -> None:
     with api_server(version=version) as url:
         manifests = installed(url, KEYS_GIVEN)

@@ -14,7 +14,7 @@ import pytest
 from cluster.live.run.process_table import listed
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 AGENTS = """
 import time

@@ -13,7 +13,7 @@ from cluster.live.network.clock import LiveClock
 from cluster.telemetry.black_boxes.run_folder import FOLDER
 from tests.support.live_launch import brought_up, eventually, power
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 FILE = """
 datacenter: boxes

@@ -28,7 +28,7 @@ from tests.support.live_launch import (
     eventually,
 )
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 ROOT = str(Path(__file__).parents[2])
 COMMAND = [sys.executable, "-c", "from cluster.cli.entry import main; main()", "chaos", "run"]

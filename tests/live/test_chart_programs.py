@@ -18,7 +18,7 @@ from tests.helm.chart import RELEASE, rendered
 from tests.support.live_launch import LAUNCH_S, eventually
 from tests.support.local_pods import LocalPods, free_ports
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 #: Launchers that choose ports themselves take the lowest from 17000 on.
 FIRST_PORTS = range(28000, 32000, 50)

@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 GIB = 1 << 30
 

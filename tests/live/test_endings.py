@@ -21,7 +21,7 @@ from tests.support.live_launch import (
     eventually,
 )
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 Launch = Callable[..., Launched]
 

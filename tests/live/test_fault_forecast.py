@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.live_launch import Launched, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 FILE = """
 datacenter: forecast

@@ -132,7 +132,6 @@ def assert_nothing_old_was_answered(up: Launched) -> None:
     assert rows == sorted(rows)
 
 
-@pytest.mark.long
 def test_an_array_refuses_what_a_host_writes_that_ignores_its_leases(tmp_path: Path) -> None:
     path = os.pathsep.join([str(PLANTED), str(ROOT)])
     with datacenter(tmp_path, CARELESS, hosts=3, PYTHONPATH=path) as up:

@@ -11,7 +11,7 @@ import pytest
 from tests.support.live_launch import becomes, eventually
 from tests.support.machines import DISK, Machine, ray_machines
 
-pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
 
 #: Ray and the restarts of processes are slow on a busy machine.
 PATIENCE_S = 150.0

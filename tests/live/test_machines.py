@@ -9,7 +9,7 @@ import pytest
 from tests.support.live_launch import eventually
 from tests.support.machines import Machine, machines
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 
 @pytest.fixture(scope="module")

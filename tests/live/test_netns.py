@@ -33,7 +33,7 @@ from tests.support.live_launch import (
     ports_of,
 )
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 ROOT = str(Path(__file__).parents[2])
 VICTIM = "cna-02"

@@ -44,7 +44,6 @@ from tests.support.prometheus_api import PrometheusApi
 
 pytestmark = [
     pytest.mark.live,
-    pytest.mark.long,
     pytest.mark.timeout(600),  # alerts take a while to fire and to end
     pytest.mark.prometheus,
     pytest.mark.skipif(

@@ -18,7 +18,7 @@ from fusion.hosts.memory.spec import PAGE_BYTES
 from tests.support.live_launch import Launched, brought_up, eventually
 from tests.support.tshark import TSHARK, read_valid
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 FILE = """
 datacenter: tapped

@@ -28,7 +28,7 @@ from tests.live.test_ray_cluster import ray_cluster
 from tests.support.single_role import begin_alone
 from tests.support.small_worlds import small_request
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 __all__ = ["ray_cluster"]
 

@@ -20,7 +20,7 @@ from tests.support.live_launch import (
 )
 from tests.support.ray_heads import head_home
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 #: The cluster requires a token.
 _TOKEN = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "a-token-of-this-test"}

@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.live_launch import becomes, brought_up, datacenter_file, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 
 def test_with_the_reservation_of_one_vm_the_other_gets_errors_and_runs_on(tmp_path: Path) -> None:

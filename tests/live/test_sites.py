@@ -16,7 +16,7 @@ from cluster.live.run.site_gateway import gateway_address
 from tests.support import shared_ray
 from tests.support.live_launch import becomes, datacenter_file, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 EVERY_S, CLIENT_S = 10.0, 0.2
 

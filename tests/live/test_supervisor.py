@@ -21,7 +21,7 @@ from tests.support.live_launch import (
     power,
 )
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 LINES = ("vrm: {standby: true}", "storage: {standby: true, lease: 30s}")
 

@@ -21,7 +21,7 @@ from cluster.live.console import token
 from cluster.live.servers import login
 from tests.support.live_launch import Launched, brought_up, eventually, free_address
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 _FILE = """
 datacenter: shop

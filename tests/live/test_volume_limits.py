@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = [pytest.mark.live, pytest.mark.long]
+pytestmark = pytest.mark.live
 
 SECOND = "vol-00000001-1"
 FILE = """

@@ -21,71 +21,81 @@ ROOT = Path(__file__).parents[2]
 #: Most states of a search without a rule; all counterexamples come earlier.
 LIMIT = 60_000
 
-#: Configurations that take less than a second of processor time, and some that take a few.
-SHORT = {
-    "fault-tolerance": ("one-append", "lost-answers", "primary-cut", "primary-cut-home"),
-    "hibernation": ("ram", "ram-twice", "disk", "wakes"),
-    "snapshots": ("small", "verdict"),
+#: Configurations that take at most a few seconds of processor time.
+CONFIGS = {
+    "fault-tolerance": (
+        "one-append",
+        "lost-answers",
+        "primary-cut",
+        "primary-cut-home",
+        "durable-two-arrays",
+        "reprotect",
+        "reprotect-two-arrays",
+    ),
+    "hibernation": (
+        "ram",
+        "ram-twice",
+        "disk",
+        "wakes",
+        "stop",
+        "delete",
+        "migrate",
+        "elsewhere",
+        "overlap",
+    ),
+    "snapshots": ("small", "verdict", "basic", "delete", "all"),
     "layers": ("tree",),
     "clones": ("clone",),
     "volumes": ("move", "hibernate", "delete"),
-    "moves": ("move",),
-    "shared-volumes": ("late-messages", "planned-switch", "migration", "detached", "evicted"),
-    "vrm-pair": ("small", "link-cut", "witness-away"),
-    "sites": ("planned", "there-and-back", "doubts", "forced", "forced-copies"),
-}
-LONG = {
-    "fault-tolerance": ("durable-two-arrays", "reprotect", "reprotect-two-arrays"),
-    "hibernation": ("stop", "delete", "migrate", "elsewhere", "overlap"),
-    "snapshots": ("basic", "delete", "all"),
-    "moves": ("twice",),
-    "shared-volumes": ("array-restarts", "guest-boots", "evicted-migration"),
-    "vrm-pair": ("launch", "crashes", "doubts", "commands", "machine", "planned", "reboots"),
-    "sites": ("both-forced", "restarts"),
-}
-
-#: Rules whose absence takes more than a moment to find.
-HARD = {
-    "fault-tolerance": ("replay-all", "ha-lease", "repeat-grant", "own-change"),
-    "hibernation": ("epochs-first", "command-epoch", "wake-by-array", "open-all"),
-    "shared-volumes": ("lease", "vm-keys", "durable", "evict", "look"),
+    "moves": ("move", "twice"),
+    "shared-volumes": (
+        "late-messages",
+        "planned-switch",
+        "migration",
+        "detached",
+        "evicted",
+        "array-restarts",
+        "guest-boots",
+        "evicted-migration",
+    ),
     "vrm-pair": (
-        "read-first",
-        "repeat-grant",
-        "note-request",
-        "intent-first",
-        "hold-while-arming",
-        "arm-complete",
-        "snapshot",
-        "asked-snapshot",
+        "small",
+        "link-cut",
+        "witness-away",
+        "launch",
+        "crashes",
+        "doubts",
+        "commands",
+        "machine",
+        "planned",
+        "reboots",
+    ),
+    "sites": (
+        "planned",
+        "there-and-back",
+        "doubts",
+        "forced",
+        "forced-copies",
+        "both-forced",
+        "restarts",
     ),
 }
+RULES = {name: model.RULES for name, model in PROTOCOLS.items()}
 
 
-def cases(short: Mapping[str, Iterable[str]], long: Mapping[str, Iterable[str]]) -> list[object]:
-    """Return a case for each item of each model; ``make test`` leaves out those in ``long``."""
-    return [
-        pytest.param(name, item, id=f"{name}-{item}", marks=marks)
-        for items, marks in ((short, ()), (long, pytest.mark.long))
-        for name in items
-        for item in items[name]
-    ]
+def cases(items: Mapping[str, Iterable[str]]) -> list[tuple[str, str]]:
+    """Return a case for each item of each model."""
+    return [(name, item) for name in items for item in items[name]]
 
 
-EASY = {
-    name: [rule for rule in model.RULES if rule not in HARD.get(name, ())]
-    for name, model in PROTOCOLS.items()
-}
-
-
-@pytest.mark.parametrize(("name", "config"), cases(SHORT, LONG))
+@pytest.mark.parametrize(("name", "config"), cases(CONFIGS))
 def test_nothing_is_violated_with_all_rules(name: str, config: str) -> None:
     result = search(PROTOCOLS[name](config))
     assert result.complete
     assert not result.violation, result
 
 
-@pytest.mark.parametrize(("name", "rule"), cases(EASY, HARD))
+@pytest.mark.parametrize(("name", "rule"), cases(RULES))
 def test_a_missing_rule_is_found(name: str, rule: str) -> None:
     model = PROTOCOLS[name]
     result = search(model(model.RULES[rule].shown_by, {rule}), LIMIT)

@@ -81,7 +81,6 @@ def datasets(tmp_path_factory: pytest.TempPathFactory) -> str:
     return str(folder)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("file", DATACENTERS, ids=lambda file: file.stem)
 def test_a_datacenter_runs(file: Path, datasets: str) -> None:
     words = ["validate"] if file.stem in TOO_LARGE_TO_RUN else ["sim", "--for", "3s"]

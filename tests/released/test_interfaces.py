@@ -17,7 +17,6 @@ def test_the_documentation_promises_what_is_checked() -> None:
     assert named == set(PROMISED_SERVICES)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("interface", INTERFACES)
 def test_nothing_released_is_missing(interface: str) -> None:
     released = (DATA / f"{interface}.txt").read_text(encoding="utf-8").splitlines()

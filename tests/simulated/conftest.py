@@ -5,7 +5,6 @@ from __future__ import annotations
 import gc
 import logging
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -14,15 +13,6 @@ import structlog
 if TYPE_CHECKING:
     from cluster.simulated.world.world import SimulatedWorld
     from fusion.spec import Datacenter
-
-HERE = Path(__file__).parent
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    strict = pytest.mark.filterwarnings("error::pytest.PytestUnraisableExceptionWarning")
-    for item in items:
-        if HERE in item.path.parents:
-            item.add_marker(strict)
 
 
 @pytest.fixture(autouse=True)

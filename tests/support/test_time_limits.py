@@ -9,8 +9,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from cluster.live.run.process_table import look_up
 from tests.support.live_launch import eventually
 
@@ -50,7 +48,6 @@ def test_never_leaves_c_code():
 """
 
 
-@pytest.mark.long
 def test_tests_end_and_what_they_started_ends_with_them(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text(SETTINGS)
     (tmp_path / "test_stuck.py").write_text(STUCK)

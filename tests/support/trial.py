@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.chaos.aimed_faults import AimedFaults
@@ -45,7 +44,6 @@ from fusion.spec import (
 )
 from tests.support.array_pairs import ARRAY_NODE_FAULTS, disturb_arrays
 from tests.support.come_to_rest import come_to_rest
-from tests.support.examples import long
 from tests.support.vrm_pair_faults import NODE_FAULTS, disturb, small_parts
 
 #: Faults and actions usually begin before this instant; the rest of the run is for everything to
@@ -267,12 +265,9 @@ def trials(usual: int) -> int:
     return int(os.environ.get("FUSION_TRIALS", usual))
 
 
-def seeds_from(first: int, usual: int) -> list[Any]:
-    """Return ``trials(usual)`` seeds as parameters. All but the first repeat a rule that has been
-    tested by then, so they are long.
-    """
-    others = range(first + 1, first + trials(usual))
-    return [first, *map(long, others)]
+def seeds_from(first: int, usual: int) -> range:
+    """Return ``trials(usual)`` seeds, starting with ``first``."""
+    return range(first, first + trials(usual))
 
 
 def run_trial(

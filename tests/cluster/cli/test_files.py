@@ -10,7 +10,6 @@ import pytest
 
 from cluster.cli.main import run
 from fusion.vms.guest.trace import parse_trace
-from tests.support.examples import long
 
 GOOD = """
 datacenter: small
@@ -76,7 +75,7 @@ def test_every_mistake_is_a_sentence(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert captured.err.splitlines() == [f"error: {mistake}" for mistake in mistakes]
 
 
-@pytest.mark.parametrize("source", ["demo", long("thousand")])
+@pytest.mark.parametrize("source", ["demo", "thousand"])
 def test_packaged_scenarios_are_valid(source: str) -> None:
     assert run(["validate", source]) == 0
 

@@ -28,7 +28,7 @@ def test_a_page_is_printed_as_it_is(fusion: Fusion, reference: str) -> None:
 
 
 def test_every_link_between_pages_leads_somewhere() -> None:
-    files = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", *(ROOT / "docs").glob("*.md")]
+    files = [*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md")]
     anchors = {file: set(pages.anchors(file.read_text("utf-8"))) for file in files}
     broken = []
     for file in files:
@@ -98,7 +98,6 @@ def test_links_name_the_page(written: str, shown: str) -> None:
     assert pages.without_paths(written) == shown
 
 
-@pytest.mark.long
 def test_the_package_has_all_of_it(tmp_path: Path) -> None:
     command = (sys.executable, "-m", "pip", "wheel", "--no-deps", "--quiet", "-w", tmp_path, ROOT)
     subprocess.run(command, check=True)

@@ -237,7 +237,6 @@ def test_a_folder_in_use_is_refused_before_anything_runs(
     assert fusion("replay", str(tmp_path)).code == 2
 
 
-@pytest.mark.long
 def test_many_seeds_are_tallied_and_recorded_in_a_folder_each(
     file: str, tmp_path: Path, fusion: Fusion
 ) -> None:

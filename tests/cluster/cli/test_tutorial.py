@@ -28,7 +28,6 @@ def test_the_page_has_its_files(folder: Path) -> None:
     assert [text.partition("\n")[2] for text in texts] == blocks
 
 
-@pytest.mark.long
 def test_the_database_fails_for_long_unless_it_has_a_standby(folder: Path, fusion: Fusion) -> None:
     run = ("chaos", "run", "database-host-dies.yaml")
     assert fusion(*run).code == 1

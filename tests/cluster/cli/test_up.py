@@ -218,7 +218,6 @@ def test_a_signal_in_mid_launch_shuts_down(home: Path) -> None:
     assert run_state.running() == []
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("json_wanted", "number"), [(False, signal.SIGINT), (True, signal.SIGHUP)])
 def test_without_a_terminal_it_waits_until_the_signal(
     home: Path, json_wanted: bool, number: signal.Signals

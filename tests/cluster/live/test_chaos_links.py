@@ -196,7 +196,6 @@ def simulated(case: Case) -> object:
         return loop.run_until_complete(play(stage, case, heal))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("name", UNDER_FAULTS)
 def test_calls_under_faults_come_to_the_same_in_both_worlds(name: str, tmp_path: Path) -> None:
     case = UNDER_FAULTS[name]
@@ -204,7 +203,6 @@ def test_calls_under_faults_come_to_the_same_in_both_worlds(name: str, tmp_path:
     assert asyncio.run(over_tcp(tmp_path, case)) == expected
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     "name", [name for name in CASES if "unary_stream" in name or "stream_stream" in name]
 )

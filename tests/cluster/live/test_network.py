@@ -92,7 +92,6 @@ def test_refusals_pass_through_the_scaled_context(address: str) -> None:
     with_server(LiveNetwork(lambda _: address, SPEED), play)
 
 
-@pytest.mark.long
 def test_whoever_asks_often_whether_a_server_lives_is_not_cut_off(address: str) -> None:
     """By default a gRPC server accepts only three pings within five minutes."""
     pings_s = 4.5  # no client sends more than one a second
@@ -119,7 +118,6 @@ def test_a_silent_peer_is_given_up_in_time_in_both_worlds() -> None:
     assert wires.KEEPALIVE_S == KEEPALIVE_S
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("idle_s", [0.0, 4.5])
 def test_a_call_ends_when_its_peer_falls_silent_however_late(
     address: str, monkeypatch: pytest.MonkeyPatch, idle_s: float

@@ -63,7 +63,6 @@ def estate():
     )
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("policy", "expected"),
     [

@@ -1,6 +1,7 @@
 """Many VMs that come and go: joined steps have the same result as a step for each change."""
 
 from dataclasses import replace
+from itertools import product
 
 import numpy as np
 import pytest
@@ -10,7 +11,6 @@ from fusion.studies import engine
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.state import Plan
 from tests.fusion.studies.estates import HOUR_S, estate, host, vm
-from tests.support.examples import pairs
 
 MEASURES = [
     *("energy_kwh", "migrations", "utilisation", "slatah", "pdm", "ready_s", "ready_share"),
@@ -50,7 +50,7 @@ def busy(seed, placement):
 
 
 @pytest.mark.parametrize(
-    ("placement", "decisions"), pairs(list(Placement), (Moving, InitialPlacement))
+    ("placement", "decisions"), [*product(list(Placement), (Moving, InitialPlacement))]
 )
 def test_joined_steps_change_no_result(monkeypatch, decisions, placement):
     found = []

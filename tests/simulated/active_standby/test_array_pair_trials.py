@@ -21,7 +21,6 @@ from tests.support.trial import trials
 from tests.support.vrm_pair_bugs import without
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(trials(2)))
 def test_random_faults_of_nodes_hosts_and_links(seed: int) -> None:
     trial = run_array_trial(seed)
@@ -45,6 +44,7 @@ def test_without_a_bug_nothing_is_found() -> None:
     assert violated(nullcontext) == set()
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "invariant"),
     [
@@ -61,6 +61,7 @@ def test_a_planted_bug_is_found(bug: str, invariant: str) -> None:
     assert invariant in violated(BUGS.get(bug, partial(without, bug)))
 
 
+@pytest.mark.planted
 def test_a_standby_that_differs_is_found_without_a_takeover() -> None:
     with BUGS["epochs-stay"](), site(replace(small_paired(), clients=())) as there:
         there.wait(2.0)

@@ -26,7 +26,6 @@ from fusion.policy.active_standby import PairRole
 from fusion.spec import GIB, Datacenter
 from fusion.storage.pairs import least_lease_s
 from tests.support.array_pairs import small_paired
-from tests.support.examples import long
 from tests.support.site import Site, site
 
 A, B = "san-1-a", "san-1-b"
@@ -81,9 +80,9 @@ def longest_gap_s(there: Site) -> float:
         (FaultKind.ARRAY_NODE_LOSS, A, None),
         (FaultKind.ARRAY_HANG, "san-1", None),
         (FaultKind.PARTITION, A, LinkCut(peers=(B, "arbiter"))),
-        long(FaultKind.ARRAY_CRASH, "san-1", None),
-        long(FaultKind.ARRAY_NODE_CRASH, A, None),
-        long(FaultKind.ARRAY_NODE_HANG, A, None),
+        (FaultKind.ARRAY_CRASH, "san-1", None),
+        (FaultKind.ARRAY_NODE_CRASH, A, None),
+        (FaultKind.ARRAY_NODE_HANG, A, None),
     ],
 )
 def test_the_standby_takes_over(kind: FaultKind, target: str, values: Parameters) -> None:
@@ -100,7 +99,6 @@ def test_the_standby_takes_over(kind: FaultKind, target: str, values: Parameters
         assert there.finish() == []
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("kind", [FaultKind.ARRAY_NODE_LOSS, FaultKind.ARRAY_NODE_HANG])
 def test_the_shortest_lease_outlasts_a_takeover_at_any_instant(kind: FaultKind) -> None:
     lease_s = least_lease_s(interval_s=1.0, renewal_s=1.0)

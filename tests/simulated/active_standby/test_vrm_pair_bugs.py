@@ -16,7 +16,6 @@ from cluster.runtime.parties import ARBITER
 from cluster.simulated.network.wires import Quality
 from fusion.policy.active_standby import Change, PairRole
 from tests.protocol_models.vrm_pair import VrmPair
-from tests.support.examples import long
 from tests.support.vrm_pair_bugs import BUGS, without
 from tests.support.vrm_pair_site import FIRST, LEASE_S, SECOND, PairSite, pair_site
 
@@ -211,16 +210,15 @@ def test_every_rule_has_a_planted_bug() -> None:
     assert VrmPair.RULES.keys() - BUGS.keys() == IN_THE_MODEL
 
 
-@pytest.mark.parametrize(
-    "schedule", [long(each) for each in dict.fromkeys(each for each, _ in CASES.values())]
-)
+@pytest.mark.parametrize("schedule", dict.fromkeys(each for each, _ in CASES.values()))
 def test_with_all_rules_nothing_is_violated(schedule: Schedule) -> None:
     with pair_site() as it:
         schedule(it)
         assert it.heal() == []
 
 
-@pytest.mark.parametrize("rule", [*[*CASES][:2], *map(long, [*CASES][2:])])
+@pytest.mark.planted
+@pytest.mark.parametrize("rule", CASES)
 def test_a_missing_rule_is_found(rule: str) -> None:
     schedule, invariant = CASES[rule]
     with without(rule), pair_site() as it:

@@ -32,7 +32,6 @@ def test_the_standby_takes_over_from_a_node_whose_disk_is_full() -> None:
         assert not it.pair.nodes[FIRST].describe().disk_error
 
 
-@pytest.mark.long
 def test_a_standby_whose_disk_is_full_is_given_up_and_joins_again() -> None:
     with pair_site() as it:
         it.set_full(SECOND, True)

@@ -10,7 +10,6 @@ from tests.support.trial import trials
 HEARTBEAT_S = 1.0
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, trials(1) + 1))
 def test_failovers_take_as_long_as_clients_miss_their_vms(seed: int) -> None:
     measured, waiting = outages(seed)

@@ -76,6 +76,7 @@ def violated(mode, course):
         return {violation.invariant for violation in there.site.finish(settled=True)}
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "mode", "course", "invariant"),
     [

@@ -15,7 +15,6 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, LinkImpairment
 from tests.simulated.bugs.replacing import replaced
-from tests.support.examples import long
 from tests.support.guest_clusters import (
     VM,
     Clustered,
@@ -178,11 +177,11 @@ def test_the_host_loses_the_vrm(mode):
     ("kind", "lasts_s"),
     [
         (FaultKind.ARRAY_CRASH, 20.0),
-        long(FaultKind.ARRAY_CRASH, 0.2),
-        long(FaultKind.ARRAY_CRASH, 7.0),
-        long(FaultKind.ARRAY_HANG, 12.0),
-        long(FaultKind.ARRAY_NODE_CRASH, 15.0),
-        long(FaultKind.ARRAY_NODE_HANG, 15.0),
+        (FaultKind.ARRAY_CRASH, 0.2),
+        (FaultKind.ARRAY_CRASH, 7.0),
+        (FaultKind.ARRAY_HANG, 12.0),
+        (FaultKind.ARRAY_NODE_CRASH, 15.0),
+        (FaultKind.ARRAY_NODE_HANG, 15.0),
     ],
 )
 def test_nobody_takes_over_because_the_array_is_away(mode, kind, lasts_s):
@@ -223,7 +222,7 @@ def test_a_takeover_needs_no_vrm(mode):
 
 
 @pytest.mark.parametrize("mode", MODES)
-@pytest.mark.parametrize("after_s", [3.0, long(6.1), long(6.4)])
+@pytest.mark.parametrize("after_s", [3.0, 6.1, 6.4])
 def test_a_second_host_dies_during_a_takeover(mode, after_s):
     with formed(clustered(mode, members=3)) as there:
         first, second = there.host("db-1"), there.host("db-2")
@@ -264,7 +263,7 @@ def test_a_guest_that_hangs_is_replaced():
         there.check_recovered()
 
 
-@pytest.mark.parametrize("count", [4, long(20)])
+@pytest.mark.parametrize("count", [4, 20])
 def test_many_guest_clusters_lose_a_host(count):
     datacenter = datacenter_of(
         vms=[{"name": f"db{k}-{{}}", "count": 2 + k % 2, **VM} for k in range(count)],

@@ -67,6 +67,7 @@ def boots_no_guest() -> AbstractContextManager[None]:
     return replaced(FleetGuestFaults, "_respond", make)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(("bug", "vms"), [(keeps_hung_vms, [2, 4]), (boots_no_guest, [1])])
 def test_a_planted_bug_is_found(
     bug: Callable[[], AbstractContextManager[None]], vms: list[int], described: Datacenter

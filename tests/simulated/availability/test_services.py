@@ -193,7 +193,6 @@ def test_an_outage_while_the_vrm_was_away_counts_afterwards(tmp_path: Path) -> N
         assert place.alarms(active=False) == {}
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(6))
 def test_states_agree_with_the_log_of_all_clients(seed: int, tmp_path: Path) -> None:
     """Hosts fail at random, and some of them while others do."""

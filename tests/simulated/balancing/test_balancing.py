@@ -144,7 +144,6 @@ def test_invalid_settings_change_nothing(
         assert cluster.state().balancing == before.balancing
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(2)))
 @pytest.mark.parametrize(
     ("kind", "target"),

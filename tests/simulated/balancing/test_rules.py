@@ -47,7 +47,6 @@ def empty(place: Site, host: str) -> vrm_pb2.Task:
     return place.ask(lambda: place.vrm.EnterMaintenance(order))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_must_rules_hold_under_faults_and_operators(seed: int) -> None:
     trial = run_trial(seed, ruled_datacenter(), plan=STORED_PLAN, aimed=seed % 2 == 0)

@@ -38,7 +38,6 @@ def measured(
     return cluster
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
     datacenter = fast("balancing", seed)
@@ -55,7 +54,6 @@ def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
     assert balanced.migrations.returns == 0
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_power_management_saves_energy_in_quiet_nights(seed: int) -> None:
     datacenter, admission = fast("nights", seed), AdmissionObserver()

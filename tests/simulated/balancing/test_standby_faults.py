@@ -35,7 +35,6 @@ def managed(hosts_per_actor: int) -> Datacenter:
     )
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_vms_run_whenever_hosts_are_put_on_standby(seed: int) -> None:
     datacenter, rng = managed(1 + seed % 2), seeds.generator(seed, "power management")

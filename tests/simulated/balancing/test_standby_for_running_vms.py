@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
+from itertools import product
 
 import grpc
 import pytest
@@ -28,7 +29,6 @@ from tests.simulated.balancing.test_standby_hosts import (
     put_on_standby,
     standby,
 )
-from tests.support.examples import pairs
 from tests.support.ha_world import disk_vm, stored
 from tests.support.power_management import PowerManagement, power_management
 from tests.support.site import NORMAL, SUCCEEDED, Site, site
@@ -163,7 +163,9 @@ def count(here: Site, kind: str) -> int:
     return sum(event.kind == kind for event in here.events())
 
 
-@pytest.mark.parametrize(("lost", "second"), pairs(("primary", "standby"), ("none", "host", "vrm")))
+@pytest.mark.parametrize(
+    ("lost", "second"), [*product(("primary", "standby"), ("none", "host", "vrm"))]
+)
 def test_a_protected_vm_gets_its_next_standby_on_a_host_that_was_off(
     lost: str, second: str
 ) -> None:
@@ -227,7 +229,6 @@ def _unprotected(here: Site) -> list[str]:
     return [f"{each.vm_name}: {each.reason}" for each in pairs if each.phase != PROTECTED]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_vms_get_hosts_whatever_happens_to_theirs(seed: int) -> None:
     """Hosts die for good or leave for maintenance, one after the other, until three are left."""

@@ -399,7 +399,6 @@ def test_what_fails_in_the_world_is_told_as_such(monkeypatch: pytest.MonkeyPatch
     assert "planted" in verdict.why
 
 
-@pytest.mark.long
 def test_many_seeds_tell_the_same_as_each_alone() -> None:
     loaded = small(PLUG)
     found = {each.seed: each for each in run_seeds(loaded, (1, 2), 1)}
@@ -446,7 +445,6 @@ def test_the_alarms_of_each_packaged_experiment_are_documented() -> None:
     assert set(documented_alarms(3)) <= {*experiments()}
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 @pytest.mark.timeout(360)  # one of them lasts an hour
 @pytest.mark.parametrize("name", experiments())

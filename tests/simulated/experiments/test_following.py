@@ -39,7 +39,6 @@ TROUBLES: dict[str, tuple[Sequence[str], Sequence[str]]] = {
 }
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("trouble", TROUBLES)
 @pytest.mark.parametrize("seed", seeds_from(0, 2))
 def test_who_crashes_is_missed_for_as_long_as_it_boots(
@@ -59,7 +58,6 @@ def test_who_crashes_is_missed_for_as_long_as_it_boots(
     assert not run.violations
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("trouble", TROUBLES)
 @pytest.mark.parametrize("seed", range(trials(1)))
 def test_a_burst_lasts_its_time_wherever_its_vm_runs(

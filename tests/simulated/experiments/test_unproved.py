@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,6 @@ import pytest
 from cluster.tools.chaos.file import Loaded, load
 from cluster.tools.chaos.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import Evidence, Judgement, OrderOutcome
-from tests.support.examples import pairs
 
 #: Two VMs on a host each, whose clients ask at port 80.
 TWO = """
@@ -157,7 +157,9 @@ def test_a_request_to_wake_a_vm_that_still_hibernates_is_not_carried_out(tmp_pat
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
 
 
-@pytest.mark.parametrize(("lasts", "process"), pairs(("30s", "8s"), ("", "hosts_per_process: 2\n")))
+@pytest.mark.parametrize(
+    ("lasts", "process"), [*product(("30s", "8s"), ("", "hosts_per_process: 2\n"))]
+)
 def test_a_slow_host_can_also_lose_its_power(lasts: str, process: str, tmp_path: Path) -> None:
     """It is slow again afterwards, or its fault ends while it is down."""
     slow = f"at: 4s, lasts: {lasts}, targets: h1"

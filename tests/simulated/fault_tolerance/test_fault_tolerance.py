@@ -291,7 +291,6 @@ def test_hosts_have_few_protected_vms() -> None:
     assert any("has 3 vCPUs" in reason for reason in reasons)
 
 
-@pytest.mark.long
 def test_a_vm_whose_hosts_only_look_dead_is_restarted() -> None:
     with protected() as site:
         before = site.pair()

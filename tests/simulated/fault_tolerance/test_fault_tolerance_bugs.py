@@ -128,6 +128,7 @@ def disconnect_an_unprotected_vm(site: Protected) -> None:
     site.run_for(12.0)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "arrays", "act", "invariant"),
     [

@@ -9,7 +9,6 @@ from tests.support.fault_tolerance_trial import PLAN, pair_datacenter
 from tests.support.trial import run_trial, trials
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(24, 24 + trials(1)))
 def test_nothing_is_wrong_with_pairs(seed: int) -> None:
     trial = run_trial(seed, pair_datacenter(seed), plan=PLAN, gap_s=2.0, kinds=PAIRS, aimed=True)

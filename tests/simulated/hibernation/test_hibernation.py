@@ -178,7 +178,6 @@ def test_a_full_datastore_keeps_the_vm_running() -> None:
 MOMENTS_S = (0.0, 0.01, 1.0, 1.9, 2.2)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("moment_s", MOMENTS_S)
 @pytest.mark.parametrize("wakes", [False, True], ids=["hibernate", "wake"])
 @pytest.mark.parametrize("party", ["VRM", "array", "host"])
@@ -324,7 +323,6 @@ def test_a_vm_keeps_its_memory_if_an_earlier_wake_is_granted() -> None:
         check_entries(there)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, trials(1) + 1))
 def test_hibernation_under_random_faults(seed: int) -> None:
     trial = run_trial(seed, hibernating_datacenter(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)

@@ -138,6 +138,7 @@ BUGS: list[tuple[Planted, str, str, int, str]] = [
 ]
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(("planted", "order", "failure", "at", "finding"), BUGS)
 def test_a_planted_bug_is_found(
     planted: Planted, order: str, failure: str, at: int, finding: str

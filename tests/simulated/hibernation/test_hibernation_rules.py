@@ -497,7 +497,7 @@ def found_after(scenario: Scenario, there: Site) -> str:
     return f"{lost} entries are lost" if lost else ""
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("planted", "scenario", "finding"), CASES, ids=[bug.__name__ for bug, _, _ in CASES]
 )

@@ -75,7 +75,6 @@ def _troubles(rng: np.random.Generator, now_s: float, gateway: Sequence[str]) ->
     return sorted(drawn, key=lambda fault: fault.at_s)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(2)))
 def test_faults_that_heal(seed: int) -> None:
     clients = seed % 2 == 0

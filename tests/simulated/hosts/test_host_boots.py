@@ -118,7 +118,6 @@ def test_a_host_that_boots_draws_the_power_of_an_idle_one() -> None:
         assert cluster.hosts.energy_kwh == pytest.approx(100.0 * (BOOT_S - 1.0) / 3.6e6)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(trials(1)))
 def test_everything_settles_after_faults_of_slow_hosts(seed: int) -> None:
     datacenter = slow(stored_datacenter(1 + seed % 2), 30.0)

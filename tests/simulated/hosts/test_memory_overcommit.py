@@ -143,7 +143,6 @@ def test_a_vm_with_swapped_pages_migrates(desktops: Datacenter) -> None:
         assert there.finish() == []
 
 
-@pytest.mark.long
 def test_frames_add_up_under_faults() -> None:
     """Hosts have a fifth of the memory that they promise, so that they swap."""
     plain = stored_datacenter()
@@ -186,6 +185,7 @@ def keeps_the_content_of_balloons() -> AbstractContextManager[None]:
     return replaced(frames.memory, "advance", make)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "finding"),
     [

@@ -82,7 +82,6 @@ def test_vms_stay_on_nodes_until_they_are_bound_elsewhere(nodes: Datacenter) -> 
         assert there.finish() == []
 
 
-@pytest.mark.long
 def test_nodes_add_up_under_faults() -> None:
     plain = stored_datacenter()
     hosts = [replace(host, numa=HostNuma(nodes=2, guest=True)) for host in plain.hosts]
@@ -108,6 +107,7 @@ def loses_memory_that_does_not_fit() -> AbstractContextManager[None]:
     return replaced(fleet_numa.placement, "divided", make)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "finding"),
     [

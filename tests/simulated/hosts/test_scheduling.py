@@ -82,6 +82,7 @@ async def host_cpu(there: Site) -> agent_pb2.HostProcessors:
     return await there.vrm.GetHostProcessors(agent_pb2.GetHostProcessorsRequest(host="cna-1"))
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize("bug", [False, True])
 def test_hosts_do_no_more_than_their_cores(bug: bool, tmp_path: Path) -> None:
     file = tmp_path / "lab.yaml"
@@ -103,7 +104,6 @@ def test_hosts_do_no_more_than_their_cores(bug: bool, tmp_path: Path) -> None:
     assert vms["job-01"].cpu_used_mhz == pytest.approx((18_400 - 2 * 2000) / 10)
 
 
-@pytest.mark.long
 def test_all_settings_hold_under_faults() -> None:
     plain = stored_datacenter()
     hosts = [

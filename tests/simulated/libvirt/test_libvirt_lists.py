@@ -100,7 +100,6 @@ def test_each_vm_with_volumes_is_in_one_list(seed: int) -> None:
     assert run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists]).found == ""
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(2001, 2001 + trials(2)))
 def test_each_vm_that_hibernates_is_in_one_list(seed: int) -> None:
     trial = run_trial(
@@ -115,7 +114,6 @@ def test_each_vm_that_hibernates_is_in_one_list(seed: int) -> None:
     assert trial.outcomes["hibernate", "OK"]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(3001, 3001 + trials(2)))
 def test_each_protected_vm_is_in_one_list(seed: int) -> None:
     datacenter = fault_tolerance_trial.pair_datacenter(seed)
@@ -132,6 +130,7 @@ def keeps_vms_that_left() -> Iterator[None]:
         yield
 
 
+@pytest.mark.planted
 def test_a_vm_in_two_lists_is_detected() -> None:
     found = run_trial(1, stored_datacenter(), also=[Lists], bug=keeps_vms_that_left).found
     assert "runs in the lists of" in found

@@ -8,7 +8,6 @@ from tests.support.migration_trial import GAP_S, KINDS, PLAN, migrating_datacent
 from tests.support.trial import run_trial, trials
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(201, 201 + trials(1)))
 def test_nothing_is_wrong_with_migration(seed: int) -> None:
     trial = run_trial(seed, migrating_datacenter(), plan=PLAN, gap_s=GAP_S, kinds=KINDS, aimed=True)

@@ -195,7 +195,6 @@ def test_qemu_under_load() -> None:
     assert went.downtime_s == pytest.approx(0.337, abs=0.05)
 
 
-@pytest.mark.long
 def test_clark_specweb() -> None:
     """Clark et al., NSDI 2005, figure 8; see ``tests/fusion/migration/test_forecast.py``."""
     sets = (WriteSet(20_000_000, 80e6), WriteSet(140_000_000, 6e6), WriteSet(60_000_000, 1e6))
@@ -211,7 +210,6 @@ def test_clark_specweb() -> None:
     assert went.downtime_s == pytest.approx(0.210, abs=0.05)
 
 
-@pytest.mark.long
 def test_sixty_four_vms_leave_a_host_eight_at_a_time_and_share_its_network() -> None:
     memory_bytes = GIB // 2
     memory = GuestMemory("quiet", 0.5, Mix())

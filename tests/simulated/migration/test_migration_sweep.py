@@ -220,7 +220,6 @@ def swept(act: Callable[[Sweep], None], first: int = 1) -> Iterator[Sweep]:
         yield sweep
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("what", FAULTS)
 def test_whatever_breaks_at_any_message_one_good_vm_is_left(what: str) -> None:
     def act(sweep: Sweep) -> None:

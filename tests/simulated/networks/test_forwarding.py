@@ -8,14 +8,12 @@ from tests.support.switched_datacenter import busy_trial
 from tests.support.trial import STORED_PLAN, run_trial, trials
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_requests_reach_only_ports_that_admit_them(seed: int) -> None:
     trial = run_trial(seed, busy_trial(), plan=STORED_PLAN, aimed=seed % 2 == 0)
     assert not trial.found
 
 
-@pytest.mark.long
 def test_a_request_that_a_cut_holds_back_may_outlast_the_port_of_its_sender() -> None:
     """Under this seed, requests arrive 9 s after their sender was put into a wrong VLAN."""
     outcome = run(RunRequest(load("vrm-seeds"), 480.0, 5.0).with_seed(61))

@@ -13,7 +13,6 @@ from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from tests.simulated.networks.test_uplinks import Struck, fault
-from tests.support.examples import long
 from tests.support.site import Site, site
 from tests.support.two_uplinks import two_uplinks
 
@@ -56,7 +55,7 @@ def course(planes: tuple[str, ...], cut: Callable[[Struck], None]) -> list[tuple
         return [(event.kind, event.time_s - struck.began_s) for event in events]
 
 
-@pytest.mark.parametrize("planes", [long(ALL), ("management",), ("storage",)])
+@pytest.mark.parametrize("planes", [ALL, ("management",), ("storage",)])
 def test_a_wrong_rule_isolates_a_host_as_a_partition_does(planes: tuple[str, ...]) -> None:
     def partition(struck: Struck) -> None:
         peers = ("vrm", "arbiter", "gateway", "san-1", "cna-02", "cna-03")
@@ -73,7 +72,7 @@ def test_a_wrong_rule_isolates_a_host_as_a_partition_does(planes: tuple[str, ...
         assert one_s == pytest.approx(other_s, abs=3.0)  # two heartbeats, and a renewal
 
 
-@pytest.mark.parametrize("hosts_per_actor", [1, long(2)])
+@pytest.mark.parametrize("hosts_per_actor", [1, 2])
 def test_the_way_out_is_to_correct_the_rule_and_reboot_the_host(hosts_per_actor: int) -> None:
     with site(two_uplinks(hosts=4, hosts_per_actor=hosts_per_actor)) as place:
         firewalls = Firewalls(place)

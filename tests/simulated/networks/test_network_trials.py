@@ -13,7 +13,6 @@ from tests.support.trial import run_trial, trials
 from tests.support.two_uplinks import NETWORK_PLAN, with_two_uplinks
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_everything_works_again_after_overlapping_faults_of_the_network(seed: int) -> None:
     shared = ("management", "storage") if seed % 2 else ()

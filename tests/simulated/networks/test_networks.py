@@ -163,7 +163,6 @@ def test_a_vm_with_a_wrong_network_card_is_not_created(
         networks.place.ask(lambda: networks.place.vrm.CreateVm(request))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_hosts_and_vrm_agree_after_faults_and_changes(seed: int) -> None:
     trial = run_trial(seed, switched_trial(), plan=STORED_PLAN, aimed=seed % 2 == 0)

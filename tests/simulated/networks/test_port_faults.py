@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
 
 from cluster.rpc.v1 import network_pb2 as pb
@@ -11,7 +13,6 @@ from cluster.runtime.parties import VRM
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LateActivation, NetworkHog, WrongVlan
 from tests.simulated.networks.test_uplinks import Struck, fault, strike
-from tests.support.examples import pairs
 
 Kind = FaultKind
 
@@ -22,7 +23,7 @@ MISTAKES = {
 }
 
 
-@pytest.mark.parametrize(("vm", "kind"), pairs(("web-1", "db", "plain"), MISTAKES))
+@pytest.mark.parametrize(("vm", "kind"), [*product(("web-1", "db", "plain"), MISTAKES)])
 def test_a_mistake_is_an_outage_of_one_vm_whose_cause_is_traced(kind: Kind, vm: str) -> None:
     def check(struck: Struck) -> None:
         parameters, reason = MISTAKES[kind]

@@ -297,7 +297,6 @@ def test_peers_of_any_number_share_a_message() -> None:
         assert answered == {"web-1>web-2", "web-2>web-1"}
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_random_faults_and_changes_break_nothing(seed: int) -> None:
     """All VMs send to another one; those in other VLANs get no answer."""

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.rpc.v1 import pairs_pb2, vrm_pb2
 from cluster.rpc.v1 import sites_pb2 as pb
@@ -79,7 +77,6 @@ def test_addresses_are_mapped_by_port_group() -> None:
         assert ports(paris) == before
 
 
-@pytest.mark.long
 def test_stopped_vms_stay_stopped_and_resting_ones_lose_nothing() -> None:
     clients = [{"vms": ["db", "web-1"], "every": "1s", "durability": "ram"}]
     with paired_sites(small_shop(clients=clients)) as (paris, lyon):
@@ -90,7 +87,6 @@ def test_stopped_vms_stay_stopped_and_resting_ones_lose_nothing() -> None:
         assert [client.lost for client in lyon.ledgers()] == [0, 0]
 
 
-@pytest.mark.long
 def test_a_vm_that_has_left_its_group_stays_out_of_a_failover_from_an_older_copy() -> None:
     with paired_sites() as (paris, lyon):
         paris.wait(5.0)
@@ -104,7 +100,6 @@ def test_a_vm_that_has_left_its_group_stays_out_of_a_failover_from_an_older_copy
         assert paris.running() == SHOP
 
 
-@pytest.mark.long
 def test_groups_change_their_sites_independently() -> None:
     groups = [{"name": GROUP, "vms": "db", "every": "20s"}, {"name": "front", "vms": "web-*"}]
     datacenter = small_shop(site_groups=groups)

@@ -37,7 +37,6 @@ def test_clients_of_production_notice_nothing_and_copies_go_on() -> None:
             assert client.longest_gap_s < 1.1
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("after_s", [0.0, 2.0, 9.0])
 def test_nothing_is_left_after_a_crash_of_the_vrm(after_s: float) -> None:
     with paired_sites() as (_, lyon):
@@ -49,7 +48,6 @@ def test_nothing_is_left_after_a_crash_of_the_vrm(after_s: float) -> None:
         assert (set(lyon.vms()), port_groups(lyon)) == (SHOP, before)
 
 
-@pytest.mark.long
 def test_a_failover_ends_a_test() -> None:
     with paired_sites() as (_, lyon):
         task = lyon.test(keep_s=600.0)

@@ -22,7 +22,6 @@ def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
     assert trial.recoveries.total() > 1
 
 
-@pytest.mark.long
 def test_a_run_may_end_at_any_instant_of_a_copy() -> None:
     with paired_sites() as (paris, _lyon):
         paris.wait(paris.group().next_s - 0.003)
@@ -53,7 +52,7 @@ def copied(paris: PairedSite, lyon: PairedSite) -> None:
     lyon.await_copy()
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "course", "found"),
     [

@@ -91,7 +91,6 @@ def test_clients_get_no_answers_of_both_sites_after_force() -> None:
             assert client.lost == len(later) > 5
 
 
-@pytest.mark.long
 def test_only_changes_go_back_once_they_are_discarded() -> None:
     with paired_sites() as (paris, lyon):
         paris.wait(120.0)
@@ -113,7 +112,6 @@ def test_only_changes_go_back_once_they_are_discarded() -> None:
         assert lyon.alarms() == set()
 
 
-@pytest.mark.long
 def test_a_line_that_is_cut_for_an_hour_raises_an_alarm_and_then_carries_one_copy() -> None:
     groups = [{"name": GROUP, "vms": "db, web-*", "every": "5m"}]
     slow = small_shop(site_groups=groups, clients=[{"vms": "db", "every": "30s"}])
@@ -134,7 +132,6 @@ def test_a_line_that_is_cut_for_an_hour_raises_an_alarm_and_then_carries_one_cop
         assert paris.alarms() == lyon.alarms() == set()
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("bandwidth", "late"), [("8Mbit/s", False), ("1500kbit/s", True)])
 def test_copies_begin_early_enough_or_there_is_an_alarm(bandwidth: str, late: bool) -> None:
     clients = [{"vms": "db", "every": "1s", "size": "256KiB"}]  # 2.1 Mbit/s
@@ -149,7 +146,6 @@ def test_copies_begin_early_enough_or_there_is_an_alarm(bandwidth: str, late: bo
             assert any(event.kind == LATE for event in site.events()) == late
 
 
-@pytest.mark.long
 def test_guests_pause_longer_if_there_would_be_no_copy_otherwise() -> None:
     with paired_sites() as (paris, lyon):
         slow = LinkImpairment(latency_s=0.1)
@@ -159,7 +155,6 @@ def test_guests_pause_longer_if_there_would_be_no_copy_otherwise() -> None:
         assert lyon.group().age_s < EVERY_S
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("kind", "target", "lasts_s", "after_s"),
     [
@@ -183,7 +178,6 @@ def test_a_further_failure_only_delays_the_start(
         paris.wait(50.0)
 
 
-@pytest.mark.long
 def test_with_too_little_room_only_force_goes_on_and_keeps_the_order() -> None:
     datacenter = small_shop()
     second = datacenter.second_site

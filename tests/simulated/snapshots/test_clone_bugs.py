@@ -205,7 +205,7 @@ BUGS = [
 ]
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize("planted", [True, False], ids=["planted", "without"])
 @pytest.mark.parametrize(("bug", "scenario", "finding"), BUGS)
 def test_a_planted_bug_is_found(

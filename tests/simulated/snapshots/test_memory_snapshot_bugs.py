@@ -177,6 +177,7 @@ def delete_with_two_children(there: Site) -> None:
     orders.done("Delete")
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("planted", "scenario", "finding"),
     [

@@ -87,6 +87,7 @@ def restore(there: Site) -> None:
     Orders(there).done("Restore")
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("planted", "scenario", "finding"),
     [

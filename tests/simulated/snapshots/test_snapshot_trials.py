@@ -8,7 +8,6 @@ from tests.support.snapshot_trial import DATACENTER, GAP_S, KINDS, PLAN
 from tests.support.trial import run_trial, trials
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_snapshots_survive_faults(seed: int) -> None:
     trial = run_trial(seed, DATACENTER(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)

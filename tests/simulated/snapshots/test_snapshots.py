@@ -211,7 +211,6 @@ FAILURES = [
 ]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("method", "failure", "moment_s"), FAILURES)
 def test_nothing_is_lost_by_a_second_failure(
     method: str, failure: Callable[[Site], Awaitable[None] | None], moment_s: float

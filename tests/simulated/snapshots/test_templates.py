@@ -20,7 +20,6 @@ from tests.simulated.snapshots.test_snapshots import (
     kill_host,
     kill_vrm,
 )
-from tests.support.examples import long
 from tests.support.site import Site, site
 from tests.support.trial import trials
 
@@ -122,7 +121,7 @@ MOMENTS_S = (0.003, 0.0, 0.006)
 
 
 @pytest.mark.parametrize("moment_s", MOMENTS_S[: trials(1)])
-@pytest.mark.parametrize("failure", [kill_vrm, kill_array, kill_host, long(kill_all)])
+@pytest.mark.parametrize("failure", [kill_vrm, kill_array, kill_host, kill_all])
 def test_an_update_takes_place_once(failure: Callable[[Site], None], moment_s: float) -> None:
     with served() as there:
         templates = Templates(there)

@@ -30,7 +30,6 @@ from fusion.spec import GIB, ArraySpec, ClientSpec, DatastoreSpec, DeviceSpec, P
 from fusion.storage.growth import ChangeKind, LayoutChange
 from tests.simulated.bugs.replacing import replaced
 from tests.support.datastore_trial import datastore_trial
-from tests.support.examples import long
 from tests.support.ha_world import RENEWAL_S, SAN_2, disk_vm, stored
 from tests.support.site import SUCCEEDED, Site, site
 from tests.support.trial import seeds_from
@@ -247,11 +246,13 @@ def test_a_late_request_has_no_effect():
     assert late_deletion() == []
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_an_array_that_takes_late_requests():
     with replaced(LayoutService, "is_new", lambda _: lambda service, number: True):
         assert late_deletion() == ["2 (datastores)"]
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_an_array_that_takes_sizes_from_the_file():
     forgetful = replaced(LayoutStore, "present", lambda _: lambda store, launched: launched)
     with forgetful, site(QUIET) as there:
@@ -260,6 +261,7 @@ def test_the_invariant_detects_an_array_that_takes_sizes_from_the_file():
         assert {each.invariant for each in there.finish()} == {"2 (datastores)"}
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_vrm_that_does_not_store_layouts():
     unstored = replaced(DatastoreLog, "put", lambda _: DatastoreLog._take)
     with unstored, site(QUIET) as there:
@@ -275,7 +277,7 @@ def test_random_changes_under_faults(seed):
     assert all(trial.outcomes.get((f"{verb}-datastore", "OK")) for verb in ("create", "expand"))
 
 
-@pytest.mark.parametrize("seed", [long(1)])
+@pytest.mark.parametrize("seed", [1])
 def test_random_changes_with_standbys(seed):
     trial = datastore_trial(seed, standbys=True)
     assert trial.found == "", "\n".join(trial.history)

@@ -120,7 +120,6 @@ def test_a_cancelled_evacuation_admits_volumes_again() -> None:
         assert there.finish(settled=True) == []
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("step", "failures"), [("pause", ["crash host", "crash vrm"]), ("copy", ["crash san-3"])]
 )
@@ -133,7 +132,6 @@ def test_an_evacuation_outlasts_failures(step: str, failures: list[str]) -> None
         assert there.finish(settled=True) == []
 
 
-@pytest.mark.long
 def test_many_volumes_move_a_few_at_a_time_across_a_restart() -> None:
     vms = [disk_vm(f"vm-{k}", SAN_1, SAN_1) for k in range(15)]
     with site(stored(vms, hosts=8, arrays=(SAN_1, SAN_2))) as there:

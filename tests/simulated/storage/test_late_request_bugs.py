@@ -77,6 +77,7 @@ def repeat_a_restore(there: Site) -> None:
     client_of(there)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize("planted", [True, False], ids=["planted", "without"])
 @pytest.mark.parametrize(
     ("bug", "scenario", "finding"),

@@ -13,7 +13,6 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from fusion.spec import GIB, Datacenter
 from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.storage.test_volumes import SUCCEEDED, Volumes, change
-from tests.support.examples import long
 from tests.support.move_trial import run_move_trial
 from tests.support.moving_volumes import (
     FIRST,
@@ -40,7 +39,7 @@ def failovers(there: Site) -> int:
     return len(there.world.vrm_facts.failovers())
 
 
-@pytest.mark.parametrize("overwrites", [False, long(True)])
+@pytest.mark.parametrize("overwrites", [False, True])
 def test_clients_hardly_wait_while_volumes_move(overwrites: bool) -> None:
     with served(three_arrays(0.02, overwrites=overwrites)) as (there, volumes):
         began_s = there.world.loop.now_s
@@ -154,17 +153,13 @@ def move_with_failures(volume: str, step: str, failures: Sequence[str]) -> tuple
     [
         (ONLY, "hand-over", ["crash host"], True, True),
         (ONLY, "copy", ["crash vrm"], True, False),
-        pytest.param(ONLY, "copy", ["crash san-1"], True, False, marks=pytest.mark.long),
-        pytest.param(ONLY, "pause", ["crash host"], False, True, marks=pytest.mark.long),
-        pytest.param(ONLY, "hand-over", ["crash san-1"], False, False, marks=pytest.mark.long),
-        pytest.param(FIRST, "open", ["crash san-3"], True, False, marks=pytest.mark.long),
-        pytest.param(FIRST, "open", ["hang host", "crash vrm"], True, True, marks=pytest.mark.long),
-        pytest.param(
-            SECOND, "order", ["crash vrm", "cut vrm"], True, False, marks=pytest.mark.long
-        ),
-        pytest.param(
-            SECOND, "open", ["crash host", "crash san-1"], True, True, marks=pytest.mark.long
-        ),
+        (ONLY, "copy", ["crash san-1"], True, False),
+        (ONLY, "pause", ["crash host"], False, True),
+        (ONLY, "hand-over", ["crash san-1"], False, False),
+        (FIRST, "open", ["crash san-3"], True, False),
+        (FIRST, "open", ["hang host", "crash vrm"], True, True),
+        (SECOND, "order", ["crash vrm", "cut vrm"], True, False),
+        (SECOND, "open", ["crash host", "crash san-1"], True, True),
     ],
 )
 def test_a_move_is_finished_or_undone(
@@ -174,7 +169,6 @@ def test_a_move_is_finished_or_undone(
     assert (moved, bool(restarted)) == (moves, restarts)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_moves_survive_random_faults(seed: int) -> None:
     trial = run_move_trial(seed)

@@ -143,7 +143,7 @@ def delay_the_hand_over(there: Site, volumes: Volumes) -> None:
         lose_the_host_unreported(there, volumes)
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "course", "invariant"),
     [

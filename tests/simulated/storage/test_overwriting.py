@@ -48,6 +48,7 @@ def repeat_writes(site: Protected) -> None:
     site.run_for(2.0)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize("settings", [None, PairSettings()], ids=["alone", "protected"])
 @pytest.mark.parametrize(("bug", "sound"), [(nullcontext, True), (applies_late_writes, False)])
 def test_a_late_write_undoes_nothing(settings: PairSettings | None, bug: Bug, sound: bool) -> None:

@@ -85,6 +85,7 @@ def delete_holder(shared: Sharing) -> None:
     shared.change("DeleteVm", "a")
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "event", "said"),
     [

@@ -23,7 +23,6 @@ from fusion.storage.reservations import Action, ReservationCommand, ReservationT
 from fusion.storage.shared_volumes import MAX_MEMBERS
 from tests.simulated.bugs.replacing import replaced
 from tests.support.array_pairs import with_standby_arrays
-from tests.support.examples import long
 from tests.support.ha_world import disk_vm, stored
 from tests.support.shared_site import ARRAY, SHARED, Sharing, sharing, sharing_datacenter
 from tests.support.shared_trial import run_shared_trial
@@ -194,7 +193,7 @@ def test_the_holder_keeps_the_volume_while_others_have_it() -> None:
         shared.check()
 
 
-@pytest.mark.parametrize("restart_after_s", [None, 0.0, *map(long, (0.001, 0.002))])
+@pytest.mark.parametrize("restart_after_s", [None, 0.0, 0.001, 0.002])
 def test_a_vm_that_reserves_while_it_is_detached_gets_the_volume_back(
     restart_after_s: float | None,
 ) -> None:
@@ -255,7 +254,7 @@ def test_deleting_a_vm_only_detaches_and_leaves_no_gap() -> None:
 
 
 @pytest.mark.parametrize("method", ["Attach", "Detach"])
-@pytest.mark.parametrize("after_s", [0.001, *map(long, (0.0, 0.0005, 0.0015, 0.002, 0.003))])
+@pytest.mark.parametrize("after_s", [0.001, 0.0, 0.0005, 0.0015, 0.002, 0.003])
 def test_an_order_ends_one_way_or_the_other_if_vrm_and_array_die(
     method: str, after_s: float
 ) -> None:
@@ -294,7 +293,6 @@ def test_a_volume_is_provided_for_as_many_vms_as_it_can_have() -> None:
         shared.check()
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_random_orders_and_faults(seed: int) -> None:
     trial = run_shared_trial(seed)

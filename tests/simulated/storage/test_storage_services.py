@@ -6,7 +6,6 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.simulated.runs.run import RunRequest, run
-from tests.support.examples import long
 from tests.support.storage_trial import storage_trial
 from tests.support.trial import seeds_from
 
@@ -15,14 +14,13 @@ from tests.support.trial import seeds_from
 RARE = [262, 294, 764]
 
 
-@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *map(long, RARE)])
+@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *RARE])
 def test_no_invariant_is_violated(seed: int) -> None:
     trial = storage_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])
     assert trial.attempts
 
 
-@pytest.mark.long
 def test_the_packaged_scenario_violates_nothing() -> None:
     """Under this seed a migration waits 36 s for its array, and balancing would then undo it."""
     outcome = run(RunRequest(load("storage-seeds"), 480.0, 5.0, "storage").with_seed(139))

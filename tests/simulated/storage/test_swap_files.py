@@ -128,6 +128,7 @@ def test_no_file_is_left_by_a_stop_while_a_party_is_down(down: str) -> None:
         assert swap_gib(there) == {"ds-1": 2} and there.finish(settled=True) == []
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_file_that_is_left_behind() -> None:
     def keeping(target):
         return lambda files, array, number: target(files, array, number) or array.files.get(number)
@@ -137,6 +138,7 @@ def test_the_invariant_detects_a_file_that_is_left_behind() -> None:
         assert [each.invariant for each in there.finish(settled=True)] == ["3 (swap files)"]
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_start_without_room() -> None:
     careless = replaced(VmSwapFiles, "_has_enough", lambda _: lambda *_: True)
     with careless, SimulatedWorld(swapping(3), 1) as world:

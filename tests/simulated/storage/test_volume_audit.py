@@ -107,6 +107,7 @@ def test_the_audit_finds_what_an_array_has_otherwise() -> None:
         assert (found.party, found.aspect, found.found) == ("san-2", "size", "2 GiB")
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_vrm_that_ignores_digests() -> None:
     ignoring = replaced(VolumeCorrections, "note_report", lambda _: lambda *_: None)
     with ignoring, site(LIMITED) as there:

@@ -189,6 +189,7 @@ def deliver(there: Site, request: Callable[[ArrayVolumesStub], Awaitable[object]
     there.world.run(sent())
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("planted", "scenario", "finding"),
     [

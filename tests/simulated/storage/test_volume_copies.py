@@ -145,7 +145,6 @@ FAILURES = [
 ]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("failure", "moment_s"), FAILURES)
 def test_snapshots_and_copies_outlast_failures(
     failure: Callable[[Site], None], moment_s: float

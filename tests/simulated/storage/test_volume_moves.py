@@ -53,7 +53,6 @@ def test_free_volumes_move_to_other_arrays_and_back() -> None:
         check(there)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("failure", "moment_s"),
     [

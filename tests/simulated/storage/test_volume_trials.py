@@ -8,7 +8,6 @@ from tests.support.trial import run_trial, trials
 from tests.support.volume_trial import GAP_S, KINDS, PLAN, moving_datacenter
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
 def test_volumes_survive_faults(seed: int) -> None:
     trial = run_trial(seed, moving_datacenter(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)

@@ -319,7 +319,6 @@ FAILURES = [
 ]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("failure", "moment_s"), FAILURES)
 @pytest.mark.parametrize("method", ["Attach", "Detach"])
 def test_no_failure_loses_entries_or_leaves_an_order_open(

@@ -55,7 +55,6 @@ def test_vms_start_on_the_hosts_that_were_found(seed: int, tmp_path: Path) -> No
     assert _hosts(found) == planned
 
 
-@pytest.mark.long
 def test_many_vms_start_on_the_hosts_that_were_found(tmp_path: Path) -> None:
     moved = left_out = 0
     for seed in range(200, 300):

@@ -322,6 +322,7 @@ def only_first_hosts(_):
     return lambda before, after: (0,)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("owner", "name", "bug", "finding"),
     [

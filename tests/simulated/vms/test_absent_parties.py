@@ -61,7 +61,6 @@ SUBSETS = [
 ]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("clients", "arrays", "diskless", "gateway"), SUBSETS)
 def test_every_operation(*, clients: bool, arrays: int, diskless: bool, gateway: str) -> None:
     with site(datacenter(clients=clients, arrays=arrays, diskless=diskless)) as place:

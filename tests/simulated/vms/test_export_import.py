@@ -193,7 +193,6 @@ FAILURES = [
 ]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("imports", "failure", "moment_s"), FAILURES)
 def test_a_transfer_is_whole_or_leaves_nothing(
     imports: bool, failure: Callable[[Site], None], moment_s: float

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
+from itertools import product
 
 import grpc
 import pytest
@@ -14,7 +15,6 @@ from cluster.runtime.parties import VRM
 from cluster.simulated.network.edge import START_TOGETHER
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter
-from tests.support.examples import long, pairs
 from tests.support.site import RUNNING, Site
 from tests.support.trial import stored_datacenter
 
@@ -97,7 +97,9 @@ def test_hosts_of_one_process_share_a_request() -> None:
         assert requests.alone <= 2
 
 
-@pytest.mark.parametrize(("disturb", "at_s"), pairs((vrm_dies, host_dies, process_dies), MOMENTS_S))
+@pytest.mark.parametrize(
+    ("disturb", "at_s"), [*product((vrm_dies, host_dies, process_dies), MOMENTS_S)]
+)
 def test_all_vms_run_in_the_end(disturb: Disturbance, at_s: float) -> None:
     with launched(disturb, at_s) as (site, _):
         site.wait(30.0)
@@ -105,7 +107,7 @@ def test_all_vms_run_in_the_end(disturb: Disturbance, at_s: float) -> None:
         assert site.finish(settled=True) == []
 
 
-@pytest.mark.parametrize("at_s", [MOMENTS_S[1], long(MOMENTS_S[0]), long(MOMENTS_S[2])])
+@pytest.mark.parametrize("at_s", MOMENTS_S[:3])
 def test_an_array_that_dies_concerns_its_vms_alone(at_s: float) -> None:
     with launched(array_dies, at_s) as (site, _):
         site.wait(60.0)
@@ -115,7 +117,7 @@ def test_an_array_that_dies_concerns_its_vms_alone(at_s: float) -> None:
                 assert vm.state == RUNNING, vm.spec.name
 
 
-@pytest.mark.parametrize("at_s", [MOMENTS_S[0], *map(long, MOMENTS_S[1:])])
+@pytest.mark.parametrize("at_s", MOMENTS_S)
 def test_an_order_to_stop_concerns_its_vm_alone(at_s: float) -> None:
     async def stop(world: SimulatedWorld) -> None:
         vrm = vrm_pb2_grpc.VrmStub(world.network("operator").channel(VRM))

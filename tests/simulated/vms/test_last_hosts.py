@@ -55,5 +55,6 @@ def test_the_vrm_has_the_last_host_of_each_vm(seed: int) -> None:
     assert not trial.found, trial.found
 
 
+@pytest.mark.planted
 def test_a_vrm_that_forgets_them_is_detected() -> None:
     assert "last hosts" in run_trial(3, also=[LastHosts], bug=forgets_last_hosts).found

@@ -35,19 +35,20 @@ def test_no_pair_of_orders_leaves_a_vm_or_a_task_behind(state: str) -> None:
         assert answers[pair][1], f"{pair[1]} was accepted beside {pair[0]}"
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("state", ORDERS)
 def test_nor_does_any_other_pair(state: str) -> None:
     _, found = ordered_together(state, pairs(state)[1])
     assert found == []
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_vm_that_is_never_restarted() -> None:
     with replaced(HighAvailability, "fail_over", lambda true: lambda *_: None):
         _, found = ordered_together("running", [("clone", "clone")])
     assert "6 (restarts)" in {each.invariant for each in found}
 
 
+@pytest.mark.planted
 def test_the_invariant_detects_a_vm_that_stays_held() -> None:
     with keeps_holds.planted():
         _, found = ordered_together("stopped", EXCLUDED["stopped"])

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -90,7 +89,6 @@ def datacenters(draw: st.DrawFn) -> Datacenter:
     return replace(found, arrays=(SAN,), heartbeat_interval_s=1.0)
 
 
-@pytest.mark.long
 @settings(max_examples=60, deadline=None)
 @given(datacenters())
 def test_vms_without_room_are_those_that_never_run(found: Datacenter) -> None:

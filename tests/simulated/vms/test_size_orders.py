@@ -35,6 +35,7 @@ def forgets_new_pages() -> AbstractContextManager[None]:
     return replaced(FleetFrames, "_follow", make)
 
 
+@pytest.mark.planted
 @pytest.mark.parametrize("bug", [nullcontext, forgets_new_pages])
 def test_frames_add_up_while_operators_change_sizes(bug: Any) -> None:
     datacenter = replace(load("memory"), clients=())

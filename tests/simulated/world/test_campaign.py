@@ -66,7 +66,6 @@ def by_seed(outcomes: list[RunOutcome]) -> dict[int, RunOutcome]:
     return {outcome.seed: outcome for outcome in outcomes}
 
 
-@pytest.mark.long
 def test_every_seed_is_told_once(outcomes: list[RunOutcome]) -> None:
     assert sorted(outcome.seed for outcome in outcomes) == list(range(1, 21))
     assert sorted(outcome.seed for outcome in outcomes if not outcome.sound) == [3, 4]

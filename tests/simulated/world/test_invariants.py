@@ -33,7 +33,6 @@ from tests.support.trial import (
 ALONE, PACKED = small_datacenter(), small_datacenter(hosts=6, vms=16, hosts_per_actor=3)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(101, 101 + trials(1)))
 @pytest.mark.parametrize("packed", [False, True], ids=["alone", "packed"])
 @pytest.mark.parametrize(
@@ -52,7 +51,6 @@ def test_nothing_is_wrong_with_the_product(
 # With 112, the outcome of a hibernation arrived after the loss of its host. With 172, one failed
 # start left a VM that should run stopped. With 186, a host returned before the VRM had recorded
 # that it missed settings.
-@pytest.mark.long
 @pytest.mark.parametrize("seed", sorted({*range(101, 101 + trials(1)), 112, 172, 186}))
 def test_nothing_is_wrong_with_high_availability(seed: int) -> None:
     """Hosts here share a process; ``test_host_clocks.py`` has hosts with a process each."""

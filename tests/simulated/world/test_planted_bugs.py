@@ -16,7 +16,7 @@ from tests.support.trial import BUSY_UNTIL_S, GAP_S, PLAN, run_trial, small_data
 BUGS = [module.name for module in pkgutil.iter_modules(bugs.__path__) if module.name != "replacing"]
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize("name", BUGS)
 def test_a_planted_bug_is_found(name: str) -> None:
     bug = importlib.import_module(f"{bugs.__name__}.{name}")

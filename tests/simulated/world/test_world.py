@@ -22,7 +22,6 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.states import HostState
 from fusion.spec import Datacenter
-from tests.support.examples import long
 from tests.support.small_worlds import small_datacenter
 
 Launched = Callable[..., SimulatedWorld]
@@ -309,7 +308,7 @@ def test_ordinary_hours_are_not_stuck(launched: Launched) -> None:
 
 @pytest.mark.parametrize(
     "instant_s",
-    [0.0, 1.0005, 5.0, *map(long, (0.5, 1.0, 12.0))],
+    [0.0, 1.0005, 5.0, 0.5, 1.0, 12.0],
 )
 def test_closing_leaves_nothing(instant_s: float) -> None:
     with warnings.catch_warnings():

@@ -260,7 +260,7 @@ def stops_without_its_standby() -> Bug:
     return replaced(AgentPairs, "leave", lambda _: leave)
 
 
-@pytest.mark.long
+@pytest.mark.planted
 @pytest.mark.parametrize(
     ("bug", "schedule"),
     [

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import product
 
 import pytest
 
@@ -31,7 +32,6 @@ from tests.support.agent_migration_world import (
     migrating,
     migration_host,
 )
-from tests.support.examples import pairs
 from tests.support.storage_world import LEASE_S, SAN_1, SAN_2
 from tests.support.virtual_time import in_virtual_time, until
 
@@ -299,7 +299,7 @@ def test_a_reclaimed_vm_survives_a_late_answer_to_an_earlier_renewal() -> None:
     in_virtual_time(scenario())
 
 
-@pytest.mark.parametrize(("offset_s", "asleep_s"), pairs(INSTANTS_S, [1.0, 3 * LEASE_S]))
+@pytest.mark.parametrize(("offset_s", "asleep_s"), [*product(INSTANTS_S, [1.0, 3 * LEASE_S])])
 def test_a_source_that_hung_during_the_hand_over_calls_the_array(
     offset_s: float, asleep_s: float
 ) -> None:
@@ -319,7 +319,7 @@ def test_a_source_that_hung_during_the_hand_over_calls_the_array(
     in_virtual_time(scenario())
 
 
-@pytest.mark.parametrize(("offset_s", "asleep_s"), pairs(INSTANTS_S, [1.0, 3 * LEASE_S]))
+@pytest.mark.parametrize(("offset_s", "asleep_s"), [*product(INSTANTS_S, [1.0, 3 * LEASE_S])])
 def test_a_destination_that_hung_during_the_hand_over_runs_only_its_own_vms(
     offset_s: float, asleep_s: float
 ) -> None:
@@ -349,7 +349,9 @@ def _kill_destination(world: MigrationWorld) -> None:
     world.other_process.kill()
 
 
-@pytest.mark.parametrize(("kill", "offset_s"), pairs([_kill_source, _kill_destination], INSTANTS_S))
+@pytest.mark.parametrize(
+    ("kill", "offset_s"), [*product([_kill_source, _kill_destination], INSTANTS_S)]
+)
 def test_after_the_death_of_a_host_the_owner_at_the_array_has_the_vm(
     kill: Callable[[MigrationWorld], None], offset_s: float
 ) -> None:

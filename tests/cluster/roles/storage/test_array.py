@@ -13,7 +13,6 @@ from cluster.rpc.v1 import storage_pb2 as pb
 from fusion.base import seeds
 from fusion.spec import GIB, DatastoreSpec
 from tests.support.array_world import SAN_1, fails_with, running, slow, write_request
-from tests.support.examples import long
 from tests.support.virtual_time import in_virtual_time
 
 EXHAUSTED = grpc.StatusCode.RESOURCE_EXHAUSTED
@@ -219,7 +218,7 @@ def test_operations_of_one_vm_take_effect_in_the_order_of_their_arrival() -> Non
     in_virtual_time(scenario())
 
 
-@pytest.mark.parametrize("seed", [*range(4), *map(long, range(4, 10))])
+@pytest.mark.parametrize("seed", range(10))
 def test_a_kill_at_any_instant_loses_no_acknowledged_data(seed: int) -> None:
     async def scenario() -> None:
         chance = seeds.generator(seed, "kills")

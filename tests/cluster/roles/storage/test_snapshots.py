@@ -16,7 +16,6 @@ from fusion.base import seeds
 from fusion.spec import GIB
 from tests.cluster.roles.storage.test_memory_images import load, save
 from tests.support.array_world import ArrayWorld, fails_with, running, slow
-from tests.support.examples import long
 from tests.support.virtual_time import in_virtual_time
 
 REFUSED = grpc.StatusCode.FAILED_PRECONDITION
@@ -151,7 +150,7 @@ def suppress_refusal(said: str) -> Iterator[None]:
         assert said in str(refusal.details())
 
 
-@pytest.mark.parametrize("seed", [0, 1, *map(long, (2, 3))])
+@pytest.mark.parametrize("seed", [0, 1, 2, 3])
 def test_data_equals_that_of_full_copies_whatever_happens(seed: int) -> None:
     async def scenario() -> None:
         async with running() as world:

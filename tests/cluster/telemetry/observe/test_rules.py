@@ -20,7 +20,6 @@ from cluster.telemetry.observe.prometheus import (
 )
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing, promql_duration
-from tests.support.examples import long
 
 needs_promtool = pytest.mark.skipif(
     shutil.which("promtool") is None,
@@ -207,7 +206,6 @@ def test_whatever_rules_yield_says_of_which_datacenter_it_is(rules: list[Path]) 
     assert yields(rules, "5s", series, {"6m": expected}) == ""
 
 
-@pytest.mark.long
 @needs_promtool
 @pytest.mark.parametrize("scrape_s", [1.0, 5.0, 15.0, 30.0, 60.0, 300.0])
 def test_rates_have_enough_scrapes_to_compare(scrape_s: float, tmp_path: Path) -> None:
@@ -235,7 +233,7 @@ def failing(scrape_s: float) -> str:
 
 
 @needs_promtool
-@pytest.mark.parametrize("scenario", ["demo", long("thousand")])
+@pytest.mark.parametrize("scenario", ["demo", "thousand"])
 def test_rules_of_packaged_scenarios_are_rules(scenario: str, tmp_path: Path) -> None:
     datacenter = load(scenario)
     for text in (alerts_yaml, recordings_yaml):
@@ -586,8 +584,8 @@ PACES = [
     (1.0, 1.0, 5.0),
     (60.0, 60.0, 60.0),
     (120.0, 1.0, 5.0),
-    long(10.0, 1.0, 15.0),
-    long(5.0, 10.0, 15.0),
+    (10.0, 1.0, 15.0),
+    (5.0, 10.0, 15.0),
 ]
 
 

@@ -70,7 +70,6 @@ def test_a_second_host_dies_while_the_first_is_being_replaced(tmp_path: Path) ->
     }
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("first", "after_s", "second", "known"),
     [
@@ -88,7 +87,6 @@ def test_second_failures(
     forecast_in(tmp_path, (0.0, first), (after_s, second), known=known)
 
 
-@pytest.mark.long
 def test_vms_wait_for_their_array_and_for_room(tmp_path: Path) -> None:
     found = forecast_in(tmp_path, (0.0, fault(K.ARRAY_CRASH, "san-1")))
     assert len(found.vms) == 10
@@ -98,7 +96,6 @@ def test_vms_wait_for_their_array_and_for_room(tmp_path: Path) -> None:
     assert shop.lost_s == INFINITE
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("lasts_s", [5.0, 600.0])
 def test_a_host_returns(lasts_s: float, tmp_path: Path) -> None:
     """A fault that lasts long takes no longer to simulate."""

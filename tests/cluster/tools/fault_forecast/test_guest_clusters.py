@@ -9,7 +9,6 @@ from tests.cluster.tools.fault_forecast.datacenter import read_site
 from tests.support.guest_clusters import clustered, formed
 
 
-@pytest.mark.long
 def test_clients_wait_for_the_host_of_the_member_that_is_active_now():
     with formed(clustered()) as there:
         there.switch()

@@ -145,7 +145,6 @@ def test_a_survey_begins_after_restarts(after_s: float, tmp_path: Path) -> None:
     assert all(vm.initial_host != "cna-1" for vm in now.settled.vms)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("scenario", "seed"), [("demo", 1), ("images", 2), ("memory", 3)])
 def test_random_orders_are_taken_over(scenario: str, seed: int) -> None:
     facts = load(scenario)

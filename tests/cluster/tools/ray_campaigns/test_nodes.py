@@ -7,15 +7,11 @@ import signal
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
-
 from cluster.simulated.runs.campaign import Campaign
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.run import RunRequest, run
 from tests.support.local_nodes import local_nodes
 from tests.support.small_worlds import small_request
-
-pytestmark = pytest.mark.long
 
 REQUEST = small_request(for_s=5.0)
 

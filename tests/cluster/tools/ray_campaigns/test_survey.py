@@ -5,8 +5,6 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import pytest
-
 from cluster.files import datacenter as datacenter_file
 from cluster.simulated.runs.campaign import Nodes
 from cluster.tools.survey.result import surveyed
@@ -25,7 +23,6 @@ def survey(file: Path, jobs: int, nodes: Nodes | None = None) -> str:
         return json.dumps(surveyed(found, weak_spots(found)).result.to_json())
 
 
-@pytest.mark.long
 def test_a_node_that_dies_changes_nothing(tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
     file.write_text(FILE, encoding="utf-8")

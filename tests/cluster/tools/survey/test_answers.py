@@ -56,7 +56,6 @@ def test_clients_of_services_use_the_port_that_is_open(tmp_path: Path) -> None:
     assert (clients["vms"], clients["port"]) == (["web-1", "web-2"], 443)
 
 
-@pytest.mark.long
 def test_a_service_that_nobody_reaches_is_refused(fusion: Fusion, tmp_path: Path) -> None:
     file = tmp_path / "tiers.yaml"
     file.write_text(FILE % ", {any: db-1}", encoding="utf-8")

@@ -34,7 +34,6 @@ def random_file(seed: int) -> str:
     return yaml.safe_dump(tree)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(3))
 def test_equal_failures_cost_the_same(tmp_path: Path, seed: int) -> None:
     file = tmp_path / "random.yaml"

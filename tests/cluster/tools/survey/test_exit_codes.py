@@ -40,7 +40,6 @@ def test_exit_codes(results: list, stopped: bool, code: int) -> None:
     assert exit_code(results, stopped) == code
 
 
-@pytest.mark.long
 def test_the_document_does_not_depend_on_the_number_of_processes(
     fusion: Fusion, tmp_path: Path
 ) -> None:

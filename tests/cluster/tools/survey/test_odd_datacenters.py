@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import pytest
 import yaml
 
 from cluster.files import datacenter as datacenter_file
@@ -42,7 +41,6 @@ def write_reasons(file: Path, pairs: int, found: Path) -> None:
     found.write_text(json.dumps(reasons), encoding="utf-8")
 
 
-@pytest.mark.long
 def test_a_single_host(tmp_path: Path) -> None:
     tree = {
         "hosts": [{**HOST, "name": "h1"}],
@@ -52,7 +50,6 @@ def test_a_single_host(tmp_path: Path) -> None:
     assert surveyed(tmp_path, tree)["host h1 dies: shop"] == "no host of cluster default is left"
 
 
-@pytest.mark.long
 def test_services_that_share_vms(tmp_path: Path) -> None:
     tree = {
         "hosts": [{**HOST, "count": 2}],
@@ -67,7 +64,6 @@ def test_services_that_share_vms(tmp_path: Path) -> None:
     assert found["host h1 dies: shop"] == found["host h1 dies: office"] == why
 
 
-@pytest.mark.long
 def test_a_host_that_power_management_has_to_switch_on(tmp_path: Path) -> None:
     tree = {
         "clusters": [{"name": "default", "power_management": True}],

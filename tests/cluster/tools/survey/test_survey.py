@@ -31,7 +31,6 @@ services:
 """
 
 
-@pytest.mark.long
 def test_a_rack_with_both_databases_is_a_weak_spot(fusion: Fusion, tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
     file.write_text(FILE, encoding="utf-8")

@@ -43,7 +43,6 @@ PLANNED = {
 }
 
 
-@pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("name", PLANNED)
 def test_planned_weaknesses_are_among_the_first_ten(name: str) -> None:

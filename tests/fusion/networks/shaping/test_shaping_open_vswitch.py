@@ -10,7 +10,6 @@ import pytest
 
 from fusion.networks.shaping.buckets import TokenBuckets
 from fusion.networks.shaping.settings import RateLimit
-from tests.support.examples import long
 from tests.support.open_vswitch import INSTALLED, OpenVSwitch, open_vswitch
 
 PACKET = (
@@ -72,7 +71,7 @@ def counted(switch: OpenVSwitch) -> tuple[int, int]:
     return int(received), int(sent)
 
 
-@pytest.mark.parametrize("seed", [0, 1, 2, *map(long, (3, 4, 5))])
+@pytest.mark.parametrize("seed", [0, 1, 2, 3, 4, 5])
 def test_the_same_packets_pass(switch: OpenVSwitch, seed: int) -> None:
     draw = np.random.default_rng(seed)
     average_bps = float(draw.choice([1e6, 5e6, 20e6]))

@@ -13,7 +13,6 @@ from fusion.networks.switching.config import Protocol
 from fusion.networks.switching.forwarding import forward
 from fusion.networks.switching.network import Network
 from fusion.networks.switching.packet import Packet
-from tests.support.examples import long
 from tests.support.open_vswitch import INSTALLED, End, OpenVSwitch, open_vswitch
 from tests.support.switching_cases import draw_network, draw_packet
 
@@ -58,7 +57,7 @@ def test_frames_and_copies_end_at_the_same_ports(real: OpenVSwitch, seed: int) -
         assert ours(network, source, packet) == real.send(source, packet), (source, packet)
 
 
-@pytest.mark.parametrize("seed", [0, 1, *map(long, (2, 3))])
+@pytest.mark.parametrize("seed", [0, 1, 2, 3])
 def test_switches_learn_the_same_while_vms_move(real: OpenVSwitch, seed: int) -> None:
     draw = random.Random(seed)
     network = draw_network(draw)

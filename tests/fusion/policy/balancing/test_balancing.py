@@ -22,7 +22,6 @@ from tests.support.balancing_states import (
 )
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("criterion", "cases"), [(Criterion.CPU, 50), (Criterion.MEMORY, 20)])
 def test_moves_are_few_compared_with_an_exact_solver(criterion: Criterion, cases: int) -> None:
     """The solver ignores the order of moves, so it may need fewer than any live migration."""

@@ -21,7 +21,6 @@ from fusion.policy.balancing.settings import (
 from fusion.policy.balancing.state import ClusterState, Reason, WaitingVm
 from tests.support.balancing_day import Day, run_day
 from tests.support.balancing_states import CORE_MHZ, GIB, Host, Scene, Vm, applied, loads
-from tests.support.examples import long
 
 ON = {"power": PowerSettings(Automation.AUTOMATIC)}
 
@@ -195,7 +194,6 @@ def day(power: Automation, seed: int, load: Callable[[float], float] = working_h
     return run_day(state.state(), demand)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("seed", range(2))
 def test_quiet_nights_save_energy(seed: int) -> None:
     always_on, managed = day(Automation.OFF, seed), day(Automation.AUTOMATIC, seed)
@@ -208,7 +206,7 @@ def test_quiet_nights_save_energy(seed: int) -> None:
 
 
 # After a regular plan.
-@pytest.mark.parametrize("minute", [5, *map(long, (1, 9))])
+@pytest.mark.parametrize("minute", [5, 1, 9])
 def test_vms_wait_only_for_the_boot_of_hosts_when_the_load_jumps(minute: int) -> None:
     jumps = day(Automation.AUTOMATIC, 1, lambda h: 0.7 if 9 + minute / 60 <= h < 17 else 0.15)
     assert min(jumps.on) <= 3

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from dataclasses import replace
+from itertools import product
 
 import grpc
 import pytest
@@ -12,7 +13,6 @@ from cluster.rpc.convert import vm_from_message
 from cluster.rpc.v1 import vrm_pb2
 from fusion.policy.availability.admission import ClusterLoad, Member, judge
 from fusion.spec import Admission, AdmissionKind, ClusterSpec, CpuQos, Datacenter, PlannedVm
-from tests.support.examples import pairs
 from tests.support.virtual_time import in_virtual_time
 from tests.support.vrm_world import (
     DISCONNECTED,
@@ -69,7 +69,7 @@ async def give_order(world: World, rng: random.Random, number: int) -> None:
     await world.end(task)
 
 
-@pytest.mark.parametrize(("policy", "seed"), pairs(POLICIES, range(4)))
+@pytest.mark.parametrize(("policy", "seed"), [*product(POLICIES, range(4))])
 def test_no_order_takes_the_room_that_is_kept_for_failures(policy: str, seed: int) -> None:
     async def run() -> None:
         rng = random.Random(f"{policy} {seed}")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from itertools import product
 
 import grpc
 import pytest
@@ -13,7 +14,6 @@ from fusion.migration.settings import MigrationSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement
 from fusion.vms.states import vm_number
 from tests.cluster.roles.vrm.availability.test_recovery import Reaper, all_ended, reaped
-from tests.support.examples import pairs
 from tests.support.ha_world import copies, disk_vm, ended, in_a_datacenter, place, stored
 from tests.support.virtual_time import in_virtual_time, until
 from tests.support.vrm_world import RUNNING, World, launched
@@ -137,7 +137,7 @@ def test_a_vrm_killed_at_any_commit_goes_on_emptying_a_host(
     assert after > 3 * len(vms)
 
 
-@pytest.mark.parametrize(("victim", "instant_s"), pairs(["cna-01", "cna-02"], INSTANTS_S))
+@pytest.mark.parametrize(("victim", "instant_s"), [*product(["cna-01", "cna-02"], INSTANTS_S)])
 def test_a_host_killed_at_any_instant_leaves_one_good_vm(victim: str, instant_s: float) -> None:
     async def scenario(world: World) -> None:
         assert await place(world, "web") == "cna-01"

@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# Runs one suite of tests, and lists at the end those that were skipped or repeated.
+#
+#     scripts/run-tests.sh short|long|nightly|all [model|live]
+#
+# "live" are the tests that launch a datacenter or a browser, "model" all others. Without a part,
+# both run side by side: live tests often wait, and the others have a lower priority.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit
+
+suite=${1:-} part=${2:-both}
+if ! [[ $suite/$part =~ ^(short|long|nightly|all)/(model|live|both)$ ]]; then
+    echo "usage: $0 short|long|nightly|all [model|live]" >&2
+    exit 2
+fi
+
+results=test-results/$suite-$part
+rm -rf "$results" && mkdir -p "$results"
+touch "$results/skipped.txt" "$results/repeated.txt"
+
+export PYTHONUNBUFFERED=1
+pytest=(.venv/bin/python -m pytest --skipped-to "$results/skipped.txt")
+[ "$suite" = all ] || pytest+=(--suite "$suite")
+
+# A suite may have no test of some kind; pytest then exits with 5.
+run() {
+    "$@"
+    local code=$?
+    [ $code = 5 ] || return $code
+}
+
+# A busy machine can delay a datacenter beyond any limit, so a live test that fails runs once more.
+run_live() {
+    local tests=("${pytest[@]}" tests/live tests/browser -v -o "cache_dir=$results/cache" "$@")
+    run "${tests[@]}" --failed-to "$results/repeated.txt"
+    local code=$?
+    [ $code = 1 ] || return $code
+    echo "The tests that failed run once more."
+    "${tests[@]}" --last-failed --last-failed-no-failures none --numprocesses 0
+}
+
+# awk and sed would hold the lines back on some systems.
+labelled() { while IFS= read -r line || [ -n "$line" ]; do printf '%s: %s\n' "$1" "$line"; done; }
+
+model() {
+    run nice "${pytest[@]}" tests -m "not live" -n auto --dist worksteal --durations 10 2>&1 |
+        labelled model
+}
+
+live() {
+    local workers=(-n auto --dist loadfile)
+    [ "$suite" != short ] || workers=()
+    run_live -m "live and not timed" "${workers[@]}" 2>&1 | labelled live
+}
+
+list() {
+    [ -s "$results/$1" ] || return 0
+    printf '\n%s (%s):\n' "$2" "$results/$1"
+    sort -u "$results/$1" | sed 's/^/  /'
+}
+
+failed=0
+case $part in
+    model) model || failed=1 ;;
+    live) live || failed=1 ;;
+    both)
+        # The left side of a pipe, unlike a job in the background, ends with Ctrl-C.
+        { live >&3 | model; } 3>&1 || failed=1
+        ;;
+esac
+if [ "$part" != model ]; then
+    run_live -m timed -q 2>&1 | labelled timed || failed=1
+fi
+
+list skipped.txt "Skipped tests"
+list repeated.txt "Tests that failed, and ran once more"
+if [ $failed = 0 ]; then
+    printf '\nThe %s tests have passed in %d s.\n' "$suite" $SECONDS
+else
+    printf '\nTests have failed; see above.\n'
+fi
+exit $failed
