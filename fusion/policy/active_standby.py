@@ -1,6 +1,6 @@
-"""Roles of the two nodes of a pair of VRMs, and the conditions under which each may act.
+"""Roles of the two nodes of a VRM or an array, and the conditions under which each may act.
 
-The *active* node runs the VRM. The *standby* stores its transactions, and can take over. A witness
+The *active* node runs the role. The *standby* stores its transactions, and can take over. A witness
 has a record of the present *term*: its number, the node that is active, and whether that is alone.
 Roles change only with the term.
 

@@ -37,7 +37,7 @@ class TimeSeries(NamedTuple):
     hosts_per_row: int
 
 
-def course_of(steps: Steps, until_s: float, *, metered: bool = True) -> TimeSeries:
+def time_series_of(steps: Steps, until_s: float, *, metered: bool = True) -> TimeSeries:
     """Return the time series of ``steps``, which end at ``until_s``.
 
     Hosts are ``metered`` if the power of all of them is known.

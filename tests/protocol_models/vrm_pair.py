@@ -115,12 +115,12 @@ class VrmPair(Model):
     RULES: ClassVar = {
         "reply-after-ack": Rule(
             "replies leave when the standby has all that was committed before",
-            "cluster/roles/active_standby/gated_seams.py:HeldNetwork.serve",
+            "cluster/roles/active_standby/gated_seams.py:GatedNetwork.serve",
             "crashes",
         ),
         "command-after-ack": Rule(
             "so do commands to hosts",
-            "cluster/roles/active_standby/gated_seams.py:HeldChannel",
+            "cluster/roles/active_standby/gated_seams.py:GatedChannel",
             "commands",
         ),
         "lease": Rule(

@@ -143,7 +143,7 @@ _ACCEPT = Replica._accept
 #: ``tests/protocol_models/vrm_pair.py``.
 BUGS: Mapping[str, tuple[Any, str, Callable[..., Any]]] = {
     "reply-after-ack": (gated_seams, "_held", lambda behaviour, gate: behaviour),
-    "command-after-ack": (gated_seams.HeldChannel, "_held", _calls_at_once),
+    "command-after-ack": (gated_seams.GatedChannel, "_held", _calls_at_once),
     "lease": (active_standby, "may_act", _acts_without_lease),
     "promise": (active_standby, "accept", _promises_less),
     "restart-promise": (active_standby, "restart", _forgets_promise),

@@ -1,10 +1,8 @@
-"""Arguments of ``study``, and their way to what carries them out. It does without typer."""
+"""Arguments of ``study``, as the modules that answer get them. It does without typer."""
 
 from __future__ import annotations
 
-import gc
 import shlex
-from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,8 +13,6 @@ from fusion.units import parse_duration
 REPEATS = 4
 MOST_REPEATS = 1000
 
-#: New objects after which Python looks for garbage; usually, these are 700.
-_OBJECTS_AT_ONCE = 200_000
 
 #: Longest study: ten years.
 _LONGEST_S = 3650 * 86400.0
@@ -113,35 +109,3 @@ class StudyArguments(NamedTuple):
         if self.datasets is not None:
             words += ["--datasets", str(self.datasets)]
         return shlex.join(words)
-
-
-def carry_out(arguments: StudyArguments) -> int:
-    """Carry out the command, and return its exit code.
-
-    If it is interrupted before it has a result, it leaves no folder for one.
-    """
-    # Few of the many objects of an estate become garbage before the end.
-    gc.set_threshold(_OBJECTS_AT_ONCE)
-    report = arguments.report
-    is_new = report is not None and not report.exists()
-    try:
-        return _answer(arguments)
-    except KeyboardInterrupt:
-        if report is not None and is_new:
-            with suppress(OSError):  # it has files, or was not created yet
-                report.rmdir()
-        raise
-
-
-def _answer(arguments: StudyArguments) -> int:
-    if arguments.into is not None or arguments.map or arguments.waves is not None:
-        from cluster.cli.study import into
-
-        return into.answer(arguments)
-    if arguments.lose or arguments.question or arguments.has_conditions:
-        from cluster.cli.study import planning
-
-        return planning.answer(arguments)
-    from cluster.cli.study import comparing
-
-    return comparing.compare(arguments)

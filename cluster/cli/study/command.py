@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import gc
+from contextlib import suppress
+
 from cluster.cli.study import options
-from cluster.cli.study.arguments import StudyArguments, carry_out
+from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
 from fusion.errors import InvalidInput
 from fusion.studies.decisions.catalogue import POLICIES
+
+#: New objects after which Python looks for garbage; usually, these are 700.
+_OBJECTS_AT_ONCE = 200_000
 
 
 def study(
@@ -72,6 +78,38 @@ def study(
             json=json,
         )
     )
+
+
+def carry_out(arguments: StudyArguments) -> int:
+    """Carry out the command, and return its exit code.
+
+    If it is interrupted before it has a result, it leaves no folder for one.
+    """
+    # Few of the many objects of an estate become garbage before the end.
+    gc.set_threshold(_OBJECTS_AT_ONCE)
+    report = arguments.report
+    is_new = report is not None and not report.exists()
+    try:
+        return _answer(arguments)
+    except KeyboardInterrupt:
+        if report is not None and is_new:
+            with suppress(OSError):  # it has files, or was not created yet
+                report.rmdir()
+        raise
+
+
+def _answer(arguments: StudyArguments) -> int:
+    if arguments.into is not None or arguments.map or arguments.waves is not None:
+        from cluster.cli.study import into
+
+        return into.answer(arguments)
+    if arguments.lose or arguments.question or arguments.has_conditions:
+        from cluster.cli.study import planning
+
+        return planning.answer(arguments)
+    from cluster.cli.study import comparing
+
+    return comparing.compare(arguments)
 
 
 def _policy_name(written: str) -> str:

@@ -21,7 +21,7 @@ from cluster.live.run.machine import boot_identity
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.roles.active_standby.gate import Gate
-from cluster.roles.active_standby.gated_seams import HeldNetwork
+from cluster.roles.active_standby.gated_seams import GatedNetwork
 from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
@@ -91,7 +91,7 @@ class _NodeActor(RoleActor):
                 stores=self._stores,
                 times=times,
                 make_role=lambda gate, follow: make_role(
-                    gate, follow, HeldNetwork(network, gate, own), faults.watch
+                    gate, follow, GatedNetwork(network, gate, own), faults.watch
                 ),
                 lost_role=self._role.forget,
                 boot=boot_identity(),

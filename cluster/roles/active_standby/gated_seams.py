@@ -17,7 +17,7 @@ from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.power import Power
 
 
-class HeldNetwork:
+class GatedNetwork:
     """``Network`` whose calls and replies wait at the gate.
 
     The role uses it in place of the plain network, and so needs no code of its own to wait for the
@@ -38,13 +38,13 @@ class HeldNetwork:
         self._gate = gate
         self._own = own or plain
         self._serving = serving
-        self._channels: dict[grpc.aio.Channel, HeldChannel] = {}
+        self._channels: dict[grpc.aio.Channel, GatedChannel] = {}
 
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
         plain = self._plain.channel(peer, plane)
         held = self._channels.get(plain)
         if held is None:
-            held = self._channels[plain] = HeldChannel(plain, self._gate)
+            held = self._channels[plain] = GatedChannel(plain, self._gate)
         return held
 
     async def serve(
@@ -62,7 +62,7 @@ class HeldNetwork:
         return server
 
 
-class HeldChannel(WrappedChannel):
+class GatedChannel(WrappedChannel):
     """Channel whose calls wait at the gate, and carry the generation of the VRM.
 
     The generation lets a receiver refuse a VRM whose standby has taken over. A call is sent at once
@@ -102,7 +102,7 @@ class HeldChannel(WrappedChannel):
         return call
 
 
-class HeldPower:
+class GatedPower:
     """``Power`` whose orders wait at the gate.
 
     A node that has lost its role must not switch hosts, and an order must not depend on a
@@ -130,7 +130,7 @@ class HeldPower:
         return await self._plain.lost_ago_s(host, incarnation)
 
 
-class _HeldContext:
+class _GatedContext:
     """Context of a call whose errors wait at the gate; all else is that of ``plain``."""
 
     def __init__(self, plain: Any, gate: Gate) -> None:
@@ -151,7 +151,7 @@ def _held(behaviour: Behaviour, gate: Gate) -> Behaviour:
     if inspect.isasyncgenfunction(behaviour):
 
         async def stream(request: Any, context: Any) -> AsyncIterator[Any]:
-            async for reply in behaviour(request, _HeldContext(context, gate)):
+            async for reply in behaviour(request, _GatedContext(context, gate)):
                 await gate.passed()
                 yield reply
             await gate.passed()
@@ -160,7 +160,7 @@ def _held(behaviour: Behaviour, gate: Gate) -> Behaviour:
 
     async def answer(request: Any, context: Any) -> Any:
         try:
-            reply = await behaviour(request, _HeldContext(context, gate))
+            reply = await behaviour(request, _GatedContext(context, gate))
         except Exception:
             await gate.passed()
             raise

@@ -8,7 +8,7 @@ from contextlib import closing
 from typing import Generic, NamedTuple, TypeVar
 
 from cluster.roles.active_standby.gate import Gate
-from cluster.roles.active_standby.gated_seams import HeldNetwork
+from cluster.roles.active_standby.gated_seams import GatedNetwork
 from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
 from cluster.roles.active_standby.witness import WitnessService
 from cluster.runtime.logged_stores import LoggedStore
@@ -22,7 +22,7 @@ from fusion.policy.active_standby import PairRole, Term
 R = TypeVar("R", bound=ActiveRole)
 
 #: Makes the role in a process. Its messages wait at the gate, and the function gets its database.
-MakeHeldRole = Callable[[SimulatedProcess, Network, Gate, Callable[[LoggedStore], None]], R]
+MakeGatedRole = Callable[[SimulatedProcess, Network, Gate, Callable[[LoggedStore], None]], R]
 
 #: Gets the role that has become active with its process, and ``None`` when that has ended.
 Changed = Callable[[R | None, SimulatedProcess | None], None]
@@ -58,7 +58,7 @@ class SimulatedPair(Generic[R]):
         times: PairTimes,
         *,
         make_process: Callable[[str], SimulatedProcess],
-        make_role: MakeHeldRole[R],
+        make_role: MakeGatedRole[R],
         changed: Changed[R],
     ) -> None:
         self._names = {each.node: each for each in names}
@@ -199,7 +199,7 @@ class SimulatedPair(Generic[R]):
             nonlocal role, network
             network = MovingAddress(process.network.fabric, self.pair)
             process.networks.append(network)
-            held = HeldNetwork(network, gate, serving=became_active)
+            held = GatedNetwork(network, gate, serving=became_active)
             role = self._make_role(process, held, gate, follow)
             self.gates[process.name] = gate
             return role

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 import grpc
 
 from cluster.roles.active_standby.gate import Gate
-from cluster.roles.active_standby.gated_seams import HeldPower
+from cluster.roles.active_standby.gated_seams import GatedPower
 from cluster.roles.active_standby.node import PairTimes
 from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
 from cluster.roles.active_standby.witness import WitnessService
@@ -289,7 +289,7 @@ class SimulatedWorld:
             follow: Callable[[LoggedStore], None],
         ) -> Vrm:
             power = SimulatedPower(self.supply, self.spawn, process.party)
-            held = HeldPower(power, gate)
+            held = GatedPower(power, gate)
             vrm = self._vrm_with(process, network, held, logged(follow), gate.passed)
             policies[process] = self.policies.present
             return vrm

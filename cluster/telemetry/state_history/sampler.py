@@ -11,9 +11,9 @@ from numpy.typing import NDArray
 from cluster.rpc.v1 import vrm_pb2
 from cluster.telemetry.state_history.frames import NO_HOST, Frame, as_load, as_percent
 from cluster.telemetry.state_history.states import (
-    HOST_LOOKS,
+    HOST_DISPLAY_STATES,
     REPORTING,
-    VM_LOOKS,
+    VM_DISPLAY_STATES,
     HostDisplayState,
     VmDisplayState,
 )
@@ -68,7 +68,7 @@ class FrameSampler:
         """Return the frame of ``states``, and the rows whose VMs are new or have new names."""
         renamed = self._learn_names(states) if states.names != self._names else []
         hosts, count = len(self._hosts), len(self.vms)
-        shown = HOST_LOOKS[np.fromiter(states.host_state, np.int64, hosts)]
+        shown = HOST_DISPLAY_STATES[np.fromiter(states.host_state, np.int64, hosts)]
         reports_s = np.fromiter(states.last_report_s, np.float64, hosts)
         late = states.now_s - reports_s > self._patience_s
         standby = np.array(states.standby_host, np.int64)
@@ -105,7 +105,7 @@ class FrameSampler:
     ) -> tuple[NDArray[np.uint8], NDArray[np.uint8]]:
         """Return display states and loads of the VMs of ``states``, and remember their hosts."""
         count = len(self._rows)
-        shown = VM_LOOKS[np.fromiter(states.vm_state, np.int64, count)]
+        shown = VM_DISPLAY_STATES[np.fromiter(states.vm_state, np.int64, count)]
         host = np.fromiter(states.host_row, np.int64, count)
         placed = host >= 0
         self._vm_host[self._rows[placed]] = self._order[host[placed]]

@@ -51,7 +51,7 @@ def _table(display_states: dict[int, int], size: int, other: int) -> NDArray[np.
 
 
 #: Display states by the numbers of the protocol.
-VM_LOOKS = _table(
+VM_DISPLAY_STATES = _table(
     {
         pb.VM_STATE_RUNNING: VmDisplayState.RUNS,
         pb.VM_STATE_STOPPING: VmDisplayState.RUNS,
@@ -69,7 +69,7 @@ VM_LOOKS = _table(
     32,
     VmDisplayState.OFF,
 )
-HOST_LOOKS = _table(
+HOST_DISPLAY_STATES = _table(
     {
         pb.HOST_STATE_NORMAL: HostDisplayState.IN_USE,
         pb.HOST_STATE_BOOTING: HostDisplayState.BOOTS,

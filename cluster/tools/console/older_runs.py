@@ -23,9 +23,9 @@ from cluster.telemetry.state_history.history import History
 from cluster.telemetry.state_history.history_file import FRAMES
 from cluster.telemetry.state_history.settings import settings
 from cluster.telemetry.state_history.states import (
-    HOST_LOOKS,
+    HOST_DISPLAY_STATES,
     REPORTING,
-    VM_LOOKS,
+    VM_DISPLAY_STATES,
     HostDisplayState,
     VmDisplayState,
 )
@@ -93,7 +93,7 @@ class TableRun:
         demand = last.host_demand.copy()
         for row in hosts:
             at = self._hosts[row["host"]]
-            host_look[at] = _look(HOST_LOOKS, pb.HostState, "HOST_STATE_", row["state"])
+            host_look[at] = _look(HOST_DISPLAY_STATES, pb.HostState, "HOST_STATE_", row["state"])
             full = self._figure("hosts", row, "cpu_capacity_mhz")
             if host_look[at] not in REPORTING or not full:
                 host_load[at] = demand[at] = 0
@@ -208,7 +208,7 @@ def _look(table: Any, states: Any, prefix: str, state: str) -> int:
 
 
 def _vm_look(state: str, host: HostDisplayState | None) -> VmDisplayState:
-    look = VmDisplayState(_look(VM_LOOKS, pb.VmState, "VM_STATE_", state))
+    look = VmDisplayState(_look(VM_DISPLAY_STATES, pb.VmState, "VM_STATE_", state))
     if look in (VmDisplayState.RUNS, VmDisplayState.MOVES) and host == HostDisplayState.SILENT:
         return VmDisplayState.SILENT
     if look == VmDisplayState.WAITS and host == HostDisplayState.IN_USE:
