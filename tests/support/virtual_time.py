@@ -66,3 +66,14 @@ def unexpected() -> Iterator[list[str]]:
         yield told
     finally:
         del loop.call_exception_handler
+
+
+def allow_handler_errors(loop: VirtualLoop) -> None:
+    """Let an exception in a gRPC handler only reach its caller, for tests that raise one."""
+    fail = loop.call_exception_handler
+
+    def handle(context: dict[str, Any]) -> None:
+        if not context["message"].startswith("Exception in the handler"):
+            fail(context)
+
+    loop.call_exception_handler = handle

@@ -41,7 +41,7 @@ from fusion.errors import NotFound
 from tests.support.live_launch import free_address
 from tests.support.rpc_calls import CASES
 from tests.support.rpc_stage import NeverBegan, Stage, call, outcome
-from tests.support.virtual_time import in_virtual_time, virtual_loop
+from tests.support.virtual_time import allow_handler_errors, in_virtual_time, virtual_loop
 
 BOTH, OUT, IN = Direction.BOTH, Direction.OUT, Direction.IN
 PEERS = ("peer",)
@@ -161,6 +161,7 @@ def faults_of(links: ProcessLinks, folder: Path) -> NetworkFaults:
 @contextmanager
 def in_memory() -> Iterator[tuple[VirtualLoop, Wires, Stage]]:
     loop = VirtualLoop()  # type: ignore[abstract]
+    allow_handler_errors(loop)
     wires = Wires(loop, 1, Quality())
     fabric = Fabric(loop, wires, Trace())
     stage = Stage(SimulatedNetwork(fabric, "client"), SimulatedNetwork(fabric, "peer"), "peer", "x")

@@ -19,6 +19,7 @@ from cluster.simulated.time.trace import Trace
 from fusion.errors import FusionError
 from tests.support.rpc_calls import CASES
 from tests.support.rpc_stage import KINDS, NeverBegan, Stage, call, outcome
+from tests.support.virtual_time import allow_handler_errors
 
 #: Number of cases that run over TCP at the same time.
 AT_ONCE = 8
@@ -90,9 +91,7 @@ def test_the_simulated_network_does_as_the_real_one(name: str) -> None:
     if isinstance(expected, BaseException):
         raise expected
     with simulated() as (loop, stage):
-        fail = loop.call_exception_handler
-        # Some cases raise in handlers on purpose, to compare what the caller gets.
-        loop.call_exception_handler = lambda what: "the handler of" in what["message"] or fail(what)
+        allow_handler_errors(loop)
         assert loop.run_until_complete(play(name, stage)) == expected
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sqlite3
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -18,7 +19,7 @@ from fusion.errors import FusionError, NotFound
 from fusion.spec import GIB
 from fusion.storage.volumes import Disk
 from tests.support.array_world import ArrayWorld, running
-from tests.support.virtual_time import in_virtual_time, until
+from tests.support.virtual_time import allow_handler_errors, in_virtual_time, until
 
 
 def refuse(_: BaseException) -> None:
@@ -157,6 +158,7 @@ def test_an_array_whose_store_fails_crashes_and_acknowledges_nothing(
             await world.create(1, GIB)
             await world.open({1: 1})
             (store,) = world.process.stores._opened
+            allow_handler_errors(asyncio.get_running_loop())
             store.execute(f"DROP TABLE {table}")
             with suppress(grpc.aio.AioRpcError):
                 await operation(world)
