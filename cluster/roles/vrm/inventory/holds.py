@@ -23,14 +23,15 @@ class VmHolds:
     Who takes one has found the VM free in the same step. After a restart of the VRM several tasks
     may have one, since each takes it again until it has ended: it then drops only its own.
 
-    A VM that another datacenter serves is ``barred`` here: the end of a sentence with the reason.
+    A VM that another datacenter serves is barred here. That is no hold, since no task has it, and
+    it lasts as long as the other site serves the VM.
     """
 
-    __slots__ = ("_held", "barred")
+    __slots__ = ("_barred", "_held")
 
     def __init__(self) -> None:
         self._held: dict[Task, Hold] = {}
-        self.barred = ""
+        self._barred = ""
 
     def take(self, task: Task, hold: Hold) -> None:
         """Hold the VM for ``task``, in addition to what that holds already."""
@@ -51,25 +52,37 @@ class VmHolds:
         """Raise ``Refused`` if a task has any part of ``hold`` on the VM with the title ``vm``, or
         the VM is barred.
         """
-        if self.barred:
-            raise Refused(f"VM {vm} {self.barred}")
+        if self._barred:
+            raise Refused(f"VM {vm} {self._barred}")
         task = self.holder(hold)
         if task is not None:
             raise Refused(f"VM {vm} is busy with task {task.id} ({task.kind}); wait, or cancel it")
 
+    def bar(self, reason: str) -> None:
+        """Refuse all operations; ``reason`` ends a sentence that begins with the VM."""
+        self._barred = reason
+
+    def unbar(self) -> None:
+        self._barred = ""
+
+    @property
+    def barred(self) -> str:
+        """The reason for which the VM is barred; empty if it is not."""
+        return self._barred
+
     @contextmanager
     def unbarred(self) -> Iterator[None]:
         """Let a block use the VM although it is barred."""
-        barred, self.barred = self.barred, ""
+        barred, self._barred = self._barred, ""
         try:
             yield
         finally:
-            self.barred = barred
+            self._barred = barred
 
     @property
     def free(self) -> bool:
         """Whether no task has a hold, and the VM is not barred."""
-        return not (self._held or self.barred)
+        return not (self._held or self._barred)
 
     @property
     def tasks(self) -> Collection[Task]:

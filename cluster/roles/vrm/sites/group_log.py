@@ -174,15 +174,15 @@ class GroupLog:
             self._unbar(group)
             return
         for vm in self._barred.get(group, ()):
-            vm.holds.barred = ""
+            vm.holds.unbar()
         self._barred[group] = self.vms(group)
         for vm in self._barred[group]:
-            vm.holds.barred = reason
+            vm.holds.bar(reason)
 
     def _unbar(self, group: SiteGroup) -> None:
         vms = self._barred.pop(group, ())
         for vm in vms:
-            vm.holds.barred = ""
+            vm.holds.unbar()
         if any(vm.failing_over for vm in vms):
             self._core.hooks.room_made()  # their restarts have waited
 
