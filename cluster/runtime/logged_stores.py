@@ -1,7 +1,9 @@
 """Interface of databases whose transactions are repeated on another node."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple, Protocol
+
+from cluster.runtime.hooks import Event
 
 
 class Statement(NamedTuple):
@@ -18,7 +20,7 @@ Transaction = Sequence[Statement]
 class LoggedStore(Protocol):
     """Database that passes each transaction to ``committed`` after its commit."""
 
-    committed: Callable[[Transaction], None]
+    committed: Event[[Transaction]]
 
     def generation(self) -> int:
         """Return the number of this run of its role; 0 before it has begun."""

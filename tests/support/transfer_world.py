@@ -16,6 +16,7 @@ from cluster.roles.agent.networks.parts import NetworkContext
 from cluster.roles.agent.networks.port_rates import PortRates
 from cluster.rpc.services import Services
 from cluster.rpc.v1 import network_pb2 as pb
+from cluster.runtime.hooks import Event
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.wires import Quality, Wires
 from cluster.simulated.time.clock import SimulatedClock
@@ -59,9 +60,9 @@ class Switches:
         self._world = world
         self._process = process
         self.states: list[Any] = []
-        self.followers: list[Callable[[], None]] = []
+        self.changed = Event[[]]()
         self.peers = SimpleNamespace(
-            followers=[],
+            changed=Event(),
             request=lambda name: None,
             host_of=lambda name: world.places[name].host,
             process_of=lambda name: world.process_of.get(name, ""),
@@ -237,8 +238,7 @@ class TransferWorld:
     def _inform(self) -> None:
         self.version = getattr(self, "version", 0) + 1
         for hosts in getattr(self, "processes", {}).values():
-            for follower in hosts.rates._context.switches.followers:
-                follower()
+            hosts.rates._context.switches.changed()
 
     # Figures
 

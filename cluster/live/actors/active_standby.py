@@ -15,7 +15,7 @@ from cluster.live.actors.role_thread import start_role
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.fault_watch import FaultHandler, FaultWatch
+from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.layout import NodeLayout
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.ports import LOOPBACK
@@ -23,6 +23,7 @@ from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.roles.active_standby.gate import Gate
 from cluster.roles.active_standby.gated_seams import GatedNetwork
 from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
+from cluster.runtime.hooks import Question
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
 from cluster.telemetry.metrics.discovery import Target
@@ -31,24 +32,27 @@ from fusion.base import seeds
 Follow = Callable[[LoggedStore], None]
 
 
+def _no_targets() -> str:
+    return "[]"
+
+
+def _no_faults(in_force: Sequence[WrittenFault]) -> Sequence[WrittenFault]:
+    return ()
+
+
 class _PresentRole(Collector):
     """Metrics, discovery and faults of the role that a node runs while it is active."""
 
     def __init__(self) -> None:
         self.collectors: Sequence[Collector] = ()
-        self.targets: Callable[[], str] | None = None
-        self.faults: FaultHandler | None = None
+        self.discovery = Question[[], str](_no_targets)
+        self.apply_faults = Question[[Sequence[WrittenFault]], Sequence[WrittenFault]](_no_faults)
 
     def forget(self) -> None:
         """Drop the role, which has ended."""
-        self.collectors, self.targets, self.faults = (), None, None
-
-    def discovery(self) -> str:
-        targets = self.targets
-        return "[]" if targets is None else targets()
-
-    def apply(self, in_force: Sequence[WrittenFault]) -> Sequence[WrittenFault]:
-        return () if self.faults is None else self.faults(in_force)
+        self.collectors = ()
+        self.discovery.answer_with(_no_targets)
+        self.apply_faults.answer_with(_no_faults)
 
     def collect(self) -> Iterator[Metric]:
         for collector in self.collectors:
@@ -83,7 +87,7 @@ class _NodeActor(RoleActor):
                 setting.tls,
                 behind_relay=setting.behind_relay,
             )
-            faults.watch.follow(self._role.apply)
+            faults.watch.follow(self._role.apply_faults)
             return PairNode(
                 names,
                 clock=setting.clock(),
@@ -140,8 +144,9 @@ class VrmNodeActor(_NodeActor):
                 switch = None if vrm.facts is None else vrm.facts.network
                 return None if switch is None else switch.mistakes
 
-            self._role.collectors, self._role.targets = vrm.collectors(), vrm.discovery
-            self._role.faults = PortFaults(ports, watch.book).apply
+            self._role.collectors = vrm.collectors()
+            self._role.discovery.answer_with(vrm.discovery)
+            self._role.apply_faults.answer_with(PortFaults(ports, watch.book).apply)
             return vrm
 
         self._start_node(setting, VRM_NODE_NAMES[setting.name], PairTimes.of(datacenter), make_vrm)
@@ -175,7 +180,7 @@ class ArrayNodeActor(_NodeActor):
             )
             fills = DatastoreFaults(array, array.fill, watch.book, array.former_share)
             self._role.collectors = array.collectors(setting.datacenter)
-            self._role.faults = fills.apply
+            self._role.apply_faults.answer_with(fills.apply)
             return array
 
         names = array_node_names(spec)[setting.name]

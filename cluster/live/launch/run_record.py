@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -10,6 +9,7 @@ from typing import Any
 from cluster.live.actors.actors import ActorStart
 from cluster.live.run.machine import process_space
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.runtime.hooks import Event
 
 
 class RunRecord:
@@ -18,7 +18,7 @@ class RunRecord:
     def __init__(self, state: RunState) -> None:
         self.state = state
         #: Called after each change.
-        self.changed: Callable[[], None] = lambda: None
+        self.changed = Event[[]]()
 
     @property
     def folder(self) -> Path:

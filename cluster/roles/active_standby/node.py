@@ -15,7 +15,7 @@ from prometheus_client.registry import Collector
 from cluster.roles.active_standby.disks import disk_error
 from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_service import NodeService
-from cluster.roles.active_standby.node_state_store import NodeStateStore, ignore
+from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.replica import Replica
 from cluster.roles.active_standby.replication import Replication
 from cluster.roles.active_standby.witness import WitnessClient
@@ -379,7 +379,7 @@ class PairNode:
         )
         self.gate, self.since_s = replication.gate, self._clock.now()
         role = self._make_role(replication.gate, replication.follow)
-        replication.note_standby = role.note_standby
+        replication.standby_changed.follow(role.note_standby)
 
         changed = asyncio.Event()
 
@@ -406,7 +406,8 @@ class PairNode:
                     await changed.wait()
             raise _RoleLost
 
-        node_states.changed, self._replication = follow_node_state, replication
+        node_states.changed.follow(follow_node_state)
+        self._replication = replication
         try:
             async with asyncio.TaskGroup() as work:
                 work.create_task(role.run(serving))
@@ -420,7 +421,8 @@ class PairNode:
             if others is not None:
                 raise others from None
         finally:
-            node_states.changed, self._replication = ignore, None
+            node_states.changed.unfollow(follow_node_state)
+            self._replication = None
 
 
 def _has_more(other: pb.NodeRole, node_state: NodeState, sent: tuple[int, int]) -> bool:

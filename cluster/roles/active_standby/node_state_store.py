@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable
 
 from cluster.roles.active_standby.disks import disk_error
+from cluster.runtime.hooks import Event
 from cluster.runtime.stores import Stores, opening
 from fusion.errors import FusionError
 from fusion.policy.active_standby import Change, NodeState, PairRole, Switchover
@@ -23,10 +23,6 @@ _STEPS = (
 )
 
 
-def ignore() -> None:
-    """Do nothing."""
-
-
 class NodeStateStore:
     """Present ``node_state`` of a node. ``changed`` is called after each change.
 
@@ -37,7 +33,7 @@ class NodeStateStore:
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
-        self.changed: Callable[[], None] = ignore
+        self.changed = Event[[]]()
         found = connection.execute("SELECT role, term, asked FROM seat").fetchone()
         role, term, asked = found or (PairRole.JOINING, 0, "")
         self.node_state = NodeState(PairRole(role), term, Change(asked) if asked else None)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable
 from contextlib import suppress
 from itertools import islice
 
@@ -17,6 +16,7 @@ from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.stores import CopiedStores
@@ -59,8 +59,8 @@ class _Attempts:
 class Replication:
     """Sends one run of a role to the other node, and opens the gate with its answers.
 
-    ``note_standby`` is called when the role has been without a standby for a lease, and when it has
-    one, for the first time in this run or again.
+    ``standby_changed`` is called when the role has been without a standby for a lease, and when it
+    has one, for the first time in this run or again.
     """
 
     def __init__(
@@ -82,7 +82,7 @@ class Replication:
         self._node_states = node_states
         self._stubs = Stubs(network, replicas_pb2_grpc.ReplicaStub)
         self._clock = clock
-        self.note_standby: Callable[[bool], None] = lambda _: None
+        self.standby_changed = Event[[bool]]()
         #: Whether the role has started, and can record that.
         self.serves = False
         self._paired = False
@@ -119,7 +119,7 @@ class Replication:
     def follow(self, store: LoggedStore) -> None:
         """Send the transactions of ``store``, the database of the role, from now on."""
         self._store = store
-        store.committed = self._add
+        store.committed.follow(self._add)
 
     def follow_node_state(self) -> None:
         """Let messages pass that may leave now, and act on another role without delay."""
@@ -174,7 +174,7 @@ class Replication:
         # An earlier run may have raised the alarm, so each run reports its first standby.
         if self.serves and paired != self._noted and (paired or lasted_s >= self._lease_s):
             self._noted = paired
-            self.note_standby(paired)
+            self.standby_changed(paired)
 
     async def _find_standby(self) -> None:
         """Wait for the other node to answer, copy the database, and then make it the standby."""

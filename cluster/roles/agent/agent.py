@@ -381,7 +381,7 @@ class Agent:
 
     def follow(self, seen: Callable[[FleetView], None]) -> None:
         """Call ``seen`` with every new view, as soon as it exists."""
-        self._host_group.followers.append(seen)
+        self._host_group.viewed.follow(seen)
 
     def crash_guest(self, host: str, vm: int) -> None:
         """Crash the guest of VM number ``vm``: worlds do so to test recovery.

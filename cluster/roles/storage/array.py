@@ -182,7 +182,7 @@ class StorageArray:
             generator=self._generator,
         )
         guest_loads = GuestLoads(self._spec, self._lease_s, self._queue)
-        controller.epoch_followers.append(guest_loads.load.forget)
+        controller.epochs_raised.follow(guest_loads.load.forget)
         black_boxes = ArrayBlackBoxes(self._spec.name)
         service = StorageService(
             controller=controller,

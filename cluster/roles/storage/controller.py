@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 import numpy as np
 import structlog
@@ -13,6 +13,7 @@ from cluster.roles.storage.shared_controller import SharedController
 from cluster.roles.storage.snapshot_controller import SnapshotController
 from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
 from cluster.roles.storage.write_order import Sender, WriteOrder
+from cluster.runtime.hooks import Event
 from fusion.arrays import Ints
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import ArraySpec
@@ -37,9 +38,9 @@ class Controller:
         self.heartbeats = HeartbeatRegion()
         self.refused = 0  # writes, opens, renewals and hand-overs of barred epochs
         #: Called with writes as soon as they took effect.
-        self.followers: list[Callable[[Sequence[Write]], None]] = []
+        self.written = Event[[Sequence[Write]]]()
         #: Called with the VMs whose epochs rose: their volumes have a new owner, or none.
-        self.epoch_followers: list[Callable[[Collection[int]], None]] = []
+        self.epochs_raised = Event[[Collection[int]]]()
         self._store = store
         snapshots = Snapshots(self.volumes)
         self.images = MemoryImageController(self.volumes, snapshots, self.locks, store)
@@ -171,7 +172,7 @@ class Controller:
             self._commit([write])
         else:
             self._store.fill(volume.id, write.blocks)
-            self._report([write])
+            self.written([write])
 
     def write_each(self, writes: Iterable[Write]) -> list[int]:
         """Carry out the valid ones of ``writes``; return the VMs whose writes were refused."""
@@ -209,11 +210,7 @@ class Controller:
 
     def _commit(self, writes: Sequence[Write]) -> None:
         self._store.write(writes)
-        self._report(writes)
-
-    def _report(self, writes: Sequence[Write]) -> None:
-        for follower in self.followers:
-            follower(writes)
+        self.written(writes)
 
     def read(
         self,
@@ -266,8 +263,7 @@ class Controller:
             self._store.raise_epochs(epochs)
             self.images.drop_older(epochs)
             self.history.raised(epochs)
-        for follower in self.epoch_followers:
-            follower([vm_number for vm_number, _ in epochs])
+        self.epochs_raised([vm_number for vm_number, _ in epochs])
 
 
 def _column(numbers: Sequence[int]) -> Ints:

@@ -53,18 +53,18 @@ class ArrayInspection:
 
     def follow(self, written: Callable[[Sequence[Write]], None]) -> None:
         """Call ``written`` with all writes as soon as they took effect."""
-        self._controller.followers.append(written)
+        self._controller.written.follow(written)
 
     def drop_followers(self) -> None:
         """Report no more writes: another node has taken over, so these will be undone."""
-        self._controller.followers.clear()
-        self._controller.shared.followers.clear()
+        self._controller.written.clear()
+        self._controller.shared.executed.clear()
 
     def follow_reservations(
         self, carried_out: Callable[[Sender, ReservationCommand, SharedVolume], None]
     ) -> None:
         """Call ``carried_out`` with all reservation commands as soon as they took effect."""
-        self._controller.shared.followers.append(carried_out)
+        self._controller.shared.executed.follow(carried_out)
 
     def reservation_commands(self) -> int:
         """Return the number of those that took effect since the array started."""

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 
 from cluster.roles.storage.store import ArrayStore
 from cluster.roles.storage.write_batch import Row, WriteBatch
+from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import Statement, Transaction
 
 #: Name of the database on the disk of each node.
@@ -51,15 +52,12 @@ class LoggedArrayStore(ArrayStore):
     def __init__(
         self, connection: sqlite3.Connection, failed: Callable[[BaseException], None]
     ) -> None:
-        self.committed: Callable[[Transaction], None] = lambda _: None
+        self.committed = Event[[Transaction]]()
         super().__init__(connection, failed)
         connection.execute(_TABLE)
 
     def _make_batch(self, failed: Callable[[BaseException], None]) -> WriteBatch:
-        return _LoggedBatch(self._connection, failed, self._hand_over)
-
-    def _hand_over(self, transaction: Transaction) -> None:
-        self.committed(transaction)
+        return _LoggedBatch(self._connection, failed, self.committed)
 
     def generation(self) -> int:
         """Return the number of this run of the array; 0 before the first has begun."""

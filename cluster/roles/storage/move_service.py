@@ -79,8 +79,8 @@ class MoveService(volume_moves_pb2_grpc.ArrayMovesServicer):
             tracked = self._tracked[volume_id] = _Tracked(volume, request.move, now_s, now_s)
         if not self._follows:  # writes cost nothing more until the first move
             self._follows = True
-            self._controller.followers.append(self._note_writes)
-            self._controller.epoch_followers.append(self._end_tracking)
+            self._controller.written.follow(self._note_writes)
+            self._controller.epochs_raised.follow(self._end_tracking)
         total_bytes = volume.blocks.total_bytes
         return pb.TrackChangesReply(since_s=tracked.since_s, total_bytes=total_bytes)
 

@@ -7,6 +7,7 @@ from functools import partial
 
 from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import MemberOrder, Sender
+from cluster.runtime.hooks import Event
 from fusion.errors import InvalidInput, Refused, ReservationConflict
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.locks import Locks
@@ -31,7 +32,7 @@ class SharedController:
         self.commands = 0  # that took effect
         self.conflicts = 0
         #: Called with each command that took effect, its sender and the volume.
-        self.followers: list[Callable[[Sender, ReservationCommand, SharedVolume], None]] = []
+        self.executed = Event[[Sender, ReservationCommand, SharedVolume]]()
         self._attachments = Attachments(volumes)
         self._locks = locks
         self._store = store
@@ -63,8 +64,7 @@ class SharedController:
             shared.reservation = after
             self._store.shared.write_reservation(shared)
         self.commands += 1
-        for follower in self.followers:
-            follower(sender, command, shared)
+        self.executed(sender, command, shared)
         return after
 
     def member(self, sender: Sender) -> SharedVolume:

@@ -92,7 +92,7 @@ class AimedFaults:
         self.shots = 0
         self._healed = 0
         self.healed_at_s = 0.0
-        world.loop.after_instant.append(self._look)
+        world.loop.after_instant.follow(self._look)
 
     @property
     def idle(self) -> bool:

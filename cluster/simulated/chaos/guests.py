@@ -61,7 +61,7 @@ class SimulatedGuestFaults:
     def under(self, fault: Fault) -> Iterator[None]:
         """Keep ``fault`` active within the block; it strikes each VM as soon as its guest works."""
         if not self._count:
-            self._world.supply.followers.append(lambda _: self._check_all())
+            self._world.supply.came_on.follow(lambda _: self._check_all())
         self._count += 1
         name, under_way = f"fault-{self._count}", _UnderWay(fault)
         self._under_way[name] = under_way

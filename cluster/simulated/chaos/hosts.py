@@ -19,7 +19,7 @@ class SimulatedHostFaults:
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
         self._active: list[Fault] = []
-        world.supply.followers.append(self._restore_faults)
+        world.supply.came_on.follow(self._restore_faults)
 
     @contextmanager
     def under(self, fault: Fault) -> Iterator[None]:

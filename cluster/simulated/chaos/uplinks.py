@@ -47,7 +47,7 @@ class SimulatedUplinkFaults:
         self._cut: dict[LinkKey, None] = {}  # links of planes that share network cards
         self.state = LinkState()
         if datacenter.network is not None:
-            world.supply.followers.append(self._restore)
+            world.supply.came_on.follow(self._restore)
 
     @asynccontextmanager
     async def under(self, fault: Fault) -> AsyncIterator[None]:

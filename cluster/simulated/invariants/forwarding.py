@@ -42,7 +42,7 @@ class Forwarding(Invariant):
                 self._followed[process.name] = agent
                 if agent.traffic is not None:
                     check = partial(self._check_requests, scene, agent, report)
-                    agent.traffic.receivers.followers.append(check)
+                    agent.traffic.receivers.answered.follow(check)
         if scene.regular:
             self._note_revisions(scene.now_s)
 

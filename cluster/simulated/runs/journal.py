@@ -11,6 +11,7 @@ from typing import Any, NoReturn
 
 import structlog
 
+from cluster.runtime.hooks import Event
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
 
@@ -47,11 +48,13 @@ class JournalEntry:
 class Journal:
     """Log lines of every role, faults, and failed calls, in their order.
 
-    The last ones are kept; ``followers`` are called with each new one.
+    The last ones are kept; ``added`` is called with each new one, and so are ``followers``.
     """
 
     def __init__(self, *followers: Callable[[JournalEntry], None]) -> None:
-        self.followers = list(followers)
+        self.added = Event[[JournalEntry]]()
+        for follower in followers:
+            self.added.follow(follower)
         self._entries: deque[JournalEntry] = deque(maxlen=KEPT)
 
     @contextmanager
@@ -70,12 +73,12 @@ class Journal:
             if _is_failed_call(what):
                 self._add(JournalEntry(float(instant), what.partition("<")[0], "info", what))
 
-        world.trace.reader = read
+        world.trace.noted.follow(read)
         with _logging(structlog.make_filtering_bound_logger(logging.INFO), [take]):
             try:
                 yield
             finally:
-                world.trace.reader = None
+                world.trace.noted.unfollow(read)
 
     def last(self, count: int, entities: Collection[str] = ()) -> list[JournalEntry]:
         """Return the last ``count`` entries; only those about ``entities`` if any are given."""
@@ -89,8 +92,7 @@ class Journal:
 
     def _add(self, entry: JournalEntry) -> None:
         self._entries.append(entry)
-        for follow in self.followers:
-            follow(entry)
+        self.added(entry)
 
 
 @contextmanager

@@ -72,7 +72,7 @@ class Meter:
         #: Names of the VMs that ever ran.
         self.ran: set[str] = set()
         self._finished = False
-        world.loop.after_instant.append(self._instant_ends)
+        world.loop.after_instant.follow(self._instant_ends)
 
     def finish(self) -> None:
         """Measure up to now, and then no more."""

@@ -46,7 +46,7 @@ def record(
     new_folder(folder)
     journal = journal or Journal()
     recording = Recording(folder, request)
-    journal.followers.append(recording.write_event)
+    journal.added.follow(recording.write_event)
     try:
         outcome = run(
             request,

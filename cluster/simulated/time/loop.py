@@ -17,6 +17,7 @@ from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, NoReturn, TypeVar, final
 
+from cluster.runtime.hooks import Event
 from cluster.simulated.time.guard import Guard
 from cluster.simulated.time.party import IMMEDIATE, NO_PARTY, PARTY, Party
 
@@ -54,7 +55,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self.now_s = 0.0
         self.callbacks = 0  # run so far, as of the last stop or periodic check
         #: Called at the end of every instant, before time advances, to check its outcome.
-        self.after_instant: list[Callable[[], None]] = []
+        self.after_instant = Event[[]]()
         #: Owns the tasks that no other party owns.
         self.world = Party("world")
         self._guard = Guard(self.time, self.fail)
@@ -260,8 +261,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
 
     def _end_instant(self) -> bool:
         """Advance time to the next timer; return False where there is none, or the loop stops."""
-        for check in self.after_instant:
-            check()
+        self.after_instant()
         ready, instants = self._ready, self._instants
         while not ready:  # unless a check scheduled work
             if not instants:

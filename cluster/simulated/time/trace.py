@@ -6,6 +6,8 @@ import hashlib
 from collections.abc import Callable
 from struct import Struct
 
+from cluster.runtime.hooks import Event
+
 #: Encoding of an instant for the digest; to format its digits would take longer than the rest.
 _instant = Struct("<d").pack
 
@@ -18,15 +20,15 @@ class Trace:
         #: Add these bytes to the digest, such as the content of a message of a call already noted.
         self.fold: Callable[[bytes], None] = self._hash.update
         self.entries = 0
-        #: Called with every line, if set.
-        self.reader: Callable[[str], None] | None = None
+        #: Called with every line.
+        self.noted = Event[[str]]()
 
     def note(self, now_s: float, what: str, payload: bytes = b"") -> None:
         """Record event ``what`` at ``now_s``; ``payload`` enters the digest only."""
         self._hash.update(_instant(now_s) + what.encode() + payload)
         self.entries += 1
-        if self.reader is not None:
-            self.reader(f"{now_s!r} {what}")
+        if self.noted:
+            self.noted(f"{now_s!r} {what}")
 
     @property
     def digest(self) -> str:

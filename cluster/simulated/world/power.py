@@ -14,6 +14,7 @@ from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.power import PowerLosses
 from cluster.runtime.role import Endpoint
@@ -85,7 +86,7 @@ class SimulatedPowerSupply:
         self.requested: dict[str, bool] = dict.fromkeys(self._chassis, False)
         self.agents: dict[str, Agent] = {}
         #: Called with every host that has come on.
-        self.followers: list[Callable[[str], None]] = []
+        self.came_on = Event[[str]]()
 
     def chassis(self, host: str) -> Chassis:
         """Return the chassis of ``host``. Raises ``NotFound``."""
@@ -120,8 +121,7 @@ class SimulatedPowerSupply:
             if not process.alive:
                 raise FusionError(f"host {host}: its process died as it came on")
             self.powered[host] = True
-            for follower in self.followers:
-                follower(host)
+            self.came_on(host)
             return self.incarnations[host]
 
     async def off(self, host: str) -> int:

@@ -89,18 +89,19 @@ def _followed(
     end_s = manifest.simulated_s if manifest.interrupted else float("inf")
     running.interrupted = lambda: running.now_s >= end_s or interrupted()
     running.change(branch.changes)
-    past.journal.followers[:] = [events.append]
+    past.journal.added.clear()
+    past.journal.added.follow(events.append)
     running.observers = ()
     recording = past.recording if branch.folder is not None else None
     if recording is None or branch.folder is None:
         outcome = running.finish()
     else:
-        past.journal.followers.append(recording.write_event)
+        past.journal.added.follow(recording.write_event)
         running.observers = recording.observers
         branch.folder.mkdir(exist_ok=True)
         recording.go_on(branch.folder, running.request, {"what": branch.name})
         outcome = running.finish()
-        past.journal.followers.clear()
+        past.journal.added.clear()
         recording.end()
         outcome = recording.complete(running.request, outcome, origin)
     return BranchResult(

@@ -63,7 +63,7 @@ def repeated(
     journal, check, threads = Journal(), _Comparison(manifest), _threads()
     recording = _begun(folder / PAST, manifest) if folder is not None else None
     if recording is not None:
-        journal.followers.append(recording.write_event)
+        journal.added.follow(recording.write_event)
     recorded = recording.observers if recording is not None else ()
     try:
         with opened(
@@ -86,7 +86,7 @@ def repeated(
             if recording is not None:
                 recording.pause()
                 # The end of the world cancels calls, which are events, too.
-                journal.followers.remove(recording.write_event)
+                journal.added.unfollow(recording.write_event)
             alone = threading.active_count() == 1 and _threads() <= threads
             yield Past(manifest, at_s, running, journal, recording, alone)
     finally:

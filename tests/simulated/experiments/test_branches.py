@@ -269,5 +269,5 @@ def test_a_recorded_past_can_end_while_calls_are_under_way(tmp_path: Path) -> No
     (tmp_path / "out").mkdir()
     cancelled: list[str] = []
     with repeated(manifest, 14.0, folder=tmp_path / "out") as past:
-        past.journal.followers.append(lambda event: cancelled.append(event.what))
+        past.journal.added.follow(lambda event: cancelled.append(event.what))
     assert any("CANCELLED" in what for what in cancelled)

@@ -216,10 +216,10 @@ def kill_at_grant(there: Site, host: str) -> None:
 
     def look() -> None:
         if array.epoch(number) != before:
-            loop.after_instant.remove(look)
+            loop.after_instant.unfollow(look)
             there.world.kill_host(host)
 
-    loop.after_instant.append(look)
+    loop.after_instant.follow(look)
 
 
 def test_a_vm_stays_hibernated_if_its_host_dies_at_the_commit() -> None:

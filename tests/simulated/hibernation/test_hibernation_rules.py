@@ -231,10 +231,10 @@ def lose_a_host_as_it_opens_volumes(there: Site) -> None:
 
     def look() -> None:
         if array.epoch(1) != before:
-            loop.after_instant.remove(look)
+            loop.after_instant.unfollow(look)
             there.world.kill_host(host)
 
-    loop.after_instant.append(look)
+    loop.after_instant.follow(look)
     there.wait(40.0)
 
 

@@ -17,7 +17,7 @@ def came_on_s(seed: int) -> dict[str, float]:
         def on(host: str) -> None:
             found[host] = world.loop.now_s
 
-        world.supply.followers.append(on)
+        world.supply.came_on.follow(on)
         world.launch()
         world.run_until(POWER_ON_S + 2 * datacenter.heartbeat_interval_s)
         return found

@@ -119,7 +119,7 @@ def test_counters_never_decrease(operator: Operator) -> None:
 def test_a_capture_follows_its_port(operator: Operator, tmp_path: Path) -> None:
     place = operator.place
     first = place.vms()[VM].host
-    followers = len(place.world.agent(first)._host_group.followers)
+    followers = len(place.world.agent(first)._host_group.viewed)
     operator.begin_capture(VM)
     begun, *_ = operator.messages
     assert (begun.port, begun.host) == (PORT, first)
@@ -136,7 +136,7 @@ def test_a_capture_follows_its_port(operator: Operator, tmp_path: Path) -> None:
     assert operator.hosts() == [first, second, third]
     for host in (first, third):
         assert not place.world.agent(host).networks.captures.active
-        assert len(place.world.agent(host)._host_group.followers) == followers
+        assert len(place.world.agent(host)._host_group.viewed) == followers
 
     rows = operator.read(tmp_path, "tcp.dstport", "arp.isannouncement")
     assert len([row for row in rows if row["tcp.dstport"] == "80"]) > 30

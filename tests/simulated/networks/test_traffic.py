@@ -160,7 +160,7 @@ def test_a_host_that_hung_beyond_its_leases_answers_nothing() -> None:
         def follow(ends: Ends, _: object) -> None:
             leased.extend(copy.leased(world.clock.now()) for copy in ends.copies)
 
-        agent.traffic.receivers.followers.append(follow)
+        agent.traffic.receivers.answered.follow(follow)
         traffic.place.wait(1.0)
         answered = len(leased)
         process.hang()

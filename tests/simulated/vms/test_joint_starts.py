@@ -38,7 +38,7 @@ class Requests:
     def __init__(self, world: SimulatedWorld, disturb: Disturbance, at_s: float) -> None:
         self.together = self.alone = 0
         self._world, self._disturb, self._at_s = world, disturb, at_s
-        world.trace.reader = self._read
+        world.trace.noted.follow(self._read)
 
     def _read(self, line: str) -> None:
         if line.endswith(START_TOGETHER):

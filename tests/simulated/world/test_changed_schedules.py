@@ -22,7 +22,7 @@ class Course:
     def __init__(self, world: SimulatedWorld, schedule: tuple[Fault, ...]) -> None:
         self.world = world
         self.notes: list[str] = []
-        world.trace.reader = lambda line: self.notes.append(line) if "fault" in line else None
+        world.trace.noted.follow(lambda line: self.notes.append(line) if "fault" in line else None)
         self.faults = FaultRunner(world, schedule)
         world.launch()
         if schedule:

@@ -77,7 +77,7 @@ class Site:
     def __init__(self, world: SimulatedWorld) -> None:
         self.world = world
         self.lines: list[str] = []
-        world.trace.reader = self.lines.append
+        world.trace.noted.follow(self.lines.append)
 
     def suffer(self, *faults: Fault) -> FaultRunner:
         chaos = FaultRunner(self.world, faults)

@@ -123,7 +123,7 @@ def test_changes_that_agents_and_vrm_hide_are_found_later(at_the_end: bool) -> N
         assert agent is not None
         assert vrm is not None
         assert vrm.facts is not None
-        agent._host_group.followers.clear()
+        agent._host_group.viewed.clear()
         with agent._host_group.change() as fleet:
             fleet.start("h-1", 99, world.datacenter.vms[0].spec, seed=1)
         on = vrm.facts._inventory.vm_figures.host_row

@@ -96,7 +96,7 @@ def test_the_end_of_every_instant_can_be_looked_at(loop: VirtualLoop) -> None:
 
     loop.call_at(1.0, work)
     loop.call_at(2.0, work)
-    loop.after_instant.append(lambda: seen.append((loop.now_s, done)))
+    loop.after_instant.follow(lambda: seen.append((loop.now_s, done)))
     loop.run_until(3.0)
     assert seen == [(0.0, 0), (1.0, 3), (2.0, 6)]
 

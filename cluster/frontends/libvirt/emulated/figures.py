@@ -26,7 +26,7 @@ class Figures:
         self._speed = speed
         self._seen: tuple[Ints, Floats] | None = None  # the last report's counters of ports
         self._ports: Mapping[int, Sequence[float]] = {}
-        agent.networks.counters.followers.append(self._note_ports)
+        agent.networks.counters.counted.follow(self._note_ports)
 
     def _note_ports(self) -> None:
         self._seen = self._agent.networks.counters.totals()

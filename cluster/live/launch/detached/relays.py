@@ -83,7 +83,7 @@ class Relays:
         self._running = dict(running)
         self._links: dict[str, _Link] = {}
         self._own = ""
-        record.changed = self._wake
+        record.changed.follow(self._wake)
 
     def machine_of(self, node: Node) -> str:
         """Return the address that stands for the machine of ``node``."""

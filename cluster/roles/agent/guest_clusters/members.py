@@ -27,7 +27,7 @@ class Members(ClusterMembersServicer):
         self._cluster_of = {vm: cluster for cluster in clusters for vm in cluster.vms}
         self._members: dict[VmCopy, Member] = {}
         self._changed = Signal()
-        context.host_group.followers.append(self._note_view)
+        context.host_group.viewed.follow(self._note_view)
 
     async def keep_following(self) -> None:
         """Follow the states and volumes of VMs until cancelled."""

@@ -32,7 +32,7 @@ class GuestWatch:
         self._faults = host_group.guest_faults
         self._copies = copies
         self._notices = notices
-        host_group.followers.append(self._follow)
+        host_group.viewed.follow(self._follow)
 
     def _follow(self, _: FleetView) -> None:
         for detected in self._faults.take_detections():

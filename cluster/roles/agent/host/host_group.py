@@ -103,7 +103,7 @@ class HostGroup:
         self.disk_use = self._fleet.disks.use()
         self._disk_counts = self._fleet.disks.counts()
         #: Called with every new view.
-        self.followers: list[Callable[[FleetView], None]] = []
+        self.viewed = Event[[FleetView]]()
         self._sample: Callable[[FleetView, FleetView], float] = lambda _, __: math.inf
         self._sample_after_s = math.inf
 
@@ -362,8 +362,7 @@ class HostGroup:
             self._sample_after_s = self._sample(before, view)
         if changed and self._fleet.disks.arrays:
             self._disk_counts = self._fleet.disks.counts()
-        for follower in self.followers:
-            follower(view)
+        self.viewed(view)
         if changed:
             self._log_changes(before, view)
 

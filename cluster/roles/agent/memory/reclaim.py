@@ -45,7 +45,7 @@ class MemoryReclaim:
         self._active: Bools | None = None
         self._silent: dict[str, None] = {}  # arrays that do not answer
         if host_group.overcommits:
-            host_group.followers.append(self._follow)
+            host_group.viewed.follow(self._follow)
 
     def _follow(self, view: FleetView) -> None:
         """Report each mechanism that has started or ended since the last view."""

@@ -82,7 +82,7 @@ class Captures(NetworkPart, capture_pb2_grpc.CapturesServicer):
         if not self.active:
             view = self._context.host_group.current_view()
             self._up = view.vms.number[_IS_UP[view.vms.state]]
-            self._context.host_group.followers.append(self._announce)
+            self._context.host_group.viewed.follow(self._announce)
         self._captures[capture] = None
         self.active = True
         context.add_done_callback(lambda _: self._end(capture))  # also if the caller dies
@@ -96,7 +96,7 @@ class Captures(NetworkPart, capture_pb2_grpc.CapturesServicer):
         del self._captures[capture]
         if not self._captures:
             self.active = False
-            self._context.host_group.followers.remove(self._announce)
+            self._context.host_group.viewed.unfollow(self._announce)
 
 
 class _Capture:

@@ -58,7 +58,7 @@ class HostFirewall:
         if self._config is not None:
             self._switches, self._host_group = switches, host_group
             self._powered = host_group.powered
-            switches.followers.append(self._update)
+            switches.changed.follow(self._update)
 
     # Interface ``cluster.runtime.network.Network``
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 from typing import Protocol as Interface
@@ -15,6 +15,7 @@ from cluster.roles.agent.networks.reachability import Reachability
 from cluster.rpc import networks
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from fusion.fleet.view import FleetView
 from fusion.networks.switching.config import NetworkConfig, PortGroup
 from fusion.networks.switching.lookups import Lookup
@@ -60,7 +61,7 @@ class HostSwitches:
 
     ``revision`` is that of the configuration and of all ports here, and ``latest`` the highest one
     received. ``outdated`` is set when changes are missing. Without a ``config``, the datacenter has
-    no distributed switch, and everything passes. ``followers`` are called after anything that can
+    no distributed switch, and everything passes. ``changed`` is called after anything that can
     change what reaches what; ``version`` rises then, too.
     """
 
@@ -77,7 +78,7 @@ class HostSwitches:
         self.latest = self.revision
         self.outdated = Signal()
         self.version = 0
-        self.followers: list[Callable[[], None]] = []
+        self.changed = Event[[]]()
         #: Present configuration.
         self.config = config or NetworkConfig()
         self._host_group = host_group
@@ -93,7 +94,7 @@ class HostSwitches:
             self.config, [spec.name for spec in host_group.specs] if peers is None else None
         )
         if self.enabled:
-            host_group.followers.append(self._follow)
+            host_group.viewed.follow(self._follow)
         #: Other state of ports, which goes with them.
         self.states: list[PortStates] = []
         #: State of their VMs.
@@ -101,7 +102,7 @@ class HostSwitches:
         self._peers = peers
         self._connections: PortConnections | None = None
         if peers is not None and clock is not None:
-            peers.followers.append(self._changed)
+            peers.changed.follow(self._changed)
             self._connections = PortConnections(clock, self.ports)
             self.states.append(self._connections)
 
@@ -114,8 +115,7 @@ class HostSwitches:
     def _changed(self) -> None:
         self.version += 1
         self._verdicts.clear()
-        for follower in self.followers:
-            follower()
+        self.changed()
 
     # Requests of clients
 

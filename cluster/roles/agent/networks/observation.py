@@ -24,7 +24,7 @@ class NetworkObservation:
         context = self._context
         if not context.switches.enabled:
             return []
-        self._counters.followers.append(self._publish)
+        self._counters.counted.follow(self._publish)
         group = context.host_group
         return [
             NetworkMetrics(

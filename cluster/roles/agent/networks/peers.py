@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from cluster.roles.vm_locations import VmLocation, VmLocations
 from cluster.rpc import networks
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import PeersStub
 from cluster.runtime.clock import Clock
-from cluster.runtime.hooks import Question
+from cluster.runtime.hooks import Event, Question
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM
 from fusion.errors import NotFound
@@ -18,7 +18,7 @@ from fusion.errors import NotFound
 class Peers:
     """VMs by name: those here, and others as the VRM or their hosts last reported them.
 
-    ``followers`` are called after any location has changed.
+    ``changed`` is called after any location has changed.
     """
 
     def __init__(
@@ -29,9 +29,9 @@ class Peers:
         self._others = VmLocations(
             ask=self._ask_vrm, clock=clock, interval_s=interval_s, changed=self._note_change
         )
-        self.followers: list[Callable[[], None]] = []
+        self.changed = Event[[]]()
         #: Called with every VM whose location has changed.
-        self.moved: list[Callable[[str], None]] = []
+        self.moved = Event[[str]]()
         #: Returns the location of a VM that is on these hosts.
         self.own = Question[[str], VmLocation | None](lambda vm: None)
         #: Calls the VRM whenever locations are requested, until cancelled.
@@ -84,10 +84,8 @@ class Peers:
         return list(map(location_from_message, reply.peers))
 
     def _note_change(self, vm: str, before: VmLocation | None) -> None:
-        for follower in self.followers:
-            follower()
-        for note_move in self.moved:
-            note_move(vm)
+        self.changed()
+        self.moved(vm)
 
 
 def location_to_message(vm: str, location: VmLocation) -> pb.Peer:

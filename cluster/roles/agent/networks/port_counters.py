@@ -11,6 +11,7 @@ from cluster.roles.agent.networks.uplink_use import UplinkUse
 from cluster.rpc import figures
 from cluster.rpc.port_counters import counters_from_message, counters_to_message
 from cluster.rpc.v1 import network_pb2, registry_pb2
+from cluster.runtime.hooks import Event
 from fusion.arrays import Bools, Floats, Ints, some
 from fusion.networks.port_totals import (
     BEATS_OF_MANY,
@@ -68,7 +69,7 @@ class PortCounters(NetworkPart):
         #: Requests that the switch did not let through, by VM, network card and reason.
         self.refused: dict[tuple[int, int, str], int] = {}
         #: Called at each report.
-        self.followers: list[Callable[[], None]] = []
+        self.counted = Event[[]]()
         if context.switches.enabled:
             context.switches.states.append(self)
 
@@ -128,8 +129,7 @@ class PortCounters(NetworkPart):
         uplinks = self.uplinks.changed_rows(
             ports.keys, ports.values[_PASSED], transfers_changed=changed
         )
-        for follower in self.followers:
-            follower()
+        self.counted()
         rows = state.nonzero()[0]
         if not len(rows):
             return None if uplinks is None else registry_pb2.PortRows(uplinks=uplinks)

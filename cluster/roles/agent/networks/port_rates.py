@@ -94,8 +94,8 @@ class PortRates(NetworkPart):
         if switches.enabled:
             context.services.serve(self._peers)
             switches.states.append(self)
-            switches.followers.append(self._note_change)
-            context.host_group.followers.append(self._follow)
+            switches.changed.follow(self._note_change)
+            context.host_group.viewed.follow(self._follow)
 
     def keep_running(self) -> None:
         self._context.background.keep_running("sharing bandwidth", self._timer.run)

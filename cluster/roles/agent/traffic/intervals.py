@@ -37,7 +37,7 @@ class SendingInterval:
         self._batches: list[Batch] = []
         self._rows: Ints = np.zeros(0, np.int64)
         self._changed = Signal()
-        context.switches.followers.append(self._changed.set)
+        context.switches.changed.follow(self._changed.set)
         self._idle = -1  # version of the ports for which there are no senders here
 
     async def keep_sending(self) -> None:

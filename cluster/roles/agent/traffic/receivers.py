@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -14,6 +14,7 @@ from cluster.roles.agent.traffic.batch import Ends, numbers
 from cluster.roles.agent.traffic.context import TrafficContext, Version
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.v1 import traffic_pb2 as pb
+from cluster.runtime.hooks import Event
 from fusion.arrays import Codes, Floats, Ints, places
 from fusion.errors import InvalidInput
 from fusion.networks.switching.ports import Port
@@ -47,7 +48,7 @@ class RequestReceivers:
         self._context = context
         self._exchanges = exchanges
         #: Called with the requests that VMs here answer.
-        self.followers: list[Callable[[Ends, Sequence[RequestSpec]], None]] = []
+        self.answered = Event[[Ends, Sequence[RequestSpec]]]()
         self._arrivals: dict[tuple[bytes, bytes, bool], Arrival] = {}
         self._version: Version | None = None
 
@@ -84,11 +85,10 @@ class RequestReceivers:
         delays_s = self._exchanges.answer(ends, arrival.sizes)
         if self._exchanges.captures.active:
             self._capture(arrival, now_s, delays_s)
-        if self.followers:
+        if self.answered:
             kept = places(np.isfinite(delays_s))
             answered = [arrival.requests[row] for row in kept.tolist()]
-            for follower in self.followers:
-                follower(ends.take(kept), answered)
+            self.answered(ends.take(kept), answered)
         answers = np.isfinite(delays_s).view(np.int8)
         if len(arrival.rows) == rows:  # the usual case
             return answers, delays_s

@@ -72,7 +72,7 @@ class RequestSenders:
         self._waiting: dict[str, dict[asyncio.Event, None]] = {}  # by receiver
         self._called: dict[Interruption, Batch] = {}  # calls under way
         self._moved: dict[str, None] = {}  # receivers, while their calls are ended
-        context.peers.moved.append(self._note_move)
+        context.peers.moved.follow(self._note_move)
 
     def send(self, batches: Sequence[Batch]) -> None:
         """Send a request of each pair that has none under way."""

@@ -27,7 +27,7 @@ class EventFollower:
             for kind in () if alarm.measured else dict.fromkeys(alarm.raised_by + alarm.cleared_by):
                 self._alarms[kind].append(alarm)
         for kind in self._alarms:
-            core.events.followers[kind] = self.apply
+            core.events.follow_kind(kind, self.apply)
 
     def apply(self, event: Event) -> None:
         for alarm in self._alarms[event.kind]:

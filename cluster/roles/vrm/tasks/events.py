@@ -12,6 +12,7 @@ import structlog
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.runtime import hooks
 from cluster.runtime.clock import Clock
 
 log = structlog.get_logger()
@@ -78,8 +79,11 @@ class Events:
         self._log = {severity: getattr(bound, severity) for severity in Severity}
         ((self._last,),) = store.read("SELECT ifnull(max(number), 0) FROM events")
         self.totals = dict.fromkeys(Severity, 0)
-        #: Called with each event of a kind, in the transaction that stores it.
-        self.followers: dict[str, Callable[[Event], None]] = {}
+        self._emitted: dict[str, hooks.Event[[Event]]] = {}  # by kind
+
+    def follow_kind(self, kind: str, follower: Callable[[Event], None]) -> None:
+        """Call ``follower`` with each event of ``kind``, in the transaction that stores it."""
+        self._emitted.setdefault(kind, hooks.Event()).follow(follower)
 
     def emit_about(
         self,
@@ -126,13 +130,13 @@ class Events:
         """
         self._last += 1
         row = self._last, self._clock.now(), severity, kind, message, cluster, host, vm, task
-        follower = self.followers.get(kind)
-        if follower is None:
+        emitted = self._emitted.get(kind)
+        if emitted is None:
             self._store.write(_INSERT, row)
         else:
             with self._store.transaction():
                 self._store.write(_INSERT, row)
-                follower(Event(*row, about))
+                emitted(Event(*row, about))
         if self._last % _TRIM_EVERY == 0:
             self._store.write("DELETE FROM events WHERE number <= ?", (self._last - KEPT,))
         self.totals[severity] += 1

@@ -6,6 +6,7 @@ import sqlite3
 from collections.abc import Callable, Iterable, Sequence
 
 from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import Statement, Transaction
 
 
@@ -16,7 +17,7 @@ class LoggedVrmStore(VrmStore):
         self, connection: sqlite3.Connection, failed: Callable[[BaseException], None]
     ) -> None:
         super().__init__(connection, failed)
-        self.committed: Callable[[Transaction], None] = lambda _: None
+        self.committed = Event[[Transaction]]()
         self._statements: list[Statement] = []
 
     def write(self, statement: str, values: Sequence[object] = ()) -> None:

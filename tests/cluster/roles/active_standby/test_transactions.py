@@ -17,7 +17,7 @@ def store() -> tuple[LoggedVrmStore, list[Transaction]]:
         connection.executescript(step)
     connection.execute("CREATE TABLE things (name TEXT PRIMARY KEY, value)")
     found, log = LoggedVrmStore(connection, lambda _: None), list[Transaction]()
-    found.committed = log.append
+    found.committed.follow(log.append)
     return found, log
 
 

@@ -94,7 +94,7 @@ class KeepsTime:
         self.process = SimulatedProcess("chassis-1", Fabric(loop, wires, Trace()), MemoryDisk())
         self.host_group = two_hosts(self.process.clock, tick_s)
         self.views: list[FleetView] = []
-        self.host_group.followers.append(self.views.append)
+        self.host_group.viewed.follow(self.views.append)
 
     async def run(self, serving: Callable[[], None]) -> None:
         serving()

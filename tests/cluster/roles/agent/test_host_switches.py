@@ -9,6 +9,7 @@ import pytest
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.rpc.v1 import network_pb2 as pb
+from cluster.runtime.hooks import Event
 from tests.support.switched_datacenter import web_datacenter
 
 WEB = pb.Port(name="web.0", vm_number=1, group="web", mac="28:6e:d4:00:00:10")
@@ -21,13 +22,12 @@ class Hosts(HostSwitches):
     def __init__(self) -> None:
         facts = web_datacenter()
         self.present = [1]
-        self.group = SimpleNamespace(specs=facts.hosts[:1], current_view=self._view, followers=[])
+        self.group = SimpleNamespace(specs=facts.hosts[:1], current_view=self._view, viewed=Event())
         super().__init__(facts.network, self.group)  # type: ignore[arg-type]
 
     def publish(self) -> None:
         """Let a new view follow."""
-        for follower in self.group.followers:
-            follower(self._view())
+        self.group.viewed(self._view())
 
     def _view(self) -> SimpleNamespace:
         return SimpleNamespace(vms=SimpleNamespace(number=np.array(self.present, dtype=np.int64)))
