@@ -21,6 +21,7 @@ from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.parties import VRM, at_site
+from fusion.policy import sites as rules
 
 log = structlog.get_logger()
 
@@ -131,7 +132,9 @@ class FollowedSites:
         for served in reply.groups:
             known = self._groups.get(served.name)
             group = FollowedGroup(served.number, site is self._sites[1], tuple(served.vms))
-            if known is None or group.number > known.number:
+            if known is None or (
+                group.number != known.number and rules.accepts_answer(known.number, group.number)
+            ):
                 self._follow(served.name, group, starts=group.number > 1)
             elif group != known and group.elsewhere == known.elsewhere:
                 # It has other VMs, or was protected anew where they are.

@@ -76,13 +76,17 @@ class SiteRoles:
         self.serving.abandon(group)
 
     async def _act(self, group: SiteGroup, holds: Holds) -> None:
-        if group.seat.role is not SiteRole.SERVING:
-            self.serving.abandon(group)
+        if rules.must_stop(group.seat):
+            await self._stop(group, holds)
+        elif not group.seat.sure:
+            await self._find_running(group, holds)
+        elif group.starts:
+            await self.serving.begin(group)
+
+    async def _stop(self, group: SiteGroup, holds: Holds) -> None:
+        """Stop the VMs of a group in the way that its role requires."""
+        self.serving.abandon(group)
         match group.seat.role:
-            case SiteRole.SERVING if not group.seat.sure:
-                await self._find_running(group, holds)
-            case SiteRole.SERVING if group.starts:
-                await self.serving.begin(group)
             case SiteRole.RELEASING:
                 await self._release(group, holds)
             case SiteRole.OVERTAKEN:
