@@ -1,16 +1,19 @@
-"""Hosts for the standbys of protected VMs, as the VRM chooses them, for forecasts."""
+"""Hosts for the standbys of protected VMs.
+
+The VRM and forecasts both rank hosts with ``StandbyChoice``, so that they choose the same one.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 import numpy as np
 
 from fusion.arrays import Bools, some
-from fusion.availability.fault_tolerance.best_hosts import avoided_hosts
 from fusion.availability.fault_tolerance.host_limits import ProtectedVms
-from fusion.policy.balancing.settings import RuleKind
+from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.cpu_models import has_all_of
 from fusion.policy.no_host import why_none
 from fusion.policy.placement import PlacementPolicy
@@ -18,8 +21,70 @@ from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, possible
 from fusion.spec import ClusterSpec, HostSpec
 
 
+class ProtectedVm(NamedTuple):
+    """Facts of a protected VM that matter for its standby; ``rules`` are places among all rules."""
+
+    key: Hashable
+    vcpus: int
+    rules: Sequence[int]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StandbyChoice:
+    """Preference among ``hosts`` for the standby of ``vm``, where several have room for it.
+
+    ``protected`` counts the other VMs that have a standby, and ``standbys`` has each of them with
+    the row of its standby. ``waiting`` has the VMs without a standby, each with its own row.
+    """
+
+    vm: ProtectedVm
+    cluster: ClusterSpec
+    hosts: Sequence[HostSpec]
+    rules: Sequence[Rule]
+    protected: ProtectedVms
+    standbys: Sequence[tuple[ProtectedVm, int]]
+    waiting: Sequence[tuple[ProtectedVm, int]]
+
+    def avoided(self, primary: int, least: Bools) -> Iterator[Bools]:
+        """Yield the hosts to do without as long as others will do, fewer and fewer.
+
+        Crowded hosts are worst, then those with standbys of VMs that a rule keeps apart from this
+        one, then those in the rack of the host ``primary``. ``least`` are never an option.
+        """
+        near, apart = self._in_rack_of(primary), self._standbys_apart()
+        for always in (self.crowded() | least, least):
+            yield always | near | apart
+            yield always | apart
+            yield always
+
+    def crowded(self) -> Bools:
+        """Return the hosts without room for this standby once all VMs there have their own."""
+        most_vcpus = self.cluster.protected_vcpus_per_host
+        waiting = [(vm, row) for vm, row in self.waiting if vm.vcpus <= most_vcpus]
+        if not waiting:
+            return np.zeros(len(self.hosts), dtype=np.bool_)
+        expected = self.protected.copy()
+        for vm, row in waiting:
+            if vm.key != self.vm.key:
+                expected.add(row, vm.vcpus)
+        return expected.full(self.cluster, self.vm.vcpus)
+
+    def _in_rack_of(self, primary: int) -> Bools:
+        place = self.cluster.name, self.hosts[primary].rack
+        return np.array([(host.cluster, host.rack) == place for host in self.hosts], dtype=np.bool_)
+
+    def _standbys_apart(self) -> Bools:
+        """Return the hosts where the VM would break a rule after failures of two primaries."""
+        found = np.zeros(len(self.hosts), dtype=np.bool_)
+        apart = {each for each in self.vm.rules if self.rules[each].kind is RuleKind.APART}
+        for vm, row in self.standbys:
+            if vm.key != self.vm.key and not apart.isdisjoint(vm.rules):
+                found[row] = True
+        return found
+
+
 class StandbyPlaces:
-    """Hosts with protected VMs and their standbys, which are placed one after the other.
+    """Forecast of the hosts of standbys, which are placed one after the other.
 
     ``row_of`` has the hosts of standbys by VM, and ``why_none`` the reasons of VMs without one.
     """
@@ -27,12 +92,10 @@ class StandbyPlaces:
     def __init__(self, specs: Sequence[HostSpec], clusters: Sequence[ClusterSpec]) -> None:
         self._specs = specs
         self._cluster = {cluster.name: cluster for cluster in clusters}
-        _, rack = np.unique([spec.rack for spec in specs], return_inverse=True)
-        self._rack = rack.reshape(-1)
         self._protected = ProtectedVms.on(len(specs))
         self._requests: dict[str, PlacementRequest] = {}
-        #: Hosts and vCPUs of protected VMs that have no standby yet.
-        self._waiting: dict[str, tuple[int, int]] = {}
+        #: Protected VMs that have no standby yet, with their hosts.
+        self._waiting: dict[str, tuple[ProtectedVm, int]] = {}
         self.row_of: dict[str, int] = {}
         self.why_none: dict[str, str] = {}
 
@@ -48,8 +111,7 @@ class StandbyPlaces:
 
     def expect(self, request: PlacementRequest, primary: int) -> None:
         """Leave room below the limits for a VM on the host ``primary`` that is to get a standby."""
-        if request.vcpus <= self._cluster[request.cluster].protected_vcpus_per_host:
-            self._waiting[request.vm] = primary, request.vcpus
+        self._waiting[request.vm] = _protected_vm(request), primary
 
     def add(
         self, request: PlacementRequest, primary: int, hosts: HostsSnapshot, policy: PlacementPolicy
@@ -104,25 +166,23 @@ class StandbyPlaces:
                 f"the other hosts with room may have at most {most_vms} protected VMs with "
                 f"{most_vcpus} vCPUs each"
             )
-        avoided = avoided_hosts(
-            near=self._rack == self._rack[primary],
-            apart=self._standbys_apart(wanted, hosts),
-            crowded=self._crowded(request),
-            least=~fits,
+        vm = _protected_vm(request)
+        choice = StandbyChoice(
+            vm=vm._replace(rules=()) if hosts.tenancy is None else vm,
+            cluster=cluster,
+            hosts=self._specs,
+            rules=() if hosts.tenancy is None else hosts.tenancy.rules,
+            protected=self._protected,
+            standbys=[
+                (_protected_vm(self._requests[name]), row) for name, row in self.row_of.items()
+            ],
+            waiting=list(self._waiting.values()),
         )
-        better = next(~each for each in avoided if not each.all())
+        better = next(~each for each in choice.avoided(primary, least=~fits) if not each.all())
         decision = policy.place(replace(wanted, allowed=better), hosts)
         if decision.host is None:
             return -1, decision.why
         return hosts.names.index(decision.host), ""
-
-    def _crowded(self, request: PlacementRequest) -> Bools:
-        """Return the hosts that are full once all VMs there have a standby."""
-        expected = self._protected.copy()
-        for vm, (row, vcpus) in self._waiting.items():
-            if vm != request.vm:
-                expected.add(row, vcpus)
-        return expected.full(self._cluster[request.cluster], request.vcpus)
 
     def _compatible(self, primary: int, cluster: ClusterSpec) -> Bools:
         """Return the hosts whose processors can take over from those of ``primary``."""
@@ -137,12 +197,6 @@ class StandbyPlaces:
             dtype=np.bool_,
         )
 
-    def _standbys_apart(self, request: PlacementRequest, hosts: HostsSnapshot) -> Bools:
-        """Return the hosts with standbys of VMs that a rule keeps apart from this one."""
-        found = np.zeros(len(self._specs), dtype=np.bool_)
-        if hosts.tenancy is not None:
-            rules = hosts.tenancy.rules
-            apart = {each for each in request.rules if rules[each].kind is RuleKind.APART}
-            for vm, row in self.row_of.items():
-                found[row] |= not apart.isdisjoint(self._requests[vm].rules)
-        return found
+
+def _protected_vm(request: PlacementRequest) -> ProtectedVm:
+    return ProtectedVm(request.vm, request.vcpus, request.rules)

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
+import numpy as np
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.arrays import places
-from fusion.availability.fault_tolerance.best_hosts import avoided_hosts
 from fusion.availability.fault_tolerance.host_limits import ProtectedVms
 from fusion.errors import Refused
+from fusion.policy.standby_places import ProtectedVm, StandbyChoice
 
 
 @dataclass(eq=False)
@@ -56,7 +58,7 @@ class StandbyPlacing:
 
     def crowds_out(self, vm: Vm, standby: Host) -> bool:
         """Return whether the standby of ``vm`` would keep a protected VM there from getting one."""
-        return standby.name in self._crowded(vm)
+        return bool(self._choice(vm).crowded()[standby.row])
 
     def choose_off(
         self, vm: Vm, named: Host | None = None, avoided: Collection[Host] = ()
@@ -91,24 +93,12 @@ class StandbyPlacing:
         Unless it ``may_crowd`` out the standbys of VMs there, crowded hosts are always among them.
         """
         assert vm.host is not None
-        rack, names = vm.host.spec.rack, frozenset(host.name for host in avoided)
-        hosts, crowded = self.core.inventory.hosts_of(vm.spec.cluster), self._crowded(vm)
-        found = avoided_hosts(
-            near=frozenset(host.name for host in hosts if host.spec.rack == rack),
-            apart=self._standbys_apart(vm),
-            crowded=crowded,
-            least=frozenset() if may_crowd else crowded,
-        )
-        return dict.fromkeys(names | left_out for left_out in found)
-
-    def _standbys_apart(self, vm: Vm) -> frozenset[str]:
-        """Return the hosts with standbys of VMs that a rule keeps apart from ``vm``."""
-        return frozenset(
-            pair.standby.name
-            for pair in self.core.pairs.all()
-            if pair.standby is not None
-            and pair.vm is not vm
-            and self.planner.rules.keep_apart(vm, pair.vm)
+        hosts, choice = self.core.inventory.hosts, self._choice(vm)
+        least = np.zeros(len(hosts), dtype=np.bool_) if may_crowd else choice.crowded()
+        names = frozenset(host.name for host in avoided)
+        return dict.fromkeys(
+            names.union(hosts[row].name for row in places(left_out).tolist())
+            for left_out in choice.avoided(vm.host.row, least)
         )
 
     def unfit(self, vm: Vm, standby: Host) -> str:
@@ -119,32 +109,50 @@ class StandbyPlacing:
         rule = self.planner.broken_by(vm, standby)
         return f"on {standby.name} it would break {rule}" if rule else ""
 
-    def _crowded(self, vm: Vm) -> frozenset[str]:
-        """Return the hosts without room for the standby of ``vm`` once all VMs there have one."""
-        most_vcpus = self.core.inventory.cluster(vm.spec.cluster).protected_vcpus_per_host
-        waiting = [
-            (pair.vm, pair.vm.host)
-            for pair in self.core.pairs.all()
-            if not pair.under_way and pair.vm.host is not None and pair.vm.spec.vcpus <= most_vcpus
-        ]
-        return frozenset(self._full(vm, waiting)) if waiting else frozenset()
+    def _choice(self, vm: Vm) -> StandbyChoice:
+        """Return the preference among hosts for the standby of ``vm``, as all pairs are now."""
+        inventory, rules, pairs = self.core.inventory, self.planner.rules, self.core.pairs.all()
 
-    def _full(self, vm: Vm, coming: Iterable[tuple[Vm, Host]] = ()) -> dict[str, str]:
-        """Return the hosts that may not have another protected VM like ``vm``, with the reasons.
+        def facts(each: Vm) -> ProtectedVm:
+            return ProtectedVm(each.number, each.spec.vcpus, rules.rules_of(each.spec))
 
-        Standbys that are ``coming`` to hosts count there.
-        """
+        return StandbyChoice(
+            vm=facts(vm),
+            cluster=inventory.cluster(vm.spec.cluster),
+            hosts=[host.spec for host in inventory.hosts],
+            rules=rules.indexed,
+            protected=self._protected(vm),
+            standbys=[
+                (facts(pair.vm), pair.standby.row) for pair in pairs if pair.standby is not None
+            ],
+            waiting=[
+                (facts(pair.vm), pair.vm.host.row)
+                for pair in pairs
+                if not pair.under_way and pair.vm.host is not None
+            ],
+        )
+
+    def _protected(self, vm: Vm, coming: Iterable[tuple[Vm, Host]] = ()) -> ProtectedVms:
+        """Count the protected VMs but ``vm`` on each host, with standbys that are ``coming``."""
         there = [
             (pair.vm, host)
             for pair in self.core.pairs.all()
             for host in (pair.primary, pair.standby)
             if pair.under_way and host is not None
         ]
-        hosts, cluster = self.core.inventory.hosts, self.core.inventory.cluster(vm.spec.cluster)
-        protected = ProtectedVms.on(len(hosts))
+        protected = ProtectedVms.on(len(self.core.inventory.hosts))
         for other, host in (*there, *coming):
             if other is not vm:
                 protected.add(host.row, other.spec.vcpus)
+        return protected
+
+    def _full(self, vm: Vm, coming: Iterable[tuple[Vm, Host]] = ()) -> dict[str, str]:
+        """Return the hosts that may not have another protected VM like ``vm``, with the reasons.
+
+        Standbys that are ``coming`` to hosts count there.
+        """
+        hosts, cluster = self.core.inventory.hosts, self.core.inventory.cluster(vm.spec.cluster)
+        protected = self._protected(vm, coming)
         most_vms, most_vcpus = cluster.protected_vms_per_host, cluster.protected_vcpus_per_host
         return {
             hosts[row].name: f"{hosts[row].name} would have {protected.vms[row] + 1} protected VMs "

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from cluster.roles.vrm.core import Core
@@ -13,7 +13,7 @@ from cluster.rpc import balancing
 from cluster.rpc.v1 import balancing_pb2
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
-from fusion.policy.balancing.settings import Rule, RuleKind
+from fusion.policy.balancing.settings import Rule
 from fusion.policy.rule_checks import Members, rule_violations
 from fusion.policy.rule_contradictions import contradictions
 from fusion.policy.rules import Tenancy, sentence, why_broken
@@ -156,10 +156,10 @@ class RuleStore:
         """Return the places in the tenancy of the rules that apply to ``vm``."""
         return self._vms.rules_of(vm)
 
-    def keep_apart(self, vm: Vm, other: Vm) -> bool:
-        """Return whether a rule keeps two VMs on different hosts."""
-        shared = set(self.rules_of(vm.spec)).intersection(self.rules_of(other.spec))
-        return any(self._vms.index.rules[place].kind is RuleKind.APART for place in shared)
+    @property
+    def indexed(self) -> Sequence[Rule]:
+        """All rules, at the places that ``rules_of`` returns."""
+        return self._vms.index.rules
 
     @property
     def unites(self) -> bool:
