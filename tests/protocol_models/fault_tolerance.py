@@ -210,7 +210,7 @@ class FaultTolerance(Model):
         ),
         "ha-epoch": Rule(
             "high availability uses an epoch above all reserved ones",
-            "cluster/roles/vrm/inventory/inventory.py:Inventory.raise_epoch",
+            "cluster/roles/vrm/inventory/epochs.py:VmEpochs.raise_epoch",
         ),
         "ha-lease": Rule(
             "high availability waits until older leases have ended",

@@ -96,7 +96,7 @@ class Hibernation(Model):
         ),
         "epoch-per-attempt": Rule(
             "every attempt to start or wake has an epoch of its own",
-            "cluster/roles/vrm/inventory/inventory.py:Inventory.reserve_epochs",
+            "cluster/roles/vrm/inventory/epochs.py:VmEpochs.reserve_epochs",
         ),
         "command-epoch": Rule(
             "an order to a host names the epoch of the copy that it means",

@@ -33,9 +33,9 @@ def served_networks(
     def add_networks(server: grpc.aio.Server) -> None:
         store = VrmStore.open(LiveStores(folder), _refuse)
         core = Core.open(facts, store, StoppedClock(), _refuse)  # type: ignore[arg-type]
-        for vm in core.inventory.create([(planned.spec, "") for planned in facts.vms]):
+        for vm in core.inventory.catalog.create([(planned.spec, "") for planned in facts.vms]):
             if vm.name != "db":
-                core.inventory.assign(vm, core.inventory.hosts[vm.number % 3])
+                core.inventory.assignments.assign(vm, core.inventory.hosts[vm.number % 3])
         networks = build(core, facts, AnnotationStore(store))
         add_services(server, networks.service)
 

@@ -50,7 +50,9 @@ class VrmNetworks:
         self._disk = MemoryDisk()
         self._open()
         inventory = self.core.inventory
-        inventory.created(inventory.create([(planned.spec, "") for planned in facts.vms]))
+        inventory.catalog.created(
+            inventory.catalog.create([(planned.spec, "") for planned in facts.vms])
+        )
 
     def _open(self) -> None:
         self._store = VrmStore.open(SimulatedStores(self._disk), _raise)
@@ -75,15 +77,15 @@ class VrmNetworks:
     def start(self, name: str) -> pb.VmPorts:
         """Start a VM on the first host; return the ports that the host gets."""
         vm, inventory = self.vm(name), self.core.inventory
-        inventory.assign(vm, inventory.hosts[0])
-        inventory.set_state(vm, VmState.STARTING)
+        inventory.assignments.assign(vm, inventory.hosts[0])
+        inventory.vm_states.set_state(vm, VmState.STARTING)
         assert self.networks.switch is not None
         ports = self.networks.switch.ports.message(vm)
-        inventory.set_state(vm, VmState.RUNNING)
+        inventory.vm_states.set_state(vm, VmState.RUNNING)
         return ports
 
     def stop(self, name: str) -> None:
-        self.core.inventory.set_state(self.vm(name), VmState.STOPPED)
+        self.core.inventory.vm_states.set_state(self.vm(name), VmState.STOPPED)
 
     @property
     def config(self) -> NetworkConfig:

@@ -37,7 +37,7 @@ def states_answer(
     numbers = np.fromiter(inventory.vms, np.int64, len(records))
     states = vms.state[numbers]
     usage, used_mhz = inventory.usage.hosts, inventory.usage.vms.cpu_used_mhz
-    names = (generation << 32) + inventory.named  # a later VRM counts anew
+    names = (generation << 32) + inventory.revisions.named  # a later VRM counts anew
     answer = vrm_pb2.States(
         now_s=now_s,
         host_state=[HOST_STATES[host.state] for host in inventory.hosts],

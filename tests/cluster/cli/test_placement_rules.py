@@ -41,8 +41,8 @@ def _served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, clusters: list[str]
         facts = datacenter(hosts, [], *map(ClusterSpec, clusters))
         store = VrmStore.open(LiveStores(tmp_path), refuse)
         core = Core.open(facts, store, StoppedClock(), refuse)  # type: ignore[arg-type]
-        for each in core.inventory.create([(vm("db-1"), ""), (vm("db-2"), "")]):
-            core.inventory.assign(each, core.inventory.hosts[0])
+        for each in core.inventory.catalog.create([(vm("db-1"), ""), (vm("db-2"), "")]):
+            core.inventory.assignments.assign(each, core.inventory.hosts[0])
         service = PlacementRulesService(RuleStore(core))
         add_services(server, service)
 

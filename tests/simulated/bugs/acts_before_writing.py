@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.assignments import VmAssignments
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3
@@ -11,9 +11,9 @@ FIRST = 2
 
 
 def _unwritten(true: Any) -> Any:
-    def give(inventory: Inventory, vm: Any, host: Any) -> None:
-        true(inventory, vm, host)
-        inventory._store.write(
+    def give(assignments: VmAssignments, vm: Any, host: Any) -> None:
+        true(assignments, vm, host)
+        assignments.tables.store.write(
             "UPDATE vms SET host = '', epoch = ? WHERE number = ?", (vm.epoch - 1, vm.number)
         )
 
@@ -21,4 +21,4 @@ def _unwritten(true: Any) -> Any:
 
 
 def planted() -> AbstractContextManager[None]:
-    return replaced(Inventory, "assign", _unwritten)
+    return replaced(VmAssignments, "assign", _unwritten)

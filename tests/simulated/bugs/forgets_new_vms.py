@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.catalog import VmCatalog
 from tests.simulated.bugs.replacing import replaced
 
 SEEDS = 3
@@ -11,14 +11,14 @@ FIRST = 2
 
 
 def _unwritten(true: Any) -> Any:
-    def create(inventory: Inventory, specs: Any) -> Any:
-        vms = true(inventory, specs)
+    def create(catalog: VmCatalog, specs: Any) -> Any:
+        vms = true(catalog, specs)
         for vm in vms:
-            inventory._store.write("DELETE FROM vms WHERE number = ?", (vm.number,))
+            catalog.tables.store.write("DELETE FROM vms WHERE number = ?", (vm.number,))
         return vms
 
     return create
 
 
 def planted() -> AbstractContextManager[None]:
-    return replaced(Inventory, "create", _unwritten)
+    return replaced(VmCatalog, "create", _unwritten)

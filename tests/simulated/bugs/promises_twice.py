@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.epochs import VmEpochs
 from cluster.roles.vrm.inventory.records import Vm
 from tests.simulated.bugs.replacing import replaced
 from tests.support.migration_trial import GAP_S, KINDS, PLAN, migrating_datacenter
@@ -14,7 +14,7 @@ DATACENTER, AIMED = migrating_datacenter, True
 __all__ = ["GAP_S", "KINDS", "PLAN"]
 
 
-def _reserve_epochs(_: Inventory, vm: Vm) -> tuple[int, int]:
+def _reserve_epochs(_: VmEpochs, vm: Vm) -> tuple[int, int]:
     return vm.next_epoch, vm.next_epoch + 1
 
 
@@ -22,4 +22,4 @@ def planted() -> AbstractContextManager[None]:
     def make(_: Any) -> Any:
         return _reserve_epochs
 
-    return replaced(Inventory, "reserve_epochs", make)
+    return replaced(VmEpochs, "reserve_epochs", make)

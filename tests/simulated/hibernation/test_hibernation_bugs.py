@@ -32,7 +32,7 @@ def takes_without_asking() -> AbstractContextManager[None]:
         while (progress := await procedure._follow(order)) is not None:
             if progress.outcome == image_procedure.pb.IMAGE_ORDER_OUTCOME_DONE:
                 return image_procedure._Outcome(image_procedure._End.IN_IMAGE, order.epoch_after)
-        barring, _ = procedure.core.inventory.reserve_epochs(order.vm)
+        barring, _ = procedure.core.inventory.epochs.reserve_epochs(order.vm)
         return image_procedure._Outcome(image_procedure._End.LOST, barring, "its host was lost")
 
     return replaced(ImageProcedure, "_outcome", lambda true: outcome)

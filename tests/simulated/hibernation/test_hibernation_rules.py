@@ -27,8 +27,8 @@ from cluster.roles.storage.memory_image_controller import MemoryImageController
 from cluster.roles.storage.memory_image_store import MemoryImageStore
 from cluster.roles.vrm.api.service import VrmService
 from cluster.roles.vrm.hibernation.clients import ImageOrderClient
+from cluster.roles.vrm.inventory.epochs import VmEpochs
 from cluster.roles.vrm.inventory.image_orders import ImageOrder
-from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms import lifecycle
@@ -257,7 +257,7 @@ def detach(there: Site) -> None:
 
 def reuses_epochs() -> AbstractContextManager[None]:
     """Rule 1: a new attempt has the epochs of the last one."""
-    return plant(Inventory, "reserve_epochs", lambda _, vm: (vm.epoch + 1, vm.epoch + 2))
+    return plant(VmEpochs, "reserve_epochs", lambda _, vm: (vm.epoch + 1, vm.epoch + 2))
 
 
 def stops_vms_that_hibernate() -> AbstractContextManager[None]:
@@ -265,7 +265,7 @@ def stops_vms_that_hibernate() -> AbstractContextManager[None]:
 
     def stop(lifecycle: VmLifecycle, vm: Vm, mode: int, request_id: str) -> Task:
         task = lifecycle.core.tasks.open("vm.stop", vm.id, vm.name, request_id)
-        lifecycle.core.inventory.take_down(vm)
+        lifecycle.core.inventory.vm_states.take_down(vm)
         lifecycle.core.tasks.succeed(task)
         return task
 

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.tables import InventoryTables
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
 from tests.simulated.bugs.replacing import replaced
@@ -40,12 +40,12 @@ def forgets_last_hosts() -> Iterator[None]:
     """Plant a bug: the VRM has the last host in memory only."""
 
     def without_them(write):
-        def write_vm(inventory, vm, **columns):
-            write(inventory, vm, **{**columns, "last_host": ""})
+        def write_vm(tables, vm, **columns):
+            write(tables, vm, **{**columns, "last_host": ""})
 
         return write_vm
 
-    with replaced(Inventory, "_write_vm", without_them):
+    with replaced(InventoryTables, "write_vm", without_them):
         yield
 
 

@@ -210,7 +210,7 @@ def test_a_vm_that_vanishes_from_the_inventory_is_missed() -> None:
         assert world.vrm.facts is not None
         inventory = world.vrm.facts._inventory
         vm = next(vm for vm in inventory.vms.values() if vm.state is VmState.STOPPED)
-        inventory.delete(vm)
+        inventory.catalog.delete(vm)
         world.run_until(14.0)
         assert [each.text for each in found] == [
             f"VM {vm.id} is no longer in the inventory, and was not deleted"

@@ -71,7 +71,7 @@ class Registry(registry_pb2_grpc.RegistryServicer):
                     registered.append(None)
                     continue
                 self._begin_session(host, entry.incarnation, session, request.sequence)
-                self.core.inventory.set_endpoint(
+                self.core.inventory.host_states.set_endpoint(
                     host, request.address, request.metrics_url, request.pid
                 )
                 registered.append(host)
@@ -99,12 +99,14 @@ class Registry(registry_pb2_grpc.RegistryServicer):
         state, powered_on = host.state, incarnation > host.incarnation
         first = powered_on or not host.address  # this incarnation has received no requests
         if state is HostState.POWERED_OFF:
-            self.core.inventory.set_switched_off(host, off=False)  # powered on from outside
+            self.core.inventory.host_states.set_switched_off(
+                host, off=False
+            )  # powered on from outside
         if powered_on:
-            self.core.inventory.set_incarnation(host, incarnation)
+            self.core.inventory.host_states.set_incarnation(host, incarnation)
             self.lost(host)
         host.session, host.sequence = session, sequence
-        self.core.inventory.move_host(host, HostEvent.REGISTERED)
+        self.core.inventory.host_states.apply_event(host, HostEvent.REGISTERED)
         self.core.inventory.host_figures.last_report_s[host.row] = self.core.clock.now()
         self.detector.watch(host.row, self.core.clock.now())
         if host.state is HostState.INITIALISING and first:
@@ -175,6 +177,6 @@ class Registry(registry_pb2_grpc.RegistryServicer):
 
     def _admit(self, host: Host) -> None:
         """Put an initialising host into use, or into maintenance."""
-        self.core.inventory.move_host(host, HostEvent.READY)
+        self.core.inventory.host_states.apply_event(host, HostEvent.READY)
         if host.maintenance:
-            self.core.inventory.move_host(host, HostEvent.ENTERED_MAINTENANCE)
+            self.core.inventory.host_states.apply_event(host, HostEvent.ENTERED_MAINTENANCE)

@@ -260,7 +260,7 @@ class Reports:
             self.halted(host, vm, last_seen_s)
 
     def _adopt(self, vm: Vm, host: Host, state: VmState) -> None:
-        self.core.inventory.adopt(vm, host)
+        self.core.inventory.assignments.adopt(vm, host)
         self.core.operations.observe(vm, state)
         message = f"VM {vm.title} is {state} on {host.name}, though it was recorded as stopped"
         self.core.events.emit_about(vm, Severity.WARNING, "vm.found", message, host=host)

@@ -81,8 +81,8 @@ class UsageColumns:
 
     def _vms(self) -> UsageColumn:
         inventory = self._inventory
-        if self._revision != inventory.revision:
-            self._revision = inventory.revision
+        if self._revision != inventory.revisions.total:
+            self._revision = inventory.revisions.total
             self._vm_mhz = np.zeros(len(inventory.vm_figures.state))
             for number, vm in inventory.vms.items():
                 self._vm_mhz[number] = most_mhz(vm.spec)

@@ -125,12 +125,12 @@ class VrmInspection:
     @property
     def revision(self) -> int:
         """Counter that rises whenever a host or VM is added, removed or changed."""
-        return self._inventory.revision
+        return self._inventory.revisions.total
 
     @property
     def configurations(self) -> int:
         """Number of changes of VM specifications."""
-        return self._inventory.configured
+        return self._inventory.revisions.configured
 
     @property
     def deploying(self) -> bool:
@@ -152,7 +152,7 @@ class VrmInspection:
         hosts, vms = self._inventory.host_figures, self._inventory.vm_figures
         return InventorySnapshot(
             generation=self.generation,
-            revision=self._inventory.revision,
+            revision=self._inventory.revisions.total,
             host_state=hosts.state.copy(),
             host_memory_committed_bytes=hosts.memory_committed_bytes.copy(),
             vm_state=vms.state.copy(),

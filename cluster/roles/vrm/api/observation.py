@@ -63,7 +63,7 @@ class Observation:
         """Return the metrics and scrape targets as they are now."""
         core, events = self._core, self._core.events
         failovers, migrations = core.failovers, core.migrations
-        if self._census.revision != core.inventory.revision:
+        if self._census.revision != core.inventory.revisions.total:
             self._census = self._take_census()
         census = self._census
         return VrmView(
@@ -93,7 +93,7 @@ class Observation:
         """Count all hosts and VMs; needed only after a new revision of the inventory."""
         inventory = self._core.inventory
         return Census(
-            inventory.revision,
+            inventory.revisions.total,
             _hosts(inventory),
             _hosts_standby(inventory),
             _vms(inventory),

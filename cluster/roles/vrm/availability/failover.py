@@ -106,7 +106,7 @@ class HighAvailability:
                 "was lost as well",
             )
         if vm.host is not None:
-            self.core.inventory.set_state(vm, VmState.UNKNOWN)
+            self.core.inventory.vm_states.set_state(vm, VmState.UNKNOWN)
         self.core.operations.void(vm)
         self._void_copies(vm)
         vm.failing_over = True
@@ -115,7 +115,7 @@ class HighAvailability:
 
     def _void_copies(self, vm: Vm) -> None:
         """Raise the epoch, durably; reports about ``vm`` are ignored until it is fenced."""
-        self.core.inventory.raise_epoch(vm)
+        self.core.inventory.epochs.raise_epoch(vm)
         vm.loss_count += 1
         vm.lost_s = self.core.clock.now()
         vm.being_fenced = True
@@ -193,7 +193,7 @@ class HighAvailability:
         with self.core.store.transaction():
             if host is not None:
                 self.copies.mark(host, vm)
-                self.core.inventory.set_state(vm, VmState.STOPPED)
+                self.core.inventory.vm_states.set_state(vm, VmState.STOPPED)
             self.core.failovers.mark_fenced(failover)
             self._emit(
                 failover,

@@ -82,7 +82,7 @@ class FailureDetection:
                 ]
                 self.availability.fail_over(host, Cause.DEAD, seen_s, lost)
             case HostVerdict.DEAD:
-                self.core.inventory.move_host(host, HostEvent.FAILED)
+                self.core.inventory.host_states.apply_event(host, HostEvent.FAILED)
                 self._report(host, "dead", reading)
                 self.core.hooks.host_dead(host)
                 self.availability.fail_over(host, Cause.DEAD, seen_s)
@@ -90,7 +90,7 @@ class FailureDetection:
                 pass  # it may have died right after its last renewal
             case HostVerdict.ISOLATED | HostVerdict.CUT_OFF:
                 if host.state is not HostState.ISOLATED:
-                    self.core.inventory.move_host(host, HostEvent.ISOLATED)
+                    self.core.inventory.host_states.apply_event(host, HostEvent.ISOLATED)
                     self._report(host, "isolated", reading)
                 if verdict is HostVerdict.ISOLATED and self._stops(host):
                     self.availability.fail_over(host, Cause.ISOLATED, seen_s)

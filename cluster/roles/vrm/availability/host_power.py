@@ -72,18 +72,18 @@ class HostPower:
     async def power_on(self, host: Host) -> str:
         """Switch ``host`` on and wait until it is ready; return the reason of a failure."""
         if HostEvent.POWERED_ON in TRANSITIONS[host.state]:
-            self.core.inventory.move_host(host, HostEvent.POWERED_ON)
+            self.core.inventory.host_states.apply_event(host, HostEvent.POWERED_ON)
         try:
             incarnation = await self.power.on(host.name)
         except (FusionError, grpc.aio.AioRpcError) as error:
             return self._handle_refusal(host, error)
         with self.core.store.transaction():
             if incarnation > host.incarnation:
-                self.core.inventory.set_incarnation(host, incarnation)
+                self.core.inventory.host_states.set_incarnation(host, incarnation)
                 self.restarted(host)
             elif host.state is HostState.BOOTING and host.address:
                 # It had power all along; decisions about its VMs must not wait for it.
-                self.core.inventory.move_host(host, HostEvent.FELL_SILENT)
+                self.core.inventory.host_states.apply_event(host, HostEvent.FELL_SILENT)
         return await self._boot(host, incarnation)
 
     async def _boot(self, host: Host, incarnation: int) -> str:
@@ -114,9 +114,9 @@ class HostPower:
         """
         ended = await self.power.off(host.name)
         with self.core.store.transaction():
-            self.core.inventory.end_incarnation(host, max(ended, host.incarnation))
+            self.core.inventory.host_states.end_incarnation(host, max(ended, host.incarnation))
             if host.state is not HostState.POWERED_OFF:
-                self.core.inventory.move_host(host, HostEvent.POWERED_OFF)
+                self.core.inventory.host_states.apply_event(host, HostEvent.POWERED_OFF)
             self.core.inventory.usage.forget_host(host.row)
             vms = [vm for vm in self.core.inventory.vms_on(host) if not vm.being_fenced]
             wanted = [vm for vm in vms if vm.desired is Desired.RUNNING and vm.spec.volumes]
@@ -143,5 +143,5 @@ class HostPower:
         return reason
 
     def _mark_faulty(self, host: Host, reason: str) -> None:
-        self.core.inventory.move_host(host, HostEvent.FAILED)
+        self.core.inventory.host_states.apply_event(host, HostEvent.FAILED)
         self.core.events.emit_about(host, Severity.ERROR, "host.faulty", reason)

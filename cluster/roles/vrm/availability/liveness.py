@@ -75,12 +75,12 @@ class Liveness:
     def disconnect(self, host: Host, reason: str) -> None:
         """Disconnect ``host``; its VMs are unknown until it reports again."""
         with self.core.store.transaction():
-            self.core.inventory.move_host(host, HostEvent.FELL_SILENT)
+            self.core.inventory.host_states.apply_event(host, HostEvent.FELL_SILENT)
             host.session = 0  # voids all requests that were sent in it
             self.core.inventory.usage.forget_host(host.row)
             vms = self.core.inventory.vms_on(host)
             for vm in vms:
-                self.core.inventory.set_state(vm, VmState.UNKNOWN)
+                self.core.inventory.vm_states.set_state(vm, VmState.UNKNOWN)
             verb = "is" if len(vms) == 1 else "are"
             of_vms = f"; its {format_count(len(vms), 'VM')} {verb} unknown" if vms else ""
             self.core.events.emit_about(host, Severity.ERROR, "host.disconnected", reason + of_vms)

@@ -31,8 +31,8 @@ class ReserveWatch:
         if not self._resync.over:
             return
         before = self._found
-        if self._revision != self._inventory.revision:
-            self._revision = self._inventory.revision
+        if self._revision != self._inventory.revisions.total:
+            self._revision = self._inventory.revisions.total
             self._found = self._admission.shortages()
         for name, why in self._found.items():
             if name in before and name not in self._reported:

@@ -270,7 +270,7 @@ class RestartQueue:
         del self._waiting[vm.number]
         self._booting[host.row] += 1
         operation = self.core.operations.begin(vm, VmAction.START, failover.task)
-        self.core.inventory.assign(vm, host)
+        self.core.inventory.assignments.assign(vm, host)
         operation.epoch = vm.epoch
         self.core.failovers.mark_placed(failover, host)
         text = f"VM {vm.title} is given to {host.name} (attempt {failover.attempts})"
@@ -341,7 +341,7 @@ class RestartQueue:
         """Queue a VM that ``host`` refused, for another host."""
         self._booting[host.row] -= 1
         if entry.vm.state is VmState.UNKNOWN:  # its host fell silent after the refusal
-            self.core.inventory.set_state(entry.vm, VmState.STOPPED)
+            self.core.inventory.vm_states.set_state(entry.vm, VmState.STOPPED)
         if not refusal.silent_array:
             entry.avoided[host.name] = None
         entry.not_before_s = 0.0

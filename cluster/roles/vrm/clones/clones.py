@@ -141,9 +141,9 @@ class Clones:
         self, source: Vm, image: VmSnapshot | None, specs: Sequence[VmSpec], wanted: CloneSettings
     ) -> CloneOrder:
         """Create the VMs of an order, and return it."""
-        clones = self.core.inventory.create([(spec, "") for spec in specs])
+        clones = self.core.inventory.catalog.create([(spec, "") for spec in specs])
         for vm in clones:
-            self.core.inventory.raise_epoch(vm)
+            self.core.inventory.epochs.raise_epoch(vm)
         return CloneOrder(
             source=source.number,
             first=clones[0].number,

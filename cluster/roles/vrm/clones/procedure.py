@@ -102,7 +102,7 @@ class CloneProcedure:
             with self.core.store.transaction():
                 for vm in clones:
                     if vm.epoch < SEALED:
-                        self.core.inventory.raise_epoch(vm)
+                        self.core.inventory.epochs.raise_epoch(vm)
             await self.volumes.seal(clones)
         except FusionError as failure:
             await self._undo(task, clones, str(failure))
@@ -145,10 +145,10 @@ class CloneProcedure:
             f"{len(clones)} {kind}{'s' if len(clones) > 1 else ''} of VM {image.vm.title}: {made}"
         )
         with self.core.store.transaction():
-            self.core.inventory.created(clones)
+            self.core.inventory.catalog.created(clones)
             if order.memory:
                 for vm in clones:
-                    self.core.inventory.hibernate(vm, SEALED, image.cpu_generation)
+                    self.core.inventory.vm_states.hibernate(vm, SEALED, image.cpu_generation)
             self._change(task, complete=True)
             self.snapshots.release(image, ImageUser.of_task(task))
             self._emit(task, Severity.INFO, text)
@@ -173,7 +173,7 @@ class CloneProcedure:
         with self.core.store.transaction():
             for vm in clones:
                 self.images.release_all(vm)
-                self.core.inventory.delete(vm)
+                self.core.inventory.catalog.delete(vm)
             self.snapshots.release_all(ImageUser.of_task(task))
             if CloneOrder.of(task).cancelled:
                 self.core.tasks.end_cancelled(task)

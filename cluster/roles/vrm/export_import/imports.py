@@ -111,8 +111,8 @@ class VmImports(TransferTasks):
 
     def _begin(self, order: pb.ImportOrder, spec: VmSpec) -> tuple[Vm, Task]:
         with self.core.store.transaction():
-            (vm,) = self.core.inventory.create([(spec, "")])
-            self.core.inventory.raise_epoch(vm)
+            (vm,) = self.core.inventory.catalog.create([(spec, "")])
+            self.core.inventory.epochs.raise_epoch(vm)
             task = self.core.tasks.open(IMPORT, vm.id, vm.name, order.request_id)
             self.core.tasks.unlock(task)
             return vm, task
@@ -133,7 +133,7 @@ class VmImports(TransferTasks):
         expected, received = order.totals, pb.TransferEnd()
         received.blocks.extend(0 for _ in order.vm.spec.volumes)
         received.stored_bytes.extend(0 for _ in order.vm.spec.volumes)
-        image_epoch = self.core.inventory.reserve_epochs(vm)[0] if order.vm.memory else 0
+        image_epoch = self.core.inventory.epochs.reserve_epochs(vm)[0] if order.vm.memory else 0
         total_bytes = sum(expected.stored_bytes) + expected.memory_bytes
         async for piece in incoming:
             self.check_wanted(task)
@@ -187,9 +187,9 @@ class VmImports(TransferTasks):
 
     def _complete(self, vm: Vm, task: Task, image_epoch: int, cpu_generation: str) -> None:
         with self.core.store.transaction():
-            self.core.inventory.created([vm])
+            self.core.inventory.catalog.created([vm])
             if image_epoch:
-                self.core.inventory.hibernate(vm, image_epoch, cpu_generation)
+                self.core.inventory.vm_states.hibernate(vm, image_epoch, cpu_generation)
             self.end(vm, task)
 
     def _undo(self, vm: Vm, task: Task, reason: str) -> None:

@@ -421,9 +421,9 @@ class PairKeeper:
         if vm.deleted:
             return
         if host is not None and vm.host is not None:
-            self.core.inventory.hand_over(vm, host, epoch)
+            self.core.inventory.assignments.hand_over(vm, host, epoch)
         else:
-            self.core.inventory.note_epoch(vm, epoch)
+            self.core.inventory.epochs.note_epoch(vm, epoch)
 
     def _end(self, pair: Pair, *, taken_over: bool = False) -> None:
         self._starved_s.pop(pair, None)

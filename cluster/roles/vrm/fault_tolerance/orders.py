@@ -58,7 +58,7 @@ class PairOrders:
             pair = self.core.pairs.add(vm, self.core.clock.now())
             pair.named = host
             spec = replace(vm.spec, fault_tolerance=settings)
-            self.core.inventory.configure(vm, spec, unsure=vm.cpu_unsure)
+            self.core.inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)
         self.keeper.keep([vm])
         self.core.spawn(self._end_when_protected(vm, task))
         return task
@@ -115,7 +115,7 @@ class PairOrders:
         with self.core.store.transaction():
             task = self.core.tasks.open(UNPROTECT, vm.id, vm.name, request_id)
             spec = replace(vm.spec, fault_tolerance=None)
-            self.core.inventory.configure(vm, spec, unsure=vm.cpu_unsure)
+            self.core.inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)
         self.keeper.release(vm)
         self.core.spawn(self._end_when_single(vm, task))
         return task

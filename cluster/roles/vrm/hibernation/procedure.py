@@ -82,8 +82,8 @@ class ImageProcedure:
         vm = order.vm
         operation = self.core.operations.begin(vm, _action(order), order.task)
         if order.wakes:
-            self.core.inventory.adopt(vm, host)
-        self.orders.begin(order, host, self.core.inventory.reserve_epochs(vm))
+            self.core.inventory.assignments.adopt(vm, host)
+        self.orders.begin(order, host, self.core.inventory.epochs.reserve_epochs(vm))
         self.core.tasks.unlock(order.task)
         self.core.spawn(self._carry_out(order, operation))
 
@@ -132,7 +132,7 @@ class ImageProcedure:
         """Record the epoch of a VM that woke after its host had been judged dead."""
         epoch = await self._owners.epoch(vm)
         if vm.host is not None and vm.image_epoch and image_task(vm) is None:
-            self.core.inventory.wake(vm, vm.host, epoch)
+            self.core.inventory.vm_states.wake(vm, vm.host, epoch)
 
     # The procedure
 
@@ -176,7 +176,7 @@ class ImageProcedure:
     async def _take_from_host(self, order: ImageOrder) -> _Outcome:
         """Have the array bar the copy of a lost host, unless the VM is hibernated."""
         vm, epoch = order.vm, order.epoch
-        barring, _ = self.core.inventory.reserve_epochs(vm)
+        barring, _ = self.core.inventory.epochs.reserve_epochs(vm)
         while True:
             try:
                 reply = await self.arrays.hand_over(vm, epoch, barring)
@@ -265,7 +265,7 @@ class ImageProcedure:
                     self._put_on_host(order, outcome)
                 case _End.LOST:
                     if order.wakes:
-                        self.core.inventory.wake(vm, host, outcome.epoch)
+                        self.core.inventory.vm_states.wake(vm, host, outcome.epoch)
                     self._fail(order, outcome.reason)
                     self.core.operations.end(operation)
                     self.availability.fail_over(host, loss.cause, loss.last_seen_s, [vm])
@@ -278,10 +278,10 @@ class ImageProcedure:
     def _put_in_image(self, order: ImageOrder, outcome: _Outcome) -> None:
         vm, host = order.vm, order.place
         if order.wakes:
-            self.core.inventory.set_state(vm, VmState.HIBERNATED)
+            self.core.inventory.vm_states.set_state(vm, VmState.HIBERNATED)
             self._fail(order, outcome.reason)
             return
-        self.core.inventory.hibernate(vm, outcome.epoch)
+        self.core.inventory.vm_states.hibernate(vm, outcome.epoch)
         self.copies.mark(host, vm)  # reports that are under way may still have it
         self.orders.end(order, HIBERNATED)
         self.core.tasks.succeed(order.task)
@@ -290,13 +290,13 @@ class ImageProcedure:
     def _put_on_host(self, order: ImageOrder, outcome: _Outcome) -> None:
         vm, host = order.vm, order.place
         if order.wakes:
-            self.core.inventory.wake(vm, host, outcome.epoch)
+            self.core.inventory.vm_states.wake(vm, host, outcome.epoch)
             self.orders.end(order, AWAKE)
             self.core.tasks.succeed(order.task)
             self._emit(order, Severity.INFO, f"VM {vm.title} is awake on {host.name}")
         else:
             if outcome.epoch != vm.epoch:
-                self.core.inventory.hand_over(vm, host, outcome.epoch)
+                self.core.inventory.assignments.hand_over(vm, host, outcome.epoch)
             self._fail(order, outcome.reason)
         self.core.operations.observe(vm, VmState.RUNNING if host.reachable else VmState.UNKNOWN)
 

@@ -92,12 +92,12 @@ class HostOperations:
             mode = STANDBY if standby else BRING_BACK if bring_back else vms
             task = self.core.tasks.open(action, host.name, host.name, request_id, mode=mode)
             if action in (HostAction.POWER_OFF, HostAction.REBOOT):
-                self.core.inventory.set_switched_off(host, off=True)
+                self.core.inventory.host_states.set_switched_off(host, off=True)
             elif action is HostAction.ENTER_MAINTENANCE:
-                self.core.inventory.set_maintenance(host, maintenance=True)
+                self.core.inventory.host_states.set_maintenance(host, maintenance=True)
             elif action is HostAction.POWER_ON:
-                self.core.inventory.set_switched_off(host, off=False)
-                self.core.inventory.move_host(host, HostEvent.POWERED_ON)
+                self.core.inventory.host_states.set_switched_off(host, off=False)
+                self.core.inventory.host_states.apply_event(host, HostEvent.POWERED_ON)
         self._begin(host, action, task)
         return task
 
@@ -153,7 +153,7 @@ class HostOperations:
                 case HostAction.POWER_OFF:
                     result = "is off" + await self._power_off(host, vms, task)
                     if task.mode == STANDBY:
-                        self.core.inventory.set_standby(host, standby=True)
+                        self.core.inventory.host_states.set_standby(host, standby=True)
                         result = "is on standby"
                         self.restarts.retry_now()  # a VM may have begun to wait meanwhile
                 case HostAction.REBOOT:
@@ -188,7 +188,7 @@ class HostOperations:
                 self.checks.check_unneeded(host)
             left = await self.host_power.power_off(host)
         except FusionError:
-            self.core.inventory.set_switched_off(host, off=False)
+            self.core.inventory.host_states.set_switched_off(host, off=False)
             self.restarts.retry_now()  # VMs that were lost meanwhile may start there
             raise
         return f"; {left}" if left else ""
@@ -198,7 +198,7 @@ class HostOperations:
         if task.mode != ON_AGAIN:
             left = await self._power_off(host, vms, task)
             self.core.tasks.set_mode(task, ON_AGAIN)
-            self.core.inventory.set_switched_off(host, off=False)
+            self.core.inventory.host_states.set_switched_off(host, off=False)
         await self._power_on(host)
         return left
 
@@ -211,12 +211,12 @@ class HostOperations:
             self._exit_maintenance(host)
             raise
         if host.state is not HostState.MAINTENANCE:
-            self.core.inventory.move_host(host, HostEvent.ENTERED_MAINTENANCE)
+            self.core.inventory.host_states.apply_event(host, HostEvent.ENTERED_MAINTENANCE)
 
     def _exit_maintenance(self, host: Host) -> None:
-        self.core.inventory.set_maintenance(host, maintenance=False)
+        self.core.inventory.host_states.set_maintenance(host, maintenance=False)
         if host.state is HostState.MAINTENANCE:
-            self.core.inventory.move_host(host, HostEvent.LEFT_MAINTENANCE)
+            self.core.inventory.host_states.apply_event(host, HostEvent.LEFT_MAINTENANCE)
         self.restarts.retry_now()  # VMs that were lost meanwhile may start there
 
     def _end(self, host: Host, task: Task, status: TaskStatus, message: str) -> None:

@@ -30,7 +30,7 @@ class VmOperations:
             operation.previous = previous.answered
             if not previous.arrival.done():
                 previous.arrival.set_result(state)
-        self._inventory.set_state(vm, state)
+        self._inventory.vm_states.set_state(vm, state)
         return operation
 
     def resume(self, vm: Vm, action: VmAction, task: Task) -> VmOperation:
@@ -60,7 +60,7 @@ class VmOperations:
 
     def observe(self, vm: Vm, state: VmState) -> None:
         """Record the ``state`` of ``vm`` that an agent reports."""
-        self._inventory.set_state(vm, state)
+        self._inventory.vm_states.set_state(vm, state)
 
     def has_unanswered_request(self, vm: Vm) -> bool:
         """Return whether reports about ``vm`` may be older or newer than a request under way."""
@@ -85,10 +85,10 @@ class VmOperations:
         if operation.void:
             return
         if not superseded:
-            self._inventory.set_desired(vm, operation.desired_before)
+            self._inventory.vm_states.set_desired(vm, operation.desired_before)
         # A stop that superseded this start has reached its goal if the start was not executed.
         if vm.state in TRANSIENT and (not superseded or operation.before is VmState.STOPPED):
-            self._inventory.set_state(vm, operation.before)
+            self._inventory.vm_states.set_state(vm, operation.before)
 
     def abandon(self, operation: VmOperation) -> None:
         """End an operation that may have been executed: the next session of its host shows it."""
@@ -101,9 +101,9 @@ class VmOperations:
             vm.state is not VmState.STOPPED
             or desired_after(operation.action) is not Desired.STOPPED
         ):
-            self._inventory.set_desired(vm, operation.desired_before)
+            self._inventory.vm_states.set_desired(vm, operation.desired_before)
         if vm.host is not None and vm.state in TRANSIENT:
-            self._inventory.set_state(vm, VmState.UNKNOWN)
+            self._inventory.vm_states.set_state(vm, VmState.UNKNOWN)
 
     def void(self, vm: Vm) -> None:
         """End the operation on a VM that was taken from its host.
@@ -112,7 +112,7 @@ class VmOperations:
         """
         if vm.operation is not None:
             if vm.operation.desired_before is Desired.RUNNING:
-                self._inventory.set_desired(vm, Desired.RUNNING)
+                self._inventory.vm_states.set_desired(vm, Desired.RUNNING)
             self.end(vm.operation)
 
 

@@ -133,7 +133,7 @@ class PairLog:
         vm, host = pair.vm, pair.vm.host
         assert host is not None, "only VMs on hosts can be protected"
         with self._store.transaction():
-            first = self._inventory.reserve(vm, 4)
+            first = self._inventory.epochs.reserve(vm, 4)
             pair.number = self._store.raise_counter("pair")
             pair.primary, pair.primary_incarnation = host, host.incarnation
             pair.standby, pair.standby_incarnation = standby, standby.incarnation
@@ -147,7 +147,7 @@ class PairLog:
         """Record that the hosts of ``pair`` no longer decide on the owner of its VM."""
         standby, pair.vm.pair = pair.standby, None
         assert standby is not None and pair.reserved is not None
-        self._inventory.drop_expected(pair.vm, standby, pair.reserved)
+        self._inventory.assignments.drop_expected(pair.vm, standby, pair.reserved)
         pair.under_way, pair.reserved, pair.standby = False, None, None
         pair.takeovers += taken_over
         pair.figures = agent_pb2.PairFigures()
@@ -173,7 +173,7 @@ class PairLog:
 
     def _activate(self, pair: Pair, standby: Host) -> None:
         pair.vm.pair, pair.reserved = pair, pair.vm.spec
-        self._inventory.expect(pair.vm, standby)
+        self._inventory.assignments.expect(pair.vm, standby)
 
 
 def _note_change(pair: Pair, phase: agent_pb2.PairPhase.ValueType, now_s: float) -> None:

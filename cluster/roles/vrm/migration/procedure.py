@@ -92,7 +92,7 @@ class MigrationProcedure:
         forecast = self.planner.forecast(vm, source, destination, migration.settings)
         with self.core.store.transaction():
             operation = self.core.operations.begin(vm, VmAction.MIGRATE, migration.task)
-            epochs = self.core.inventory.reserve_epochs(vm)
+            epochs = self.core.inventory.epochs.reserve_epochs(vm)
             self.core.migrations.start(migration, destination, epochs, forecast)
             self._emit(
                 migration,
@@ -103,7 +103,7 @@ class MigrationProcedure:
                 "paused",
             )
             self._update_forecasts(migration)
-        self.core.inventory.expect(vm, destination)
+        self.core.inventory.assignments.expect(vm, destination)
         self.core.spawn(self._carry_out(migration, operation))
 
     def _update_forecasts(self, latest: Migration) -> None:
@@ -124,7 +124,7 @@ class MigrationProcedure:
         """Find the outcome of a migration that was under way before a restart of the VRM."""
         migration.task.cancellable = True
         operation = self.core.operations.resume(migration.vm, VmAction.MIGRATE, migration.task)
-        self.core.inventory.expect(migration.vm, migration.target)
+        self.core.inventory.assignments.expect(migration.vm, migration.target)
         self.core.spawn(self._find_out(migration, operation))
 
     async def cancel(self, migration: Migration) -> None:
@@ -309,8 +309,8 @@ class MigrationProcedure:
         vm, source, destination = migration.vm, migration.source, migration.target
         self._losses.pop(migration, None)
         with self.core.store.transaction():
-            self.core.inventory.drop_expected(vm, destination)
-            self.core.inventory.hand_over(vm, destination, migration.epoch_there)
+            self.core.inventory.assignments.drop_expected(vm, destination)
+            self.core.inventory.assignments.hand_over(vm, destination, migration.epoch_there)
             self.core.migrations.end_moved(migration)
             if migration.evacuates:
                 self.core.evacuated.add(vm, source)
@@ -346,9 +346,9 @@ class MigrationProcedure:
         """Leave the VM with the source, at its old epoch or at that of its return."""
         vm, source, destination = migration.vm, migration.source, migration.target
         with self.core.store.transaction():
-            self.core.inventory.drop_expected(vm, destination)
+            self.core.inventory.assignments.drop_expected(vm, destination)
             if epoch == migration.epoch_back:
-                self.core.inventory.hand_over(vm, source, epoch)
+                self.core.inventory.assignments.hand_over(vm, source, epoch)
             if migration.task.mode == CANCELLING:
                 self.core.migrations.end_cancelled(migration)
                 message = f"the migration of VM {vm.title} to {destination.name} was cancelled"
@@ -365,7 +365,7 @@ class MigrationProcedure:
             migration, Loss(Cause.HALTED, self.core.inventory.last_report_s(source))
         )
         with self.core.store.transaction():
-            self.core.inventory.drop_expected(vm, migration.target)
+            self.core.inventory.assignments.drop_expected(vm, migration.target)
             self._fail(migration, outcome.reason)
             self.core.operations.end(operation)
             self.availability.fail_over(source, loss.cause, loss.last_seen_s, [vm])

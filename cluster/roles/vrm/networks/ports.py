@@ -241,7 +241,7 @@ class Ports:
         with self._store.transaction():
             if cards != before:
                 spec = replace(vm.spec, vnics=tuple(cards.values()))
-                self._inventory.configure(vm, spec, unsure=vm.cpu_unsure)
+                self._inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)
             self._of_vm[vm.number] = ports
             self._write(self._fitted([vm], on=not _is_off(vm)) or [(vm, ports)])
 
@@ -272,8 +272,8 @@ class Ports:
         if new:
             self._last = new[0].number
             self._write(self._fitted(new[::-1], on=False), revision=0)
-        if self._configured != self._inventory.configured:
-            self._configured = self._inventory.configured
+        if self._configured != self._inventory.revisions.configured:
+            self._configured = self._inventory.revisions.configured
             cards = self._cards
             changed = [vm for vm in vms.values() if cards.get(vm.number) is not vm.spec.vnics]
             for on in (False, True):

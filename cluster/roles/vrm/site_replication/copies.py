@@ -90,8 +90,8 @@ class GroupCopies:
                 if record.served:
                     for vm in vms:
                         if vm.image_epoch:
-                            self.core.inventory.take_down(vm)
-                    self.core.inventory.keep_as_copy(vms)
+                            self.core.inventory.vm_states.take_down(vm)
+                    self.core.inventory.catalog.keep_as_copy(vms)
                     record.served, record.changed = False, True
                     self.log.put(group)
 
@@ -123,7 +123,7 @@ class GroupCopies:
                 others = {vm.vm_number for copy in record.copies for vm in copy.vms} - ours
                 self._keep_only(group, ours)
                 self.incoming.delete(record, others)
-                self.core.inventory.created(vms)
+                self.core.inventory.catalog.created(vms)
                 record.served = True
                 self.log.put(group)
             return tuple(vms)

@@ -66,7 +66,7 @@ class IncomingCopies:
             incoming = pb.StoredCopy(id=request.copy, begun=self.core.store.raise_counter("copy"))
             for wanted, (old, spec) in zip(request.vms, planned, strict=True):
                 vm = old or self._create(spec)
-                self.core.inventory.raise_epoch(vm)
+                self.core.inventory.epochs.raise_epoch(vm)
                 incoming.vms.add(key=wanted.key, vm_number=vm.number, spec=vm_to_message(spec))
             record.incoming.CopyFrom(incoming)
             record.changed = True
@@ -145,7 +145,7 @@ class IncomingCopies:
             vms = self.vms_of(copy)
             with self.core.store.transaction():
                 for vm in vms:
-                    self.core.inventory.raise_epoch(vm)
+                    self.core.inventory.epochs.raise_epoch(vm)
             await self.instants.bar_older_epochs(vms)
             await self.revert(copy)
         record.changed = False
@@ -171,7 +171,7 @@ class IncomingCopies:
             self.delete(record, before - {vm.number for vm in vms})
             for vm, spec in zip(vms, specs, strict=True):
                 if vm.spec != spec:
-                    self.core.inventory.configure(vm, spec, unsure=False)
+                    self.core.inventory.catalog.configure(vm, spec, unsure=False)
             self.log.put(group)
             self.core.hooks.copy_arrived(group)
 
@@ -200,7 +200,9 @@ class IncomingCopies:
                 self.core.hooks.check_deletable(vm)
             except Refused:
                 record.unused.append(vm.number)
-                self.core.inventory.configure(vm, self._with_free_name(vm.spec), unsure=False)
+                self.core.inventory.catalog.configure(
+                    vm, self._with_free_name(vm.spec), unsure=False
+                )
                 continue
             self.descriptions.volumes.delete(vm)
             self.core.hooks.vm_deleted(vm)
@@ -228,7 +230,7 @@ class IncomingCopies:
         """Create the VM of a copy; it has another name while one of that name is replaced."""
         if self.core.inventory.vm_named(spec.name) is not None:
             spec = self._with_free_name(spec)
-        (vm,) = self.core.inventory.create([(spec, "")])
+        (vm,) = self.core.inventory.catalog.create([(spec, "")])
         return vm
 
     def _with_free_name(self, spec: VmSpec) -> VmSpec:
@@ -246,7 +248,9 @@ class IncomingCopies:
                 await self.contents.insist(
                     partial(self.volume_arrays.resize, identity, here, wanted.size_bytes)
                 )
-            self.core.inventory.configure(vm, replace(vm.spec, volumes=volumes), unsure=False)
+            self.core.inventory.catalog.configure(
+                vm, replace(vm.spec, volumes=volumes), unsure=False
+            )
 
     async def _create_volumes(self, vms: Sequence[Vm]) -> None:
         for array in dict.fromkeys(array for vm in vms for array in vm.spec.arrays):

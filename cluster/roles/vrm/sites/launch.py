@@ -87,7 +87,7 @@ class SiteLaunch:
             if any(fnmatchcase(vm.spec.name, pattern) for pattern in group.vms)
         }
         busy = {task.entity for task in self.core.tasks.under_way() if task.kind == DEPLOY}
-        return needed.isdisjoint(busy) and all(map(self.core.inventory.deployed, needed))
+        return needed.isdisjoint(busy) and all(map(self.core.inventory.tables.is_deployed, needed))
 
     def _has(self, step: str) -> bool:
         return bool(self.core.store.read("SELECT 1 FROM meta WHERE key = ?", (f"site {step}",)))

@@ -70,7 +70,7 @@ class OrderedStart:
         await self.group_start.starter.resync.wait()
         for vm in order.vms.values():  # a release that was given up may not have stopped it
             if vm.host is not None and vm.operation is None and vm.desired is Desired.STOPPED:
-                self.core.inventory.set_desired(vm, Desired.RUNNING)
+                self.core.inventory.vm_states.set_desired(vm, Desired.RUNNING)
         for step in recovery.steps:
             if step.answered_s < 0 and not await self._carry_out(order, step):
                 return False

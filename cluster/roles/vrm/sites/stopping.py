@@ -69,7 +69,7 @@ class GroupStop:
     def _order(self, vm: Vm, tasks: dict[Vm, Task], *, forced: bool) -> None:
         """Request the next step towards the stop of a VM, unless the last one is under way."""
         if vm.desired is not Desired.STOPPED:
-            self.core.inventory.set_desired(vm, Desired.STOPPED)
+            self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
         task = tasks.get(vm)
         urges = forced and not vm.failing_over
         if task is not None and not task.ended and (task.mode == FORCED or not urges):

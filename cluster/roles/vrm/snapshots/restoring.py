@@ -120,8 +120,8 @@ class SnapshotRestores:
         with self.core.store.transaction():
             if vm.host is not None:
                 self.copies.mark(vm.host, vm)  # reports that are under way still have it
-            self.core.inventory.take_down(vm)
-            image_epoch = self.core.inventory.reserve_epochs(vm)[0] if memory else 0
+            self.core.inventory.vm_states.take_down(vm)
+            image_epoch = self.core.inventory.epochs.reserve_epochs(vm)[0] if memory else 0
             self.log.begin_restore(snapshot, image_epoch)
 
     async def finish(self, snapshot: VmSnapshot, task: Task) -> None:
@@ -146,7 +146,7 @@ class SnapshotRestores:
         await self.orders.insist(snapshot, home, partial(self._hand_over, snapshot, image_epoch))
         with self.core.store.transaction():
             self.log.set_state(snapshot, SnapshotState.READY)
-            self.core.inventory.hibernate(vm, image_epoch, snapshot.cpu_generation)
+            self.core.inventory.vm_states.hibernate(vm, image_epoch, snapshot.cpu_generation)
             self.core.tasks.set_mode(task, f"{snapshot.number} {WAKES}")
         vm.holds.drop(task)
         await self.wake(snapshot, task)

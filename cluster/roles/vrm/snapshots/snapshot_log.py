@@ -180,7 +180,7 @@ class SnapshotLog:
         """
         self._forget_deleted()
         if vm.host is None and vm.state is not VmState.HIBERNATED:
-            self._inventory.raise_epoch(vm)
+            self._inventory.epochs.raise_epoch(vm)
         snapshot = VmSnapshot(
             number=self._store.raise_counter("snapshot"),
             vm=vm,

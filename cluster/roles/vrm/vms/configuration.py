@@ -161,7 +161,7 @@ class VmConfiguration:
         if reserve:
             self.core.hooks.reserve_needed(vm, reserve)
         task = self.core.tasks.open(kind, vm.id, vm.name, request_id, mode=_stored(before, after))
-        self.core.inventory.configure(vm, after, unsure=vm.host is not None)
+        self.core.inventory.catalog.configure(vm, after, unsure=vm.host is not None)
         vm.holds.take(task, Hold.CHANGE)
         self.core.spawn(self._apply(vm, before, task))
         return task
@@ -173,7 +173,7 @@ class VmConfiguration:
         changed = changed_fields(vm.spec, after)
         with self.core.store.transaction():
             task = self.core.tasks.open(RECONFIGURE, vm.id, vm.name, request_id)
-            self.core.inventory.configure(vm, after, unsure=vm.cpu_unsure)
+            self.core.inventory.catalog.configure(vm, after, unsure=vm.cpu_unsure)
             what = self._described(vm, changed or ["hibernation"])
             if definition is not None:
                 self.core.inventory.definitions.save(vm.number, definition)
@@ -249,7 +249,7 @@ class VmConfiguration:
             # The agent may have applied the change, without an answer or before a restart of the
             # VRM; it gets the old values later.
             unsure = isinstance(error, AgentUnavailable | ArrayUnavailable)
-            self.core.inventory.configure(vm, before, unsure=unsure)
+            self.core.inventory.catalog.configure(vm, before, unsure=unsure)
             self.core.tasks.fail(task, str(error))
             subject = "CPU settings" if task.kind == SET_CPU else "settings"
             severity, message = Severity.ERROR, f"{subject} of VM {vm.title}: {error}"
@@ -293,7 +293,7 @@ class VmConfiguration:
                     await self._send(vm)
                     return
         if vm.number in self.core.inventory.vms:
-            self.core.inventory.configure(vm, vm.spec, unsure=False)
+            self.core.inventory.catalog.configure(vm, vm.spec, unsure=False)
 
     def resend(self, host: Host) -> None:
         """Send ``host``, which registered again, the specifications that it may not have."""

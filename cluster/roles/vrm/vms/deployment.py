@@ -70,7 +70,7 @@ class GroupDeployment:
         found = []
         for group, members in groups.items():
             task = self._former.get(group)
-            if task is None and not self.core.inventory.deployed(group):
+            if task is None and not self.core.inventory.tables.is_deployed(group):
                 task = self.core.tasks.open(KIND, group, group, waits_for=WAITS_FOR)
             if task is not None and not task.ended:
                 found.append(Deployment(group, tuple(members), task))
@@ -82,7 +82,7 @@ class GroupDeployment:
         if task.ended:
             return  # cancelled while it waited
         self.core.tasks.begin(task)
-        if self.core.inventory.deployed(deployment.group):
+        if self.core.inventory.tables.is_deployed(deployment.group):
             vms = self._created_before(deployment)
         else:
             try:
@@ -139,7 +139,7 @@ class GroupDeployment:
         for change in changes:
             text = f"VM group {deployment.group}: datastore {change}, as it admits no new volumes"
             self.core.events.emit(Severity.INFO, KIND, text, task=deployment.task.id)
-        return self.core.inventory.create_group(deployment.group, specs)
+        return self.core.inventory.catalog.create_group(deployment.group, specs)
 
     def _created_before(self, deployment: Deployment) -> list[Vm]:
         """Return the VMs of the group, except those deleted since its creation."""

@@ -96,7 +96,7 @@ class VmLifecycle:
         if start and self.resync.over:
             self.admission.check(spec)
         with self.core.store.transaction():
-            (vm,) = self.core.inventory.create([(spec, "")])
+            (vm,) = self.core.inventory.catalog.create([(spec, "")])
             self.core.inventory.definitions.save(vm.number, definition)
             mode = STARTED if start else ""
             task = self.core.tasks.open("vm.create", vm.id, vm.name, request_id, mode=mode)
@@ -189,7 +189,7 @@ class VmLifecycle:
     def _cancel_failover(self, vm: Vm, failover: Failover, request_id: str) -> Task:
         with self.core.store.transaction():
             task = self.core.tasks.open("vm.stop", vm.id, vm.name, request_id)
-            self.core.inventory.set_desired(vm, Desired.STOPPED)
+            self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
         self.restarts.wake()
         self.core.spawn(self._await_cancellation(vm, failover, task))
         return task
@@ -263,7 +263,7 @@ class VmLifecycle:
             vm.recovering = False  # this supersedes tasks from before a restart of the VRM
             desired = desired_after(action)
             if desired is not None:
-                self.core.inventory.set_desired(vm, desired)
+                self.core.inventory.vm_states.set_desired(vm, desired)
         return operation
 
     async def _execute(self, operation: VmOperation) -> None:

@@ -87,7 +87,7 @@ class RestartChanges:
             self.core.spawn(self._apply_on_host(vm, vm.at_restart))
             return
         with self.core.store.transaction():
-            self.core.inventory.configure(vm, self.spec_after(vm), unsure=False)
+            self.core.inventory.catalog.configure(vm, self.spec_after(vm), unsure=False)
             self._write(vm, None)
 
     async def _apply_on_host(self, vm: Vm, order: vrm_pb2.ReconfigureVmOrder) -> None:

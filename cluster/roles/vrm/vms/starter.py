@@ -92,7 +92,7 @@ class VmStarter:
 
         with self.core.store.transaction():
             for operation in operations:  # before any await: a later request may change it
-                self.core.inventory.set_desired(operation.vm, Desired.RUNNING)
+                self.core.inventory.vm_states.set_desired(operation.vm, Desired.RUNNING)
         await self.resync.wait()
         await carry_out(self._without_barred(operations, failures))
         return failures
@@ -149,7 +149,7 @@ class VmStarter:
                     lacking[operation] = decision.why
                     continue
                 host = self.core.inventory.host(decision.host)
-                self.core.inventory.assign(operation.vm, host)
+                self.core.inventory.assignments.assign(operation.vm, host)
                 operation.epoch = operation.vm.epoch
                 placed.append((operation, host))
                 if decision.why and operation.vm.name in initial:

@@ -100,7 +100,7 @@ class VmVolumes:
             for vm in creating:
                 if vm.number in refused:
                     self.delete(vm)
-            self.core.inventory.created([vm for vm in creating if vm.number not in refused])
+            self.core.inventory.catalog.created([vm for vm in creating if vm.number not in refused])
         return refused
 
     async def _create_on(self, array: str, vms: Sequence[Vm], refused: dict[int, str]) -> None:
@@ -121,7 +121,7 @@ class VmVolumes:
     def delete(self, vm: Vm) -> None:
         """Delete ``vm`` from the inventory, and its volumes as soon as their arrays answer."""
         with self.core.store.transaction():
-            self.core.inventory.delete(vm)
+            self.core.inventory.catalog.delete(vm)
             for array in vm.spec.arrays:
                 self._to_delete.setdefault(array, {})[vm.number] = None
                 self.core.store.write(

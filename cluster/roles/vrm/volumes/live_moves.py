@@ -68,7 +68,7 @@ class LiveMoves:
 
     def reserve(self, order: MoveOrder, vm: Vm, host: Host) -> MoveOrder:
         """Return ``order`` with its host and epochs, within the transaction that stores it."""
-        moved, _ = self.core.inventory.reserve_epochs(vm)
+        moved, _ = self.core.inventory.epochs.reserve_epochs(vm)
         return replace(
             order,
             host=host.name,

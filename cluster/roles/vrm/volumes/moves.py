@@ -180,7 +180,7 @@ class VolumeMoves:
         self.core.tasks.lock(task)
         with self.core.store.transaction():
             if found.vm is not None:
-                self.core.inventory.note_epoch(found.vm, epoch)
+                self.core.inventory.epochs.note_epoch(found.vm, epoch)
             if order.committed:
                 attachment = order.content if found.vm is None else order.last
                 self.log.configure(found, order.placed(found, attachment))

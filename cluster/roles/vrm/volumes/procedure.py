@@ -166,7 +166,7 @@ class VolumeProcedure:
             each.holds.drop(task)
 
     def configure(self, vm: Vm, spec: VmSpec) -> None:
-        self.core.inventory.configure(vm, spec, unsure=vm.cpu_unsure)
+        self.core.inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)
 
     # After a restart of the VRM
 

@@ -120,4 +120,4 @@ class SharedDetachment:
 
     def _configure(self, vm: Vm, spec: VmSpec) -> None:
         if not vm.deleted:
-            self.core.inventory.configure(vm, spec, unsure=vm.cpu_unsure)
+            self.core.inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)

@@ -245,7 +245,7 @@ class VolumeLog:
             self.put(found.id, spec, found.state)
         elif not vm.deleted:
             changed = with_volume(vm.spec, found.index, spec)
-            self._inventory.configure(vm, changed, unsure=vm.cpu_unsure)
+            self._inventory.catalog.configure(vm, changed, unsure=vm.cpu_unsure)
 
     def _configure_shared(self, volume_id: VolumeId, spec: VolumeSpec) -> None:
         with self._store.transaction():
@@ -257,7 +257,7 @@ class VolumeLog:
                         attachment, offset = own.spec.attachment, own.spec.partition_offset
                         its = replace(row, attachment=attachment, partition_offset=offset)
                         changed = with_volume(vm.spec, own.index, its)
-                        self._inventory.configure(vm, changed, unsure=vm.cpu_unsure)
+                        self._inventory.catalog.configure(vm, changed, unsure=vm.cpu_unsure)
 
     def remove(self, loose: LooseVolume) -> None:
         """Delete the row of a volume that is attached, or gone."""

@@ -80,7 +80,7 @@ def _ports(answer: vrm_pb2.ListVmsAnswer, vm: vrm_pb2.Vm) -> list[network_pb2.Po
 
 def _created(operator: Operator) -> str:
     operator.inventory.now = lambda: 7.0
-    (vm,) = operator.inventory.create([(disk_vm("new"), "group")])
+    (vm,) = operator.inventory.catalog.create([(disk_vm("new"), "group")])
     return vm.name
 
 
@@ -112,18 +112,24 @@ VM_CHANGES: dict[str, Callable[[Operator], str]] = {
     "group": _created,
     "created_s": _created,
     "spec": _of_vm(
-        lambda operator, vm: operator.inventory.configure(
+        lambda operator, vm: operator.inventory.catalog.configure(
             vm, replace(vm.spec, vcpus=3), unsure=False
         )
     ),
-    "state": _of_vm(lambda operator, vm: operator.inventory.set_state(vm, VmState.REBOOTING)),
-    "host": _of_vm(lambda operator, vm: operator.inventory.adopt(vm, operator.inventory.hosts[2])),
-    "epoch": _of_vm(lambda operator, vm: operator.inventory.raise_epoch(vm)),
+    "state": _of_vm(
+        lambda operator, vm: operator.inventory.vm_states.set_state(vm, VmState.REBOOTING)
+    ),
+    "host": _of_vm(
+        lambda operator, vm: operator.inventory.assignments.adopt(vm, operator.inventory.hosts[2])
+    ),
+    "epoch": _of_vm(lambda operator, vm: operator.inventory.epochs.raise_epoch(vm)),
     "held": _set(state=VmState.PAUSED, held=registry_pb2.HOLD_CAUSE_LEASE),
     "guest_fault": _set(guest_fault=common_pb2.GUEST_FAULT_HANG),
     "at_restart": _set(at_restart=_order(4)),
     "failing_over": _set(failing_over=True),
-    "last_host": _of_vm(lambda operator, vm: operator.inventory.set_state(vm, VmState.STOPPED)),
+    "last_host": _of_vm(
+        lambda operator, vm: operator.inventory.vm_states.set_state(vm, VmState.STOPPED)
+    ),
 }
 
 
@@ -194,9 +200,9 @@ def test_pages_follow_vms_that_come_and_go() -> None:
     operator = Operator()
     first, second = Reader(operator, limit=2), Reader(operator, offset=2, limit=2)
     assert [*first.read(), *second.read()] == ["web-1", "web-2", "db", "plain"]
-    operator.inventory.delete(operator.vrm.vm("web-2"))
+    operator.inventory.catalog.delete(operator.vrm.vm("web-2"))
     assert (first.read(), second.read()) == (["db"], [])
-    operator.inventory.create([(disk_vm("new"), "")])
+    operator.inventory.catalog.create([(disk_vm("new"), "")])
     assert (first.read(), second.read()) == ([], ["new"])
     for reader in (first, second):
         reader.check()

@@ -52,8 +52,8 @@ class Site:
         self.open()
 
     def vm(self, name: str) -> Vm:
-        (vm,) = self.inventory.create([(disk_vm(name), "")])
-        self.inventory.assign(vm, self.inventory.hosts[0])
+        (vm,) = self.inventory.catalog.create([(disk_vm(name), "")])
+        self.inventory.assignments.assign(vm, self.inventory.hosts[0])
         return vm
 
     def fail_over(self, vm: Vm) -> Failover:
@@ -95,7 +95,7 @@ def test_records_outlive_their_vm_and_their_task(
     else:
         record = site.migrate(vm)
         site.migrations.end_stayed(site.migrations.all()[0], "its host was lost")
-    site.inventory.delete(vm)
+    site.inventory.catalog.delete(vm)
     assert record.vm.deleted
     for number in range(3):
         site.tasks.succeed(site.tasks.open("vm.stop", f"i-{number:08d}", "other"))

@@ -114,7 +114,7 @@ def test_a_store_of_the_first_schema_keeps_all_that_it_held(tmp_path: Path) -> N
         assert (found.desired, found.state) == (Desired.RUNNING, VmState.UNKNOWN)
         assert found.host is inventory.host("cna-01")
         assert found.host.incarnation == 4
-        assert inventory.deployed("web")
+        assert inventory.tables.is_deployed("web")
         assert store.read("SELECT * FROM failovers") == []
         store.close()
 
@@ -136,7 +136,7 @@ def test_settings_of_availability_survive(tmp_path: Path) -> None:
     )
     facts = datacenter([host("cna-01")], [], *clusters)
     store = VrmStore.open(LiveStores(tmp_path), refuse)
-    Inventory.open(store, facts).create([(disk_vm("web"), "")])
+    Inventory.open(store, facts).catalog.create([(disk_vm("web"), "")])
     store.close()
     store = VrmStore.open(LiveStores(tmp_path), refuse)
     inventory = Inventory.open(store, facts)
@@ -174,14 +174,16 @@ def test_records_of_migrations_survive_as_they_are(tmp_path: Path) -> None:
         inventory, tasks = Inventory.open(store, facts), Tasks(store, StoppedClock())
         first, second = inventory.hosts
         migrations = MigrationLog(store, inventory, tasks)
-        waiting, begun, ended = inventory.create([(disk_vm(f"vm-{n}"), "") for n in range(3)])
+        waiting, begun, ended = inventory.catalog.create(
+            [(disk_vm(f"vm-{n}"), "") for n in range(3)]
+        )
         default = convert.migration_to_message(MigrationSettings())
         for each in (waiting, begun, ended):
-            inventory.assign(each, first)
+            inventory.assignments.assign(each, first)
             migrations.queue(each, None, default, "", evacuates=each is begun)
         forecast = vrm_pb2.MigrationForecast(duration_s=3.5, converges=True)
         for migration in migrations.waiting()[1:]:
-            epochs = inventory.reserve_epochs(migration.vm)
+            epochs = inventory.epochs.reserve_epochs(migration.vm)
             migrations.start(migration, second, epochs, forecast)
         last = migrations.under_way()[-1]
         last.progress.round = 4

@@ -42,7 +42,7 @@ def act(vrm: VrmNetworks, draw: random.Random) -> None:
             cards = tuple(replace(a_card(draw), number=number) for number in numbers)
             spec = replace(vm.spec, vnics=cards)
             vrm.networks.check_cards(spec, vm)
-            inventory.configure(vm, spec, unsure=False)
+            inventory.catalog.configure(vm, spec, unsure=False)
         case "port":
             card = a_card(draw)
             fields = {"port_group": card.port_group, "address": card.address}
@@ -54,9 +54,9 @@ def act(vrm: VrmNetworks, draw: random.Random) -> None:
             name = f"new-{max(inventory.vms) + 1}"
             spec = replace(vm.spec, name=name, vnics=(a_card(draw),))
             vrm.networks.check_cards(spec, None)
-            inventory.created(inventory.create([(spec, "")]))
+            inventory.catalog.created(inventory.catalog.create([(spec, "")]))
         case "delete" if is_off and len(inventory.vms) > 2:
-            inventory.delete(vm)
+            inventory.catalog.delete(vm)
         case "restart":
             vrm.restart()
 
@@ -90,7 +90,7 @@ def test_a_vm_that_is_off_waits_for_its_address_without_keeping_ports() -> None:
     cards = {"web-1": (named, Vnic("", port_group="other", number=1)), "db": (named,)}
     for name, vnics in cards.items():
         vm = vrm.vm(name)
-        vrm.core.inventory.configure(vm, replace(vm.spec, vnics=vnics), unsure=False)
+        vrm.core.inventory.catalog.configure(vm, replace(vm.spec, vnics=vnics), unsure=False)
     vrm.start("db")
     vrm.ask("PutPortGroup", port_group={"name": "tiny"}, replace=True, mask={"paths": ["dynamic"]})
     vrm.start("web-1")

@@ -61,9 +61,9 @@ def configured(
             facts, store, StoppedClock(), lambda order: work.append(asyncio.ensure_future(order))
         )
         inventory = core.inventory
-        (web,) = inventory.create([(vm("web"), "")])
-        inventory.assign(web, inventory.hosts[0])
-        inventory.set_state(web, VmState.RUNNING)
+        (web,) = inventory.catalog.create([(vm("web"), "")])
+        inventory.assignments.assign(web, inventory.hosts[0])
+        inventory.vm_states.set_state(web, VmState.RUNNING)
         slow = SlowHost()
         configuration = VmConfiguration(
             core,
@@ -87,14 +87,14 @@ SILENT = AgentUnavailable("host cna-01 does not answer requests")
 
 
 def stops(inventory: Inventory, web: Vm) -> None:
-    inventory.set_state(web, VmState.STOPPED)
+    inventory.vm_states.set_state(web, VmState.STOPPED)
 
 
 def starts_on(number: int) -> Callable[[Inventory, Vm], None]:
     def starts(inventory: Inventory, web: Vm) -> None:
-        inventory.set_state(web, VmState.STOPPED)
-        inventory.assign(web, inventory.hosts[number])
-        inventory.set_state(web, VmState.STARTING)
+        inventory.vm_states.set_state(web, VmState.STOPPED)
+        inventory.assignments.assign(web, inventory.hosts[number])
+        inventory.vm_states.set_state(web, VmState.STARTING)
 
     return starts
 
