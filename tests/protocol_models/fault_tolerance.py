@@ -121,11 +121,11 @@ class FaultTolerance(Model):
         ),
         "writes-after-ack": Rule(
             "disk writes leave after the acknowledgement",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers._write",
+            "cluster/roles/agent/vms/ledgers/writer.py:LedgerWriter.write",
         ),
         "durable-answer": Rule(
             "an answer that promises a disk write also waits for the array",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers.append_durably",
+            "cluster/roles/agent/vms/ledgers/requests.py:LedgerRequests.append_durably",
             "durable-two-arrays",
         ),
         "replay-all": Rule(
@@ -134,7 +134,7 @@ class FaultTolerance(Model):
         ),
         "writes-wait": Rule(
             "writes of a checkpoint leave for an array when it has those of the one before",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers._keep_written",
+            "cluster/roles/agent/vms/ledgers/writer.py:LedgerWriter._keep_written",
             "three-intervals",
         ),
         "write-numbers": Rule(

@@ -109,7 +109,7 @@ class Hibernation(Model):
         ),
         "drain": Rule(
             "no write is in flight when the memory is written; one without an answer is in it",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers.wait_for_writes",
+            "cluster/roles/agent/vms/ledgers/writer.py:LedgerWriter.wait_for_writes",
         ),
         "commit-complete": Rule(
             "the home array commits only an image of which it has all parts",

@@ -128,7 +128,7 @@ class SharedVolumes(Model):
         ),
         "lease": Rule(
             "HA waits for the leases of older copies, which then send nothing more",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers._check_state",
+            "cluster/roles/agent/vms/ledgers/requests.py:LedgerRequests._check_state",
             "wrong-verdict-turns",
         ),
         "own-number": Rule(
@@ -163,7 +163,7 @@ class SharedVolumes(Model):
         ),
         "conflict": Rule(
             "a conflict is an I/O error for the guest, and does not void the copy on its host",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers._drop_unwritten",
+            "cluster/roles/agent/vms/ledgers/refusals.py:ArrayRefusals._drop_unwritten",
             "planned-switch",
         ),
         "step-down": Rule(

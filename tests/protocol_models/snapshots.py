@@ -78,7 +78,7 @@ class Snapshots(Model):
         ),
         "drain-writes": Rule(
             "the instant comes after all writes in flight were confirmed",
-            "cluster/roles/agent/vms/ledgers.py:Ledgers.wait_for_writes",
+            "cluster/roles/agent/vms/ledgers/writer.py:LedgerWriter.wait_for_writes",
         ),
         "late-is-failed": Rule(
             "a piece whose answer came after the guest went on does not count",

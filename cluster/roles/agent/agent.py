@@ -48,7 +48,7 @@ from cluster.roles.agent.vms.disk_loads import DiskLoads
 from cluster.roles.agent.vms.guest_service import GuestService
 from cluster.roles.agent.vms.host_volumes import HostVolumes
 from cluster.roles.agent.vms.leases import LeaseRenewals
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers import build as ledgers
 from cluster.roles.agent.vms.reservations import HostReservations
 from cluster.roles.agent.vms.slow_guests import SlowGuests
 from cluster.roles.agent.vms.starter import DomainStarter
@@ -298,7 +298,7 @@ class Agent:
             clock=clock,
             counters=self.counters,
         )
-        self._ledgers = Ledgers(
+        self._ledgers = ledgers.build(
             host_group=self._host_group,
             copies=self.copies,
             arrays=arrays,
@@ -307,7 +307,7 @@ class Agent:
             background=self._background,
         )
         disk_loads.entries.answer_with(self._ledgers.limits.rates)
-        self._renewals.on_full_datastores.follow(self._ledgers.retry_full_datastores)
+        self._renewals.on_full_datastores.follow(self._ledgers.writer.retry_full_datastores)
         self.services.serve(
             HostReservations(
                 self._requests,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 
-from cluster.roles.agent.vms.ledgers import FLUSH_S
+from cluster.roles.agent.vms.ledgers.writer import FLUSH_S
 from cluster.roles.gateway.inspection import Acknowledged
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.vms.guest.ledger import encoded

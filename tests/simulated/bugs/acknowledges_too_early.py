@@ -3,8 +3,9 @@
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from cluster.roles.agent.vms.ledger_memory import LedgerMemory
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.joint_appends import JointAppends
+from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
+from cluster.roles.agent.vms.ledgers.requests import LedgerRequests
 from fusion.vms.guest.ledger import LedgerEntry
 from tests.simulated.bugs.replacing import replaced
 from tests.support.trial import STORED_PLAN, stored_datacenter
@@ -13,25 +14,25 @@ SEEDS = 3
 PLAN, DATACENTER = STORED_PLAN, stored_datacenter
 
 Together = Callable[
-    [Ledgers, Sequence[int], Sequence[LedgerEntry], Sequence[bool]], Awaitable[list[int]]
+    [JointAppends, Sequence[int], Sequence[LedgerEntry], Sequence[bool]], Awaitable[list[int]]
 ]
 
 
-async def _optimistic(ledgers: Ledgers, memory: LedgerMemory, entry: LedgerEntry) -> None:
+async def _optimistic(requests: LedgerRequests, memory: LedgerMemory, entry: LedgerEntry) -> None:
     memory.ledger.append(entry)
-    ledgers._write_by(memory, ledgers._clock.now())
+    requests.writer.write_by(memory, requests.clock.now())
 
 
 def _optimistic_together(together: Together) -> Together:
-    return lambda ledgers, vms, entries, durable: together(
-        ledgers, vms, entries, [False] * len(vms)
+    return lambda appends, vms, entries, durable: together(
+        appends, vms, entries, [False] * len(vms)
     )
 
 
 @contextmanager
 def planted() -> Iterator[None]:
     with (
-        replaced(Ledgers, "append_durably", lambda _: _optimistic),
-        replaced(Ledgers, "append_together", _optimistic_together),
+        replaced(LedgerRequests, "append_durably", lambda _: _optimistic),
+        replaced(JointAppends, "append_together", _optimistic_together),
     ):
         yield

@@ -21,7 +21,8 @@ from cluster.roles.agent.hibernation.hibernating import Hibernation
 from cluster.roles.agent.hibernation.orders import ImageOrders
 from cluster.roles.agent.hibernation.waking import Wake
 from cluster.roles.agent.hibernation.writing import MemoryImageWriter
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.transfer import LedgerTransfer
+from cluster.roles.agent.vms.ledgers.writer import LedgerWriter
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.roles.storage.memory_image_controller import MemoryImageController
 from cluster.roles.storage.memory_image_store import MemoryImageStore
@@ -320,18 +321,18 @@ def lets_the_guest_go_on() -> AbstractContextManager[None]:
     """Rule 5: the guest resumes while its memory is written."""
 
     def make(true: Any) -> Any:
-        def export_ledger(ledgers: Ledgers, host: str, vm: int) -> bytes:
-            packed: bytes = true(ledgers, host, vm)
-            copy = ledgers._copies.get(host, vm)
+        def export_ledger(transfer: LedgerTransfer, host: str, vm: int) -> bytes:
+            packed: bytes = true(transfer, host, vm)
+            copy = transfer.copies.get(host, vm)
             assert copy is not None
-            ledgers._copies.unfreeze([copy], FreezeCause.HAND_OVER, "")
-            with ledgers._host_group.change() as fleet:
+            transfer.copies.unfreeze([copy], FreezeCause.HAND_OVER, "")
+            with transfer.host_group.change() as fleet:
                 fleet.hibernation.end(host, vm)
             return packed
 
         return export_ledger
 
-    return replaced(Ledgers, "export_ledger", make)
+    return replaced(LedgerTransfer, "export_ledger", make)
 
 
 def stores_old_pages() -> AbstractContextManager[None]:
@@ -353,15 +354,15 @@ def leaves_entries_behind() -> AbstractContextManager[None]:
     """Rule 5: the image lacks entries that are only in memory."""
 
     def make(true: Any) -> Any:
-        def export_ledger(ledgers: Ledgers, host: str, vm: int) -> bytes:
-            for memory in ledgers._of(host, vm):
+        def export_ledger(transfer: LedgerTransfer, host: str, vm: int) -> bytes:
+            for memory in transfer.memories.of_guest(host, vm):
                 memory.ledger.pending.clear()
-            packed: bytes = true(ledgers, host, vm)
+            packed: bytes = true(transfer, host, vm)
             return packed
 
         return export_ledger
 
-    return replaced(Ledgers, "export_ledger", make)
+    return replaced(LedgerTransfer, "export_ledger", make)
 
 
 @contextmanager
@@ -372,16 +373,19 @@ def waits_for_no_writes() -> Iterator[None]:
         pass
 
     def make(true: Any) -> Any:
-        def export_ledger(ledgers: Ledgers, host: str, vm: int) -> bytes:
-            (memory,) = ledgers._of(host, vm)
+        def export_ledger(transfer: LedgerTransfer, host: str, vm: int) -> bytes:
+            (memory,) = transfer.memories.of_guest(host, vm)
             if memory.writing:
                 memory.ledger.pending.clear()
-            packed: bytes = true(ledgers, host, vm)
+            packed: bytes = true(transfer, host, vm)
             return packed
 
         return export_ledger
 
-    with plant(Ledgers, "wait_for_writes", wait), replaced(Ledgers, "export_ledger", make):
+    with (
+        plant(LedgerWriter, "wait_for_writes", wait),
+        replaced(LedgerTransfer, "export_ledger", make),
+    ):
         yield
 
 

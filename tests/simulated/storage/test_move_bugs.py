@@ -96,7 +96,7 @@ def move_during_a_slow_write(there: Site, volumes: Volumes) -> None:
     def make(true: Any) -> Any:
         async def copy_rest(move: VolumeMove) -> str:
             world.wires.shape(*link, replace(usual, latency_s=0.02))
-            while not move._context.ledgers.unwritten(host, 2):
+            while not move._context.ledgers.memories.unwritten(host, 2):
                 await world.clock.sleep(0.001)
             world.wires.shape(*link, None)
             return await true(move)

@@ -323,7 +323,8 @@ class Primary:
     def _guest_state(self) -> pb.Final:
         context, host, vm = self._context, self.copy.host, self.copy.vm
         guest = GuestState(
-            context.host_group.counters_of(host, vm), context.ledgers.pack_ledgers(host, vm)
+            context.host_group.counters_of(host, vm),
+            context.ledgers.transfer.pack_ledgers(host, vm),
         )
         return pb.Final(
             memory_digest=self._rounds.ram.digest(),

@@ -8,7 +8,7 @@ import grpc
 
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import RETRY_GAP
-from cluster.roles.agent.vms.ledgers import BATCH, order_at
+from cluster.roles.agent.vms.ledgers.writer import BATCH, order_at
 from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import storage_pb2
 from fusion.errors import Refused

@@ -32,7 +32,7 @@ def build(
         time_limit_s=parts.surroundings.renewal_s,
     )
     members = Members(clusters, context)
-    parts.ledgers.pack_member.answer_with(members.pack)
-    parts.ledgers.member_arrived.follow(members.restore)
+    parts.ledgers.transfer.pack_member.answer_with(members.pack)
+    parts.ledgers.transfer.member_arrived.follow(members.restore)
     services.serve(members)
     return members

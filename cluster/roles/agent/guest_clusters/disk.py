@@ -9,8 +9,8 @@ from typing import TypeVar
 import grpc
 
 from cluster.roles.agent.guest_clusters.guest import Guest
-from cluster.roles.agent.vms.ledger_memory import GuestSilent, LedgerMemory
-from cluster.roles.agent.vms.ledgers import order_at
+from cluster.roles.agent.vms.ledgers.memory import GuestSilent, LedgerMemory
+from cluster.roles.agent.vms.ledgers.writer import order_at
 from cluster.rpc.reservations import command_to_message, reservation_from_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1 import storage_pb2

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from itertools import islice
 
-from cluster.roles.agent.vms.ledgers import BATCH
+from cluster.roles.agent.vms.ledgers.writer import BATCH
 from fusion.errors import FusionError
 from fusion.vms.guest.ledger import Ledger, LedgerBlock, LedgerEntry
 

@@ -8,9 +8,9 @@ from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.roles.agent.host.background import Background
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.notices import DatedNotices
-from cluster.roles.agent.vms.entry_limits import EntryLimits
-from cluster.roles.agent.vms.ledger_memory import GuestSilent
-from cluster.roles.agent.vms.ledgers import ANSWERING
+from cluster.roles.agent.vms.ledgers.entry_limits import EntryLimits
+from cluster.roles.agent.vms.ledgers.memories import ANSWERING
+from cluster.roles.agent.vms.ledgers.memory import GuestSilent
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub

@@ -12,7 +12,7 @@ from cluster.roles.agent.guest_clusters.entries import WaitingEntries
 from cluster.roles.agent.guest_clusters.guest import Guest
 from cluster.roles.agent.guest_clusters.turns import Others, Turns
 from cluster.roles.agent.host.schedule import Signal
-from cluster.roles.agent.vms.ledger_memory import GuestSilent
+from cluster.roles.agent.vms.ledgers.memory import GuestSilent
 from fusion.availability.guest_clusters.roles import (
     Role,
     Ticket,

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from cluster.roles.agent.guest_clusters.guest import Guest, MemberContext, cluster_volume
 from cluster.roles.agent.guest_clusters.member import Member
 from cluster.roles.agent.host.schedule import Signal
-from cluster.roles.agent.vms.ledger_memory import GuestSilent, volume_named
+from cluster.roles.agent.vms.ledgers.memory import GuestSilent, volume_named
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import guest_clusters_pb2 as pb

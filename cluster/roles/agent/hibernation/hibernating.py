@@ -98,13 +98,13 @@ class Hibernation:
 
     async def _write_image(self) -> None:
         context, copy = self._context, self._copy
-        await context.ledgers.wait_for_writes(self.host, self.vm)
+        await context.ledgers.writer.wait_for_writes(self.host, self.vm)
         await read_swapped_pages(context.host_group, context.clock, self.host, self.vm)
         memory = self._ram.take_all()
         with context.host_group.change() as fleet:
             counters = fleet.migrations.counters_of(self.host, self.vm)
             origin = origin_to_message(fleet.memories.origin(self.host, self.vm))
-        guest = GuestState(counters, context.ledgers.export_ledger(self.host, self.vm))
+        guest = GuestState(counters, context.ledgers.transfer.export_ledger(self.host, self.vm))
         digest = self._ram.digest()
         self.progress.total_bytes = size_bytes(memory)
         writer = MemoryImageWriter(

@@ -65,7 +65,7 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
             fleet.memories.link(host, vm, arrival.memory_origin)
         context.copies.add(copy)
         context.switches.attach(host, vm, spec.name, arrival.ports)
-    context.ledgers.import_ledger(host, vm, arrival.guest.ledger)
+    context.ledgers.transfer.import_ledger(host, vm, arrival.guest.ledger)
     context.renewals.freeze_expired(clock.now())  # if a lease is missing
     context.renewals.recheck()
     digest = MemoryDigest(arrival.origin, vm, copy.epoch, arrival.ram.digest())

@@ -17,7 +17,7 @@ from cluster.roles.agent.networks.dom0_work import Dom0Work
 from cluster.roles.agent.networks.host_flows import HostFlows
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.vms.leases import LeaseRenewals
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.build import Ledgers
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.volume_opening import VolumeOpener
 from cluster.runtime.clock import Clock

@@ -28,7 +28,7 @@ _COUNTERS = struct.Struct("<5d")
 
 @dataclass(frozen=True, slots=True)
 class GuestState:
-    """Counters of a VM, and the ledger in its guest's memory as ``Ledgers`` packs it."""
+    """Counters of a VM, and the ledger in its guest's memory as ``LedgerTransfer`` packs it."""
 
     counters: VmCounters
     ledger: bytes

@@ -167,7 +167,9 @@ class OutgoingMigration:
         with context.host_group.change() as fleet:
             counters = fleet.migrations.counters_of(request.host, request.vm)
             origin = fleet.memories.origin(request.host, request.vm)
-        guest = GuestState(counters, context.ledgers.export_ledger(request.host, request.vm))
+        guest = GuestState(
+            counters, context.ledgers.transfer.export_ledger(request.host, request.vm)
+        )
         return pb.Final(
             memory_digest=self._rounds.ram.digest(),
             guest=guest.packed(),

@@ -21,7 +21,7 @@ from cluster.roles.agent.migration.service import AgentMigrations
 from cluster.roles.agent.numa.messages import host_numa
 from cluster.roles.agent.reporting.messages import list_hosts_reply, shared_memory_reply
 from cluster.roles.agent.reporting.report_details import cause_number
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.build import Ledgers
 from cluster.roles.agent.vms.starter import DomainStarter, parse_vm_number
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN
@@ -194,7 +194,7 @@ class AgentService(agent_pb2_grpc.AgentServicer):
 
     @unary
     async def GetClientUse(self, request: pb.GetClientUseRequest) -> pb.GetClientUseReply:
-        ago_s = [self._ledgers.unused_for_s(number) for number in request.vm_number]
+        ago_s = [self._ledgers.memories.unused_for_s(number) for number in request.vm_number]
         return pb.GetClientUseReply(ago_s=ago_s)
 
     @unary
@@ -294,7 +294,7 @@ class AgentService(agent_pb2_grpc.AgentServicer):
                 if fleet.state(host, number) is VmState.MIGRATING:
                     raise migrating(request.vm)
                 state = act(fleet, host, number)
-            self._ledgers.flush(host, number)  # a guest that shuts down writes its memory
+            self._ledgers.writer.flush(host, number)  # a guest that shuts down writes its memory
             name = self._host_group.vm_name(host, number)
             log.info(
                 "VM changed", request=kind, host=host, vm=request.vm, name=name, state=state.value

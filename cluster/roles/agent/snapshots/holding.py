@@ -78,8 +78,8 @@ class GuestHolds:
 
     async def _freeze(self, pause_s: float, copy: VmCopy, order: SnapshotOrder) -> str:
         """Have the arrays take their pieces; return why one is missing, if so."""
-        await self._context.ledgers.wait_for_writes(copy.host, copy.vm)
-        await self._context.ledgers.write_rest(copy.host, copy.vm)
+        await self._context.ledgers.writer.wait_for_writes(copy.host, copy.vm)
+        await self._context.ledgers.writer.write_rest(copy.host, copy.vm)
         return next(iter(await self._taker.take_pieces(copy, order.snapshot, pause_s)), "")
 
     def release(self, name: str) -> bool:

@@ -63,7 +63,7 @@ class MemorySnapshot:
             digest = ram.digest()
             fleet.memories.keep(host, vm, ram, fleet.now_s)
             counters = fleet.migrations.counters_of(host, vm)
-        guest = GuestState(counters, context.ledgers.export_ledger(host, vm))
+        guest = GuestState(counters, context.ledgers.transfer.export_ledger(host, vm))
         ports = context.switches.export(vm)
         self._final = pb.Final(
             memory_digest=digest,

@@ -93,9 +93,9 @@ class SnapshotTaker:
         memory = None
         try:
             async with clock.timeout(PAUSE_S):
-                await self._context.ledgers.wait_for_writes(host, vm)
+                await self._context.ledgers.writer.wait_for_writes(host, vm)
                 if order.consistent:
-                    await self._context.ledgers.write_rest(host, vm)
+                    await self._context.ledgers.writer.write_rest(host, vm)
                 if order.memory:
                     memory = self._take_memory(copy, order)
                 missing = await self.take_pieces(copy, order.snapshot)
@@ -143,8 +143,8 @@ class SnapshotTaker:
         """Let the guest write what it has in memory only, so that little is left for the pause."""
         clock, ledgers = self._context.clock, self._context.ledgers
         until_s = clock.now() + FLUSH_S
-        while ledgers.unwritten(copy.host, copy.vm) > FEW and clock.now() < until_s:
-            ledgers.flush(copy.host, copy.vm)
+        while ledgers.memories.unwritten(copy.host, copy.vm) > FEW and clock.now() < until_s:
+            ledgers.writer.flush(copy.host, copy.vm)
             await clock.sleep(FLUSH_CHECK_S)
 
     def _take_memory(self, copy: VmCopy, order: SnapshotOrder) -> MemorySnapshot:

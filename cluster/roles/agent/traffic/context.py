@@ -10,7 +10,7 @@ from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.networks.peers import Peers
-from cluster.roles.agent.vms.ledgers import ANSWERING
+from cluster.roles.agent.vms.ledgers.memories import ANSWERING
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.runtime.clock import Clock

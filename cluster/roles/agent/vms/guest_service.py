@@ -9,8 +9,8 @@ from typing import Protocol
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.vms.client_exchanges import ClientExchanges
-from cluster.roles.agent.vms.ledger_memory import GuestSilent
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.build import Ledgers
+from cluster.roles.agent.vms.ledgers.memory import GuestSilent
 from cluster.roles.agent.vms.slow_guests import SlowGuests
 from cluster.roles.agent.vms.starter import parse_vm_number
 from cluster.roles.agent.vms.vm_copies import VmCopies
@@ -76,23 +76,23 @@ class GuestService(service_pb2_grpc.GuestServicer):
         try:
             if request.volume and (member := self._member(vm, request.volume)):
                 return await self._append_to_cluster(vm, member, request)
-            memory = await ledgers.read(vm, request.volume)
+            memory = await ledgers.requests.read(vm, request.volume)
             entry = LedgerEntry(
                 request.client, request.number, request.size_bytes, request.overwrites
             )
             gate = memory.copy.gate
             checkpoint = gate.next_checkpoint if gate is not None else 0
             if request.durability == pb.DURABILITY_DISK:
-                await ledgers.append_durably(memory, entry)
+                await ledgers.requests.append_durably(memory, entry)
             else:
-                ledgers.append(memory, entry)
+                ledgers.requests.append(memory, entry)
             delay_s = self._slow_guests.delay_s(vm, self._clock.now() - began_s)
             if delay_s > 0:
                 await self._clock.sleep(delay_s)
             if gate is not None:
                 await gate.pass_output(checkpoint)
             await self._exchanges.carry(vm, request.port, request.size_bytes)
-            await ledgers.check_may_answer(memory)
+            await ledgers.requests.check_may_answer(memory)
         except GuestSilent:
             self._counters.answers[CallOutcome.REFUSED] += 1
             raise
@@ -127,14 +127,14 @@ class GuestService(service_pb2_grpc.GuestServicer):
         entries = list(map(LedgerEntry, *columns))
         began_s = self._clock.now()
         if not self._switches.enabled:
-            epochs = await self._ledgers.append_together(vms, entries, durable)
+            epochs = await self._ledgers.joint_appends.append_together(vms, entries, durable)
             delay_s = self._slow_guests.delays_s(vms, self._clock.now() - began_s)
         else:  # clients repeat the others separately, and then wait in vain
             ports = request.port[:] or [0] * len(vms)
             check_lengths(len(vms), ports)
             rows = [row for row, vm in enumerate(vms) if self._passes(vm, ports[row])]
             epochs = [0] * len(vms)
-            answers = await self._ledgers.append_together(
+            answers = await self._ledgers.joint_appends.append_together(
                 [vms[row] for row in rows],
                 [entries[row] for row in rows],
                 [durable[row] for row in rows],
@@ -164,11 +164,11 @@ class GuestService(service_pb2_grpc.GuestServicer):
             if request.volume and (member := self._member(vm, request.volume)):
                 first, last = (await member.read_volume()).runs(request.client)
                 return pb.ReadLedgerReply(epoch=await member.answer_epoch(), first=first, last=last)
-            memory = await self._ledgers.read(vm, request.volume)
+            memory = await self._ledgers.requests.read(vm, request.volume)
             first, last = memory.ledger.runs(request.client)
             if memory.copy.gate is not None:
                 await memory.copy.gate.pass_output(memory.copy.gate.next_checkpoint)
-                await self._ledgers.check_may_answer(memory)
+                await self._ledgers.requests.check_may_answer(memory)
         except GuestSilent:
             self._counters.answers[CallOutcome.REFUSED] += 1
             raise

@@ -8,7 +8,8 @@ import grpc
 
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.requests import Requests, once
-from cluster.roles.agent.vms.ledgers import ANSWERING, order_at
+from cluster.roles.agent.vms.ledgers.memories import ANSWERING
+from cluster.roles.agent.vms.ledgers.writer import order_at
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, VmCopy
 from cluster.rpc.errors import NO_ANSWER

@@ -11,7 +11,7 @@ import structlog
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.membership import Membership
 from cluster.roles.agent.vms.leases import LeaseRenewals
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.build import Ledgers
 from cluster.roles.agent.vms.starter import parse_vm_number
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
@@ -96,7 +96,7 @@ class VolumePlugger:
         for index, volume in indexed(volumes):
             had = before.get(index, volume)
             if had != volume and had.attachment == volume.attachment:
-                self._ledgers.resize(copy.host, copy.vm, index, volume)
+                self._ledgers.memories.resize(copy.host, copy.vm, index, volume)
         self._renewals.recheck()
 
     def _find(self, request: pb.SetVolumesRequest) -> VmCopy:
@@ -136,5 +136,5 @@ class VolumePlugger:
         for index, volume in indexed(copy.volumes):
             if kept.get(index) == volume.attachment:
                 continue
-            if not await self._ledgers.close(copy.host, copy.vm, index, until_s):
+            if not await self._ledgers.writer.close(copy.host, copy.vm, index, until_s):
                 raise Refused(f"{copy} has entries that are not on its volume {index} yet")

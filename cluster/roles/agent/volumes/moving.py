@@ -177,7 +177,7 @@ class VolumeMove:
 
         One whose answer did not come stays in its memory, and is repeated at the new place.
         """
-        await self._context.ledgers.wait_for_writes(self.host, self._copy.vm)
+        await self._context.ledgers.writer.wait_for_writes(self.host, self._copy.vm)
 
     def _too_slow(self) -> str:
         return f"the last blocks do not fit into a pause of {1000 * self._request.pause_s:g} ms"
@@ -253,7 +253,7 @@ class VolumeMove:
             fleet.set_volumes(self.host, copy.vm, volumes)
             context.copies.set_volumes(copy, volumes, leases)
         index = self._request.index
-        context.ledgers.resize(self.host, copy.vm, index, dict(indexed(volumes))[index])
+        context.ledgers.memories.resize(self.host, copy.vm, index, dict(indexed(volumes))[index])
 
     # The guest
 
@@ -287,4 +287,4 @@ class VolumeMove:
             fleet.snapshots.end(self.host, copy.vm)
         context.renewals.recheck()
         if FreezeCause.SPACE in copy.causes:
-            context.ledgers.retry_full_datastores(self._target.array, ())
+            context.ledgers.writer.retry_full_datastores(self._target.array, ())

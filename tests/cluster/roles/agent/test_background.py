@@ -15,7 +15,7 @@ from cluster.roles.agent.migration.rounds import PrecopyRounds
 from cluster.roles.agent.migration.stream import PageStream
 from cluster.roles.agent.reporting.reporter import Reporter
 from cluster.roles.agent.vms.leases import LeaseRenewals
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.memories import LedgerMemories
 from cluster.rpc.v1.service_pb2 import AnnounceReply, AnnounceRequest
 from cluster.simulated.time.loop import RunFailed
 from fusion.fleet.fleet import Fleet
@@ -159,7 +159,7 @@ def test_a_ledger_is_still_written_after_an_error(monkeypatch: pytest.MonkeyPatc
     async def scenario() -> None:
         async with migrating(MigrationWorld()) as world:
             with unexpected() as told:
-                failures = breaking(monkeypatch, Ledgers, "_state", times=2)
+                failures = breaking(monkeypatch, LedgerMemories, "state_of", times=2)
                 assert await Client(world).append(1, RAM) == EPOCH
                 await until(lambda: on_volume(world) == 1, "the entry on its volume")
             assert failures == [2]

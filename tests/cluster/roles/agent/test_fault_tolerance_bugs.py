@@ -19,7 +19,8 @@ from cluster.roles.agent.fault_tolerance.standby import Standby
 from cluster.roles.agent.fault_tolerance.volumes import open_volumes
 from cluster.roles.agent.migration.rounds import PrecopyRounds
 from cluster.roles.agent.vms.guest_service import GuestService
-from cluster.roles.agent.vms.ledgers import Ledgers
+from cluster.roles.agent.vms.ledgers.requests import LedgerRequests
+from cluster.roles.agent.vms.ledgers.writer import LedgerWriter
 from cluster.roles.agent.vms.output_gate import OutputGate
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.roles.agent.vms.volume_opening import WantedVm
@@ -213,7 +214,7 @@ def reads_what_was_acknowledged() -> Bug:
 
 
 def writes_at_once() -> Bug:
-    return _unheld(Ledgers, "_write")
+    return _unheld(LedgerWriter, "write")
 
 
 def resumes_a_torn_checkpoint() -> Bug:
@@ -224,10 +225,10 @@ def resumes_a_torn_checkpoint() -> Bug:
 def promises_before_writing() -> Bug:
     """A durable append is answered while its entry is in memory only."""
 
-    async def append_durably(ledgers: Ledgers, memory: Any, entry: Any) -> None:
-        ledgers.append(memory, entry)
+    async def append_durably(requests: LedgerRequests, memory: Any, entry: Any) -> None:
+        requests.append(memory, entry)
 
-    return replaced(Ledgers, "append_durably", lambda _: append_durably)
+    return replaced(LedgerRequests, "append_durably", lambda _: append_durably)
 
 
 def forgets_earlier_writes() -> Bug:

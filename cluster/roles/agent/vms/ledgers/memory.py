@@ -41,6 +41,12 @@ class LedgerMemory:
     changed: Signal = field(default_factory=Signal)  # set when the writer has to look again
     waiters: dict[tuple[str, int], list[asyncio.Future[bool]]] = field(default_factory=dict)
 
+    def check_no_error(self) -> None:
+        """Raise ``GuestSilent`` if this memory has ended with an I/O error."""
+        if self.io_error:
+            what = f"an I/O error on its volume {self.index}"
+            raise GuestSilent(f"{self.copy} had {what}: {self.io_error}")
+
     def settle(self, client: str, number: int, *, written: bool) -> None:
         """Notify the callers that wait for an entry whether it was written."""
         for future in self.waiters.pop((client, number), ()):

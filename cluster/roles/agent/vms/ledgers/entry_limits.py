@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from cluster.roles.agent.vms.ledger_memory import LedgerMemory
+from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.runtime.clock import Clock
 from fusion.storage.entry_limits import EntryPace, Written, cost_s
 from fusion.storage.load_spec import NO_QOS
