@@ -16,54 +16,35 @@ from cluster.roles.agent.fault_tolerance.stream import follow_over
 from cluster.roles.agent.guest_clusters import build as guest_clusters
 from cluster.roles.agent.guest_faults.guest_watch import GuestWatch
 from cluster.roles.agent.hibernation.orders import ImageOrders
-from cluster.roles.agent.host.array_client import ArrayStubs
-from cluster.roles.agent.host.background import Background
-from cluster.roles.agent.host.connectivity import Connectivity
-from cluster.roles.agent.host.host_clocks import HostClocks
-from cluster.roles.agent.host.host_group import HostGroup
-from cluster.roles.agent.host.notices import DatedNotices, NoticeQueue
-from cluster.roles.agent.host.requests import Requests
+from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.roles.agent.isolation.isolation import IsolationMonitor
 from cluster.roles.agent.isolation.peer_service import PeerService
 from cluster.roles.agent.memory.reclaim import MemoryReclaim
-from cluster.roles.agent.migration.announcements import Announcements
-from cluster.roles.agent.migration.context import MigrationContext, MigrationLinks
-from cluster.roles.agent.migration.framing import receive_over
-from cluster.roles.agent.migration.memory_digest import MemoryDigests
-from cluster.roles.agent.migration.service import AgentMigrations
+from cluster.roles.agent.migration import build as migration
 from cluster.roles.agent.networks.firewall import HostFirewall
 from cluster.roles.agent.networks.host_switches import HostSwitches
-from cluster.roles.agent.networks.parts import NetworkContext
-from cluster.roles.agent.networks.peers import Peers
-from cluster.roles.agent.reporting.report_details import ReportDetails
-from cluster.roles.agent.reporting.reporter import Reporter
+from cluster.roles.agent.reporting import build as reporting
 from cluster.roles.agent.service.agent_service import AgentService
 from cluster.roles.agent.service.power_service import HostPowerService
 from cluster.roles.agent.snapshots.holding import GuestHolds
 from cluster.roles.agent.snapshots.service import HostSnapshotService
 from cluster.roles.agent.snapshots.taking import SnapshotTaker
+from cluster.roles.agent.vms import build as vm_storage
+from cluster.roles.agent.vms.build import VmStorage
 from cluster.roles.agent.vms.client_exchanges import ClientExchanges
-from cluster.roles.agent.vms.disk_loads import DiskLoads
 from cluster.roles.agent.vms.guest_service import GuestService
-from cluster.roles.agent.vms.host_volumes import HostVolumes
 from cluster.roles.agent.vms.leases import LeaseRenewals
-from cluster.roles.agent.vms.ledgers import build as ledgers
-from cluster.roles.agent.vms.reservations import HostReservations
 from cluster.roles.agent.vms.slow_guests import SlowGuests
 from cluster.roles.agent.vms.starter import DomainStarter
 from cluster.roles.agent.vms.vm_copies import VmCopies
-from cluster.roles.agent.vms.volume_opening import VolumeOpener
-from cluster.roles.agent.vms.volume_plugging import VolumePlugger
 from cluster.roles.agent.volumes.service import HostMoves
-from cluster.rpc.services import Services, add_services
+from cluster.rpc.services import add_services
 from cluster.rpc.v1 import images_pb2_grpc
-from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
 from cluster.runtime.black_box_files import BlackBoxFiles
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.role import Endpoint
-from cluster.telemetry.metrics.agent import AgentCounters
 from fusion.errors import NotFound, Refused
 from fusion.fleet.disks import DiskTotals, DiskUse
 from fusion.fleet.frames import MemoryUse
@@ -102,230 +83,69 @@ class Agent:
         first_heartbeat_s: float = 0.0,
         box_files: BlackBoxFiles | None = None,
     ) -> None:
-        self.counters = AgentCounters()
-        names = [spec.name for spec, _ in hosts]
-        network = firewall = HostFirewall(network, clock, surroundings.network, names)
-        self._endpoint = endpoint
-        self._network = network
-        self._surroundings = surroundings
-        self._clock = clock
-        self._host_group = HostGroup(hosts, tick_s=tick_s, clock=clock)
-        self._requests = Requests(self._host_group, self.counters)
-        self._host_group.booted.follow(self._note_booted)
-        #: Services of capabilities, and their parts for checks.
-        self.services = Services()
-        arrays, notices = ArrayStubs(network), NoticeQueue(self.counters.notices)
-        self._notices = notices
-        #: Clocks of the hosts; read-only.
-        self.clocks = HostClocks((spec.name for spec, _ in hosts), clock)
-        dated = DatedNotices(notices, self.clocks)
-        background = self._background = Background(
-            self._host_group, notices, clock, interval_s=heartbeat_interval_s
+        firewall = HostFirewall(
+            network, clock, surroundings.network, [spec.name for spec, _ in hosts]
         )
-        connectivity = Connectivity(
-            surroundings.arrays,
-            incarnation=self._host_group.incarnation,
-            lease_s=surroundings.lease_s,
-            silence_s=surroundings.heartbeat_misses * heartbeat_interval_s,
-            now_s=clock.now(),
-        )
-        #: Copies of VMs on the hosts of this process, with their leases; read-only.
-        self.copies = VmCopies(self._host_group, dated, clock)
-        disk_loads = self._build_storage(arrays, connectivity)
-        if box_files is not None:
-            black_boxes.build(
-                box_files,
-                self._host_group,
-                copies=self.copies,
-                renewals=self._renewals,
-                connectivity=connectivity,
-                notices=notices,
-                background=background,
-                services=self.services,
-                arrays=surroundings.arrays,
-                tick_s=tick_s,
-                clock=clock,
-            )
-        self._watch_guests(dated)
-        self._isolation = IsolationMonitor(
-            surroundings=surroundings,
+        core = self._core = AgentCore(
+            hosts=hosts,
+            endpoint=endpoint,
+            tick_s=tick_s,
             interval_s=heartbeat_interval_s,
-            host_group=self._host_group,
-            copies=self.copies,
-            connectivity=connectivity,
-            notices=dated,
             clock=clock,
-            network=network,
+            network=firewall,
+            surroundings=surroundings,
         )
-        peers: Peers | None = None
-        if surroundings.traffic:
-            peers = Peers(surroundings.process_of, network, clock, heartbeat_interval_s)
+        self._host_group, self._requests = core.host_group, core.requests
+        self._host_group.booted.follow(self._note_booted)
+        self.counters = core.counters
+        #: Services of capabilities, and their parts for checks.
+        self.services = core.services
+        #: Clocks of the hosts; read-only.
+        self.clocks = core.clocks
+        #: Copies of VMs on the hosts of this process, with their leases; read-only.
+        self.copies = VmCopies(core.host_group, core.dated, clock)
+        storage = self._storage = vm_storage.build(core, self.copies)
+        if box_files is not None:
+            black_boxes.build(core, box_files, self.copies, storage.renewals)
+        _watch_guests(core, self.copies, storage.renewals)
+        self._isolation = _build_isolation(core, self.copies)
+        self._vm_network = vm_network.build(core, self.copies, firewall)
         #: The distributed switch on these hosts; read-only.
-        self.switches = HostSwitches(surroundings.network, self._host_group, peers, clock)
-        firewall.follow(self.switches, self._host_group)
-        self._vm_network = vm_network.build(
-            NetworkContext(
-                party=endpoint.name,
-                surroundings=surroundings,
-                host_group=self._host_group,
-                switches=self.switches,
-                network=network,
-                clock=clock,
-                background=background,
-                services=self.services,
-                interval_s=heartbeat_interval_s,
-                notices=dated,
-            ),
-            self.copies,
-        )
+        self.switches = self._vm_network.switches
         #: Bandwidth, captures, counters and links of these hosts.
         self.networks = self._vm_network.ports
-        if self.switches.enabled:
-            dom0 = self.networks.rates.dom0
-            disk_loads.served.follow(lambda use: dom0.serve_disks(use.host_row, use.dom0_bytes_s))
         #: Requests between VMs, in datacenters that have any; read-only.
         self.traffic = self._vm_network.traffic
-        opener = VolumeOpener(
-            surroundings.arrays,
-            arrays=arrays,
-            time_limit_s=surroundings.lease_s / 2,
-            clock=clock,
-        )
-        self._starter = DomainStarter(
-            host_group=self._host_group,
-            copies=self.copies,
-            opener=opener,
-            renewals=self._renewals,
-            membership=self._requests.membership,
-            switches=self.switches,
-            clock=clock,
-        )
-        self._plugger = VolumePlugger(
-            host_group=self._host_group,
-            copies=self.copies,
-            ledgers=self._ledgers,
-            opener=opener,
-            renewals=self._renewals,
-            membership=self._requests.membership,
-            clock=clock,
-            lease_s=surroundings.lease_s,
-        )
-        self._volumes = HostVolumes(self._host_group, self.copies, self._plugger, self._requests)
-        self.services.serve(self._volumes)
-        #: Digests of guest memory that left and that arrived, for checks from outside.
-        self.memory_digests = MemoryDigests()
+        if self.switches.enabled:
+            dom0, loads = self.networks.rates.dom0, storage.disk_loads
+            loads.served.follow(lambda use: dom0.serve_disks(use.host_row, use.dom0_bytes_s))
+        self._starter = _build_starter(core, self.copies, storage, self.switches)
         #: Migrations out of the hosts of this process and to them; read-only.
-        self.migrations = AgentMigrations(
-            MigrationContext(
-                surroundings=surroundings,
-                host_group=self._host_group,
-                copies=self.copies,
-                ledgers=self._ledgers,
-                renewals=self._renewals,
-                opener=opener,
-                arrays=arrays,
-                switches=self.switches,
-                hosts=Stubs(network, receive_over, Plane.MIGRATION),
-                announcements=Announcements(
-                    gateway=surroundings.gateway,
-                    copies=self.copies,
-                    network=network,
-                    time_limit_s=surroundings.renewal_s,
-                    clock=clock,
-                ),
-                background=background,
-                links=MigrationLinks.of(
-                    self._host_group.specs,
-                    clock,
-                    self.networks.rates.host_flows if self.switches.enabled else None,
-                ),
-                clock=clock,
-                interval_s=heartbeat_interval_s,
-                counters=self.counters,
-                memory_digests=self.memory_digests,
-                dom0=self.networks.rates.dom0 if self.switches.enabled else None,
-            )
+        self.migrations = migration.build(
+            core, self.copies, storage, self.switches, self.networks.rates
         )
+        context = self.migrations.context
+        #: Digests of guest memory that left and that arrived, for checks from outside.
+        self.memory_digests = context.memory_digests
         #: Fault-tolerant pairs with a primary or a standby here; read-only.
-        self.pairs = AgentPairs(
-            self.migrations.context, Stubs(network, follow_over, Plane.MIGRATION), network
-        )
+        self.pairs = AgentPairs(context, Stubs(firewall, follow_over, Plane.MIGRATION), firewall)
         self.migrations.make_way.follow(self.pairs.make_way)
+        images = Stubs(firewall, images_pb2_grpc.ImagesStub, Plane.STORAGE)
         #: Orders to hibernate VMs of these hosts, or to wake them here; read-only.
-        images = Stubs(network, images_pb2_grpc.ImagesStub, Plane.STORAGE)
-        self.image_orders = ImageOrders(self.migrations.context, images)
-        self.services.serve(
-            HostMoves(self.migrations.context, self.image_orders, self._requests, network)
-        )
-        self._snapshots = SnapshotTaker(
-            self.migrations.context,
-            Stubs(network, images_pb2_grpc.SnapshotsStub, Plane.STORAGE),
-            images,
-            self.image_orders,
-        )
+        self.image_orders = ImageOrders(context, images)
+        self.services.serve(HostMoves(context, self.image_orders, core.requests, firewall))
+        snapshots = Stubs(firewall, images_pb2_grpc.SnapshotsStub, Plane.STORAGE)
+        self._snapshots = SnapshotTaker(context, snapshots, images, self.image_orders)
         #: Members of guest clusters on these hosts, in datacenters that have any; read-only.
-        self.members = guest_clusters.build(self.migrations.context, network, dated, self.services)
-        self._reporter = Reporter(
-            host_group=self._host_group,
-            membership=self._requests.membership,
-            details=ReportDetails(
-                self.copies, self._host_group.guest_faults, notices, connectivity, clock
-            ),
-            connectivity=connectivity,
+        self.members = guest_clusters.build(context, firewall, core.dated, self.services)
+        self._reporter = reporting.build(
+            core,
+            self.copies,
+            storage,
             switches=self.switches,
             port_counters=self.networks.counters,
-            disk_loads=disk_loads,
-            volumes=self._volumes if surroundings.arrays else None,
-            endpoint=endpoint,
-            interval_s=heartbeat_interval_s,
             first_heartbeat_s=first_heartbeat_s,
-            clock=clock,
-            network=network,
-            counters=self.counters,
         )
-
-    def _build_storage(self, arrays: ArrayStubs, connectivity: Connectivity) -> DiskLoads:
-        """Build leases, ledgers and reservations; return the disk loads that renewals carry."""
-        surroundings, clock = self._surroundings, self._clock
-        disk_loads = DiskLoads(self._endpoint.name, self._host_group)
-        self._renewals = LeaseRenewals(
-            surroundings=surroundings,
-            arrays=arrays,
-            host_group=self._host_group,
-            copies=self.copies,
-            connectivity=connectivity,
-            disk_loads=disk_loads,
-            clock=clock,
-            counters=self.counters,
-        )
-        self._ledgers = ledgers.build(
-            host_group=self._host_group,
-            copies=self.copies,
-            arrays=arrays,
-            time_limit_s=surroundings.renewal_s,
-            clock=clock,
-            background=self._background,
-        )
-        disk_loads.entries.answer_with(self._ledgers.limits.rates)
-        self._renewals.on_full_datastores.follow(self._ledgers.writer.retry_full_datastores)
-        self.services.serve(
-            HostReservations(
-                self._requests,
-                host_group=self._host_group,
-                copies=self.copies,
-                arrays=Stubs(self._network, ArraySharedVolumesStub, Plane.STORAGE),
-                time_limit_s=surroundings.renewal_s,
-                clock=clock,
-            )
-        )
-        return disk_loads
-
-    def _watch_guests(self, dated: DatedNotices) -> None:
-        """Reclaim the memory of guests, and respond to their faults."""
-        reclaim = MemoryReclaim(self._host_group, self.copies, dated)
-        GuestWatch(self._host_group, self.copies, dated)
-        self._renewals.on_silence.follow(reclaim.note_silence)
-        self._renewals.on_answer.follow(reclaim.note_answer)
 
     @property
     def view(self) -> FleetView:
@@ -402,7 +222,7 @@ class Agent:
 
     def _check_leased(self, host: str, vm: int) -> None:
         copy = self.copies.get(host, vm)
-        if copy is not None and not copy.leased(self._clock.now()):
+        if copy is not None and not copy.leased(self._core.clock.now()):
             raise Refused(f"{copy} has no lease; it may run elsewhere")
 
     def add_load(self, host: str, vm: int, percent: float) -> None:
@@ -456,10 +276,10 @@ class Agent:
 
     def forget_limits(self, host: str) -> None:
         """Let ``host`` forget the limits of all volumes, until the VRM restores them."""
-        self._volumes.forget_limits(host)
+        self._storage.volumes.forget_limits(host)
 
     def has_limits(self, host: str) -> bool:
-        return self._volumes.has_limits(host)
+        return self._storage.volumes.has_limits(host)
 
     def _built_mhz(self, host: str) -> float:
         """Return what the processors of ``host`` have for VMs without faults."""
@@ -470,7 +290,7 @@ class Agent:
         ahead_s = self.clocks.ahead_s(host)
         how = f"is {abs(ahead_s):g} s {'ahead' if ahead_s > 0 else 'behind'}"
         message = f"the clock of host {host} {how if ahead_s else 'is right again'}"
-        self._notices.add("host.clock", message, host=host, severe=bool(ahead_s))
+        self._core.notices.add("host.clock", message, host=host, severe=bool(ahead_s))
         self._host_group.vms_changed.set()
         log.warning(message)
 
@@ -484,33 +304,32 @@ class Agent:
 
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled. ``Background`` handles unexpected failures."""
-        server = await self._network.serve(self._endpoint.name, self._register_services)
+        background = self._core.background
+        server = await self._core.network.serve(self._core.endpoint.name, self._register_services)
         try:
             async with asyncio.TaskGroup() as loops:
-                self._background.run_in(loops)
-                self._background.keep_running("keeping time", self._host_group.keep_time)
-                self._background.keep_running(
-                    "registering at the VRM", self._reporter.keep_registered
-                )
-                self._background.keep_running("reporting to the VRM", self._reporter.keep_reporting)
-                if self._surroundings.arrays:
+                background.run_in(loops)
+                background.keep_running("keeping time", self._host_group.keep_time)
+                background.keep_running("registering at the VRM", self._reporter.keep_registered)
+                background.keep_running("reporting to the VRM", self._reporter.keep_reporting)
+                if self._core.surroundings.arrays:
                     self._keep_leases()
                 self._vm_network.keep_running()
                 if self.members is not None:
-                    self._background.keep_running("following members", self.members.keep_following)
+                    background.keep_running("following members", self.members.keep_following)
                 serving()
         except Exception as error:
-            self._background.on_fatal_error(error)
+            background.on_fatal_error(error)
             raise
         finally:
             self._requests.commands.cancel()
             await server.stop()
 
     def _keep_leases(self) -> None:
-        keep = self._background.keep_running
-        keep("freezing VMs without a lease", self._renewals.freeze_without_lease)
-        for array in self._surroundings.arrays:
-            renew = partial(self._renewals.keep_renewing, array)
+        keep = self._core.background.keep_running
+        keep("freezing VMs without a lease", self._storage.renewals.freeze_without_lease)
+        for array in self._core.surroundings.arrays:
+            renew = partial(self._storage.renewals.keep_renewing, array)
             keep(f"renewing leases on array {array}", renew)
         keep("checking for isolation", self._isolation.keep_watch)
 
@@ -519,8 +338,8 @@ class Agent:
             host_group=self._host_group,
             copies=self.copies,
             starter=self._starter,
-            plugger=self._plugger,
-            ledgers=self._ledgers,
+            plugger=self._storage.plugger,
+            ledgers=self._storage.ledgers,
             migrations=self.migrations,
             pairs=self.pairs,
             image_orders=self.image_orders,
@@ -542,16 +361,51 @@ class Agent:
             GuestHolds(self.migrations.context, self._snapshots),
         )
         guests = GuestService(
-            ledgers=self._ledgers,
+            ledgers=self._storage.ledgers,
             copies=self.copies,
             switches=self.switches,
-            exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, self._clock),
+            exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, self._core.clock),
             slow_guests=SlowGuests(self._host_group),
             find_member=None if self.members is None else self.members.serving,
-            clock=self._clock,
+            clock=self._core.clock,
             counters=self.counters,
         )
         add_services(server, service, power, snapshots, guests, PeerService(self._host_group))
         self.services.register(server)
         self.migrations.register(server)
         self.pairs.register(server)
+
+
+def _watch_guests(core: AgentCore, copies: VmCopies, renewals: LeaseRenewals) -> None:
+    """Reclaim the memory of guests, and respond to their faults."""
+    reclaim = MemoryReclaim(core.host_group, copies, core.dated)
+    GuestWatch(core.host_group, copies, core.dated)
+    renewals.on_silence.follow(reclaim.note_silence)
+    renewals.on_answer.follow(reclaim.note_answer)
+
+
+def _build_isolation(core: AgentCore, copies: VmCopies) -> IsolationMonitor:
+    return IsolationMonitor(
+        surroundings=core.surroundings,
+        interval_s=core.interval_s,
+        host_group=core.host_group,
+        copies=copies,
+        connectivity=core.connectivity,
+        notices=core.dated,
+        clock=core.clock,
+        network=core.network,
+    )
+
+
+def _build_starter(
+    core: AgentCore, copies: VmCopies, storage: VmStorage, switches: HostSwitches
+) -> DomainStarter:
+    return DomainStarter(
+        host_group=core.host_group,
+        copies=copies,
+        opener=storage.opener,
+        renewals=storage.renewals,
+        membership=core.requests.membership,
+        switches=switches,
+        clock=core.clock,
+    )

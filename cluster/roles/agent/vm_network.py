@@ -5,10 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
+from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.networks import build as host_network
 from cluster.roles.agent.networks.build import HostNetwork
+from cluster.roles.agent.networks.firewall import HostFirewall
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.networks.parts import NetworkContext
+from cluster.roles.agent.networks.peers import Peers
 from cluster.roles.agent.networks.port_exchanges import PortExchanges
 from cluster.roles.agent.traffic import build as vm_traffic
 from cluster.roles.agent.traffic.build import VmTraffic
@@ -25,6 +28,7 @@ class VmNetwork:
     in datacenters that have any.
     """
 
+    switches: HostSwitches
     ports: HostNetwork
     exchanges: PortExchanges
     traffic: VmTraffic | None
@@ -36,26 +40,45 @@ class VmNetwork:
             self.traffic.keep_running()
 
 
-def build(context: NetworkContext, copies: VmCopies) -> VmNetwork:
-    """Build all parts around the switches in ``context``."""
+def build(core: AgentCore, copies: VmCopies, firewall: HostFirewall) -> VmNetwork:
+    """Build the switches of the hosts, and all parts around them."""
+    surroundings, host_group = core.surroundings, core.host_group
+    peers: Peers | None = None
+    if surroundings.traffic:
+        peers = Peers(surroundings.process_of, core.network, core.clock, core.interval_s)
+    switches = HostSwitches(surroundings.network, host_group, peers, core.clock)
+    firewall.follow(switches, host_group)
+    context = NetworkContext(
+        party=core.endpoint.name,
+        surroundings=surroundings,
+        host_group=host_group,
+        switches=switches,
+        network=core.network,
+        clock=core.clock,
+        background=core.background,
+        services=core.services,
+        interval_s=core.interval_s,
+        notices=core.dated,
+    )
     ports = host_network.build(context)
     exchanges = PortExchanges(ports.rates, ports.counters, ports.captures)
-    surroundings, host_group = context.surroundings, context.host_group
     if not surroundings.traffic:
-        return VmNetwork(ports, exchanges, None)
-    context.switches.peers.own.answer_with(partial(_locate, context.switches, copies))
+        return VmNetwork(switches, ports, exchanges, None)
+    switches.peers.own.answer_with(partial(_locate, switches, copies))
     traffic = TrafficContext(
         party=surroundings.process_of[host_group.specs[0].name],
         surroundings=surroundings,
         host_group=host_group,
         copies=copies,
-        switches=context.switches,
-        network=context.network,
-        clock=context.clock,
-        background=context.background,
-        interval_s=context.interval_s,
+        switches=switches,
+        network=core.network,
+        clock=core.clock,
+        background=core.background,
+        interval_s=core.interval_s,
     )
-    return VmNetwork(ports, exchanges, vm_traffic.build(traffic, exchanges, context.services))
+    return VmNetwork(
+        switches, ports, exchanges, vm_traffic.build(traffic, exchanges, core.services)
+    )
 
 
 def _locate(switches: HostSwitches, copies: VmCopies, vm: str) -> VmLocation | None:

@@ -67,7 +67,10 @@ class Migration(StorageWorld):
 
     async def move(self) -> None:
         """Resume the VM at the destination, and drop it at the source."""
-        ledger, copies = self.agent._ledgers.transfer.export_ledger(SOURCE, 1), self.agent.copies
+        ledger, copies = (
+            self.agent._storage.ledgers.transfer.export_ledger(SOURCE, 1),
+            self.agent.copies,
+        )
         until_s = await self.ask(THERE)
         spec = disk_vm()
         with self.agent._host_group.change() as fleet:
@@ -77,7 +80,7 @@ class Migration(StorageWorld):
             copies.add(
                 VmCopy(DESTINATION, 1, spec.name, THERE, spec.volumes, until_s={"san-1": until_s})
             )
-        self.agent._ledgers.transfer.import_ledger(DESTINATION, 1, ledger)
+        self.agent._storage.ledgers.transfer.import_ledger(DESTINATION, 1, ledger)
         copies.drop_handed_over(self.held())
 
     async def take_back(self) -> None:
@@ -143,7 +146,7 @@ def test_the_vm_resumes_at_the_source_without_any_loss() -> None:
                 asyncio.ensure_future(client.append(2, RAM, limit_s=9.0)),
                 asyncio.ensure_future(client.append(3, DISK, limit_s=9.0)),
             ]
-            world.agent._ledgers.transfer.export_ledger(SOURCE, 1)
+            world.agent._storage.ledgers.transfer.export_ledger(SOURCE, 1)
             await world.at(world.clock.now() + 2.0)
             assert not any(one.done() for one in waiting)
             await world.take_back()
@@ -200,7 +203,7 @@ def test_a_write_after_the_end_of_its_epoch_voids_no_copy(moved: bool) -> None:
             await world.at(world.clock.now() + 0.1)
             world.freeze()
             if moved:
-                ledger = world.agent._ledgers.transfer.export_ledger(SOURCE, 1)
+                ledger = world.agent._storage.ledgers.transfer.export_ledger(SOURCE, 1)
                 await world.ask(THERE)
             else:
                 await world.take_back()
@@ -233,7 +236,7 @@ def test_a_ledger_that_was_not_read_yet_is_read_at_the_destination() -> None:
             with world.agent._host_group.change() as fleet:
                 fleet.migrations.begin_migration(SOURCE, 1)
             world.freeze()
-            assert world.agent._ledgers.transfer.export_ledger(SOURCE, 1) == b"", (
+            assert world.agent._storage.ledgers.transfer.export_ledger(SOURCE, 1) == b"", (
                 "that was another boot's"
             )
             await world.move()
@@ -247,7 +250,7 @@ def test_the_ledger_of_a_guest_that_still_writes_is_not_exported() -> None:
     async def scenario() -> None:
         async with storing(Migration()) as world:
             await world.begin()
-            ledgers = world.agent._ledgers
+            ledgers = world.agent._storage.ledgers
             with pytest.raises(Refused, match="i-00000001 is not handed over; its guest may"):
                 ledgers.transfer.export_ledger(SOURCE, 1)
             with pytest.raises(NotFound, match="cna-02 has no VM i-00000001"):
