@@ -79,7 +79,7 @@ def _ports(answer: vrm_pb2.ListVmsAnswer, vm: vrm_pb2.Vm) -> list[network_pb2.Po
 
 
 def _created(operator: Operator) -> str:
-    operator.inventory.now = lambda: 7.0
+    operator.inventory.catalog.now = lambda: 7.0
     (vm,) = operator.inventory.catalog.create([(disk_vm("new"), "group")])
     return vm.name
 
