@@ -19,6 +19,8 @@ _WINDOWS = "cp1252"
 _BLOCK_BYTES = 1 << 16
 #: Beginning of a file in which a zero byte shows that it is not text.
 _TEXT_BYTES = 1000
+#: Letters that show the place of a damaged one.
+_SHOWN = 30
 _GZIP = b"\x1f\x8b"
 
 
@@ -29,8 +31,8 @@ class TextFile:
     Without either it is UTF-8, or Windows-1252 if the first letters outside of ASCII are not valid
     UTF-8. ``assumed_encoding`` is set in the last case, once these letters have been read.
 
-    Reading raises ``InvalidInput`` if the file is not text or has more than ``most_bytes`` when
-    unpacked, and ``OSError`` if it cannot be read.
+    Reading raises ``InvalidInput`` if the file is not text in that encoding or has more than
+    ``most_bytes`` when unpacked, and ``OSError`` if it cannot be read.
     """
 
     def __init__(
@@ -56,7 +58,7 @@ class TextFile:
         first = next(self._blocks, b"")
         blocks = chain([first], self._blocks)
         if marked := marked_encoding(first):
-            yield from codecs.iterdecode(blocks, marked, "replace")
+            yield from self._decoded(blocks, marked, "copy or export it again")
         elif named:
             try:
                 yield from codecs.iterdecode(blocks, named)
@@ -86,7 +88,19 @@ class TextFile:
             if not _is_utf8(sample, is_whole=len(following) < _BLOCK_BYTES):
                 self.assumed_encoding = _WINDOWS
             encoding = self.assumed_encoding or "utf-8"
-            yield from codecs.iterdecode(chain([sample], blocks), encoding, "replace")
+            remedy = "save it as UTF-8, or name its encoding to 'fusion import --encoding'"
+            yield from self._decoded(chain([sample], blocks), encoding, remedy)
+
+    def _decoded(self, blocks: Iterator[bytes], encoding: str, remedy: str) -> Iterator[str]:
+        """Yield the text of each block. A replaced letter could change a name or a number."""
+        try:
+            yield from codecs.iterdecode(blocks, encoding)
+        except UnicodeDecodeError as error:
+            before = error.object[: error.start].decode(error.encoding, "ignore")
+            before = before.lstrip("\ufeff")[-_SHOWN:]
+            place = f" after {before!r}" if before else ""
+            name = encoding.removesuffix("-sig").upper()
+            raise InvalidInput(f"{self._path} is not valid {name}{place}; {remedy}") from None
 
 
 def first_lines(path: Path, count: int, encoding: str | None = None) -> list[str]:
@@ -111,11 +125,11 @@ def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes, None,
     """Yield the content of a file, unpacked if it is gzipped."""
     with path.open("rb") as file:
         content = gzip.GzipFile(fileobj=file) if file.peek().startswith(_GZIP) else file
-        size_bytes = 0
+        size_bytes, stored_bytes = 0, path.stat().st_size
         try:
             while block := content.read(_BLOCK_BYTES):
                 size_bytes += len(block)
-                if most_bytes is not None and size_bytes > most_bytes:
+                if most_bytes is not None and max(size_bytes, stored_bytes) > most_bytes:
                     raise InvalidInput(
                         f"{path} is too large; at most {most_bytes >> 20} MiB are read"
                     )
