@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 from cluster.files.importers.inventory import Cluster, Vm
 from cluster.files.importers.loads.matching import VmFinder
 from cluster.files.importers.places import sheets_of
+from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Columns, Row, table_of
 from fusion.base.names import format_names
 from fusion.errors import InvalidInput
@@ -33,9 +35,11 @@ _COLUMNS = Columns(
 )
 
 #: What people write for VMs without a wave.
-_NONE = "-", "n/a", "none", "tbd", "?"
+_NONE = "-", "n/a", "none", "tbd", "?", "nan", "#n/a"
 
 _NUMBER = re.compile(r"[0-9]+")
+#: Whole number in a format of spreadsheets: 2.0, or 1.0E+01.
+_WHOLE = re.compile(r"[0-9]+\.0{1,2}|[0-9.]+E\+[0-9]+")
 _MOST_NAMED = 3
 
 
@@ -113,6 +117,9 @@ def _order(wave: str) -> tuple[int, list[int]]:
 def _wave(row: Row) -> str:
     """Return the name of the wave in a row, empty if there is none."""
     wave = " ".join(row.text("wave").split()).removesuffix(" 00:00:00")  # of a date
+    wave = unicodedata.normalize("NFKC", wave)
+    if _WHOLE.fullmatch(wave) and (number := cells.whole(wave)) is not None:
+        return str(number)
     return "" if wave.casefold() in _NONE else wave
 
 

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from cluster.cli.terminal import output
+from cluster.cli.terminal.notation import DateOrder, DecimalMark
 from cluster.cli.terminal.options import Json
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from fusion.errors import InvalidInput
@@ -63,6 +64,8 @@ def import_estate(
             help="Encoding of CSV files without a byte-order mark; default: UTF-8 or cp1252.",
         ),
     ] = None,
+    decimal_mark: DecimalMark = None,
+    date_order: DateOrder = None,
     force: Annotated[bool, typer.Option("--force", help="Replace FILE if it exists.")] = False,
     json: Json = False,
 ) -> None:
@@ -80,13 +83,20 @@ def import_estate(
         )
     if loads and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--loads: traces are written beside the datacenter file; name a file")
-    if load_unit is not None and not loads:
-        raise InvalidInput("--load-unit: there are no loads; add --loads FILE")
+    of_loads = {
+        "--load-unit": load_unit,
+        "--decimal-mark": decimal_mark,
+        "--date-order": date_order,
+    }
+    for option, value in of_loads.items():
+        if value is not None and not loads:
+            raise InvalidInput(f"{option}: there are no loads; add --loads FILE")
     from cluster.files.importers.importing import import_export
     from cluster.files.importers.loads.files import LoadFiles
     from cluster.files.importers.rvtools.reader import is_export
     from cluster.files.importers.totals import warnings
     from cluster.files.importers.trace_draft import draft, is_trace_set
+    from cluster.files.tables import Notation
 
     if source.exists() and not is_export(source) and is_trace_set(source):
         if table:
@@ -100,7 +110,8 @@ def import_estate(
         return
     measured = None
     if loads:
-        measured = LoadFiles(loads, file.with_name(f"{file.stem}-loads"), load_unit)
+        notation = Notation.named(encoding, decimal_mark, date_order)
+        measured = LoadFiles(loads, file.with_name(f"{file.stem}-loads"), load_unit, notation)
     with _loads_recognised(source, file):
         imported = import_export(source, table or (), encoding, measured)
     traces = measured.traces(imported.inventory) if measured else ()

@@ -30,6 +30,8 @@ class StudyArguments(NamedTuple):
     repeats: int | None = None
     pue: float | None = None
     tariff: tuple[Path, ...] = ()
+    decimal_mark: str | None = None
+    date_order: str | None = None
     lose: tuple[str, ...] = ()
     question: tuple[str, ...] = ()
     limit: tuple[str, ...] = ()
@@ -106,6 +108,9 @@ class StudyArguments(NamedTuple):
         if self.pue is not None:
             words += ["--pue", f"{self.pue:g}"]
         words += [f"--tariff={path}" for path in self.tariff]
+        for option, value in (("decimal-mark", self.decimal_mark), ("date-order", self.date_order)):
+            if value is not None:
+                words += [f"--{option}", value]
         if self.datasets is not None:
             words += ["--datasets", str(self.datasets)]
         return shlex.join(words)

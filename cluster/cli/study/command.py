@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from cluster.cli.study import options
 from cluster.cli.study.arguments import StudyArguments
+from cluster.cli.terminal.notation import DateOrder, DecimalMark
 from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
 from fusion.errors import InvalidInput
 from fusion.studies.decisions.catalogue import POLICIES
@@ -26,6 +27,8 @@ def study(
     repeats: options.Repeats = None,
     pue: options.Pue = None,
     tariff: options.Tariffs = None,
+    decimal_mark: DecimalMark = None,
+    date_order: DateOrder = None,
     lose: options.Losses = None,
     question: options.Questions = None,
     limit: options.Limits = None,
@@ -51,6 +54,8 @@ def study(
             "--faults: a study has none; use 'fusion sim' for their consequences, or --lose for "
             "what no longer fits"
         )
+    if not tariff and (decimal_mark, date_order) != (None, None):
+        raise InvalidInput("--decimal-mark, --date-order: there is no table; add --tariff FILE")
     return carry_out(
         StudyArguments(
             source=source,
@@ -62,6 +67,8 @@ def study(
             repeats=repeats,
             pue=pue,
             tariff=tuple(tariff or ()),
+            decimal_mark=decimal_mark,
+            date_order=date_order,
             lose=tuple(lose or ()),
             question=tuple(each.strip().lower() for each in question or ()),
             limit=tuple(limit or ()),

@@ -20,7 +20,8 @@ from cluster.files.importers.rvtools.reader import (
     read_folder,
     read_rvtools,
 )
-from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, is_workbook
+from cluster.files.importers.tables.limits import MAX_FILE_BYTES
+from cluster.files.importers.tables.workbook import is_workbook
 from cluster.files.importers.totals import totals
 from cluster.files.importers.writer import datacenter_text
 from fusion.errors import InvalidInput

@@ -5,6 +5,7 @@ programs. They are all read here, so that one set of rules for encodings, gzip a
 applies to each of them. Files are read in blocks, so their size does not matter.
 """
 
+from cluster.files.tables.notation import NAME_THE_ORDER, UNNAMED, Notation
 from cluster.files.tables.numbers import (
     GROUPED,
     MISSING,
@@ -26,13 +27,19 @@ from cluster.files.tables.records import (
 )
 from cluster.files.tables.separators import possible_separators
 from cluster.files.tables.text_file import TextFile, beginning_of, first_lines, is_empty
+from cluster.files.tables.thousands import EITHER, Thousands
 
 __all__ = [
+    "EITHER",
     "GROUPED",
     "HEADER_LINES",
     "MISSING",
+    "NAME_THE_ORDER",
+    "UNNAMED",
     "Header",
+    "Notation",
     "TextFile",
+    "Thousands",
     "all_rows",
     "beginning_of",
     "cell_number",

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable
 from datetime import UTC, datetime
 
+from cluster.files.tables import NAME_THE_ORDER, Notation
 from cluster.files.traces.zones import without_zone
 
 _CLOCK = r"(?:,?[ T]+([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})(?:[.,][0-9]+)?)?(?: ?([AP])\.?M\.?)?)?"
@@ -26,6 +27,9 @@ _NAMES = (
     *("JANUARY", "FEBRUARY", "MARCH", "APRIL", "MAY", "JUNE", "JULY", "AUGUST"),
     *("SEPTEMBER", "OCTOBER", "NOVEMBER", "DECEMBER"),
 )
+
+#: Numbers of the days from 2000 to 2099 in spreadsheets.
+DAY_NUMBERS = 36526, 73050
 
 _HALF_DAY = 12
 _CENTURY = 2000  # of years with two digits
@@ -69,28 +73,34 @@ def date_in(text: str, begins_with_day: Callable[[], bool]) -> float:
     return (date if date.tzinfo else date.replace(tzinfo=UTC)).timestamp()
 
 
-def day_comes_first(cells: Iterable[str], *, any_day: bool = False) -> bool:
-    """Return whether dates with slashes begin with the day, by one of ``cells`` that shows it.
+def day_comes_first(cells: Iterable[str], notation: Notation | None = None) -> bool:
+    """Return whether dates with slashes begin with the day, by one of ``cells`` that shows it, or
+    else by the ``notation``, for which the user has options.
 
-    Else, the part that changes is the day: no table has readings of one day in each month only.
-    With ``any_day``, a table of a single date is read although that may be another one. Raises
+    Else, the part that changes is the day, unless the dates can be the first days of months. Raises
     ``ValueError``.
     """
-    parts: tuple[set[str], set[str]] = set(), set()
+    dates: set[tuple[int, int]] = set()
+    clocks = set()
     for written in cells:
-        found = _WITH_SLASHES.fullmatch(without_zone(plain(written))[0])
-        if found and int(found[1]) > _MONTHS:
-            return True
-        if found and int(found[2]) > _MONTHS:
-            return False
-        if found:
-            parts[0].add(found[1])
-            parts[1].add(found[2])
-    if min(map(len, parts)) == 1 < max(map(len, parts)):
-        return len(parts[0]) > 1
-    if any_day and max(map(len, parts)) == 1:
-        return False
-    raise ValueError(f"may begin with the day or the month; {_FORM}")
+        found = _WITH_SLASHES.fullmatch(_date_first(without_zone(plain(written))[0]))
+        if found is None:
+            continue
+        first, second = int(found[1]), int(found[2])
+        if max(first, second) > _MONTHS:
+            return first > _MONTHS
+        dates.add((first, second))
+        clocks.add(found.groups()[3:])
+    if notation is not None and notation.day_first is not None:
+        return notation.day_first
+    if all(first == second for first, second in dates):
+        return True
+    firsts, seconds = ({date[part] for date in dates} for part in (0, 1))
+    may_be_monthly = notation is not None and len(clocks) == 1 and {1} in (firsts, seconds)
+    if len(dates) > 1 and 1 in (len(firsts), len(seconds)) and not may_be_monthly:
+        return len(firsts) > 1
+    remedy = _FORM if notation is None else NAME_THE_ORDER
+    raise ValueError(f"may begin with the day or the month; {remedy}")
 
 
 def plain(written: str) -> str:

@@ -27,6 +27,11 @@ _UNITS_S = {
 }
 
 
+def is_unit_of_time(written: str) -> bool:
+    """Return whether a cell names a unit of times, such as ``min``."""
+    return bool(written) and written.casefold() in _UNITS_S
+
+
 def scale_of(first: float, column: str) -> float:
     """Return the seconds of one unit of a column of times, by its name and its ``first`` number.
 
@@ -53,8 +58,8 @@ class Instants:
     """Reader of the times in one column of a table. Another column may have the ``clock`` that
     belongs to its dates.
 
-    Times are local ones, in the zone of the first one if they have any. With ``any_day``, a table
-    of a single date is read although that may be another one.
+    Times are local ones, in the zone of the first one if they have any. There is a ``notation``
+    where the user has options for it.
     """
 
     def __init__(
@@ -65,11 +70,11 @@ class Instants:
         column: int,
         clock: int | None = None,
         *,
-        any_day: bool = False,
+        notation: tables.Notation | None = None,
     ) -> None:
         self._path, self._source, self._header, self._column = path, source, header, column
         self._clock = clock
-        self._any_day = any_day
+        self._notation = notation
         self._local = LocalTime()
         self._scale: float | None = None  # that of the first number
         self._day_first: bool | None = None  # in dates with slashes; None: not known yet
@@ -78,9 +83,7 @@ class Instants:
 
     def of(self, row: Sequence[str], line: int) -> float:
         """Return the instant of ``row``. Raises ``InvalidInput`` with its place."""
-        written = row[self._column] if self._column < len(row) else ""
-        if self._clock is not None and ":" not in written and self._clock < len(row):
-            written = f"{written} {row[self._clock]}"
+        written = self._time_in(row)
         if written != self._written or not written:
             try:
                 self._at_s = self._instant(plain(written))
@@ -115,6 +118,11 @@ class Instants:
     def _begins_with_day(self) -> bool:
         if self._day_first is None:
             rows = (row for _, row in tables.rows(self._path, self._source, self._header))
-            cells = (row[self._column] for row in rows if self._column < len(row))
-            self._day_first = day_comes_first(cells, any_day=self._any_day)
+            self._day_first = day_comes_first(map(self._time_in, rows), self._notation)
         return self._day_first
+
+    def _time_in(self, row: Sequence[str]) -> str:
+        written = row[self._column] if self._column < len(row) else ""
+        if self._clock is not None and ":" not in written and self._clock < len(row):
+            return f"{written} {row[self._clock]}"
+        return written

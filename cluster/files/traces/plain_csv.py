@@ -15,16 +15,14 @@ import numpy as np
 
 from cluster.files import tables
 from cluster.files.traces.alignment import from_launch
-from cluster.files.traces.grouping import GroupedNumbers
+from cluster.files.traces.dates import DAY_NUMBERS
+from cluster.files.traces.grouping import MOST_MHZ, GroupedNumbers
 from cluster.files.traces.instants import Instants
 from cluster.files.traces.load_columns import CORE_MHZ, MEMORY, TIMES, VCPUS, Columns
 from cluster.files.traces.quantities import MHZ, title_of
 from cluster.files.traces.sampling import check_one_vm, sampled
 from cluster.files.traces.trace_set import CLIPPED, FILLED, TracedVm, TraceSet
 from fusion.errors import InvalidInput
-
-#: Numbers of the days from 2000 to 2099 in spreadsheets.
-_DAYS = 36526, 73050
 
 #: Loads above 100 % by rounding alone are no mistakes.
 _MOST_PERCENT = 100.0005
@@ -128,7 +126,7 @@ def _read_file(
         at_s = instants.of(row, line)
         for each in columns.loads:
             load = (
-                grouped.of(row, line)
+                grouped.of(row, line, each.column, MOST_MHZ / each.factor)
                 if is_grouped
                 else tables.cell_number(row, each.column, source, line, header)
             )
@@ -188,7 +186,7 @@ def convert_day_numbers(vms: Iterable[Timed]) -> bool:
     vms = list(vms)
     steps = [np.diff(np.array(vm.at_s)) for vm in vms]
     if not (
-        all(_DAYS[0] <= vm.at_s[0] and vm.at_s[-1] <= _DAYS[1] for vm in vms)
+        all(DAY_NUMBERS[0] <= vm.at_s[0] and vm.at_s[-1] <= DAY_NUMBERS[1] for vm in vms)
         and any((each > 0).any() for each in steps)
         and all((each <= 1).all() for each in steps)
     ):

@@ -11,9 +11,11 @@ import pytest
 from cluster.cli.main import run
 from cluster.files import tables
 from cluster.files.importers.loads.files import read_loads
+from cluster.files.importers.loads.readings import Hints
 from cluster.files.importers.places import sheets_of
 from cluster.files.importers.rvtools.reader import read_folder
 from cluster.files.importers.tariffs.reader import read_readings
+from cluster.files.tables import Notation, TextFile
 from cluster.files.traces import formats
 from cluster.tools.console.older_runs import TableRun
 from fusion.errors import InvalidInput
@@ -39,12 +41,12 @@ def of_traces(folder: Path, save: Save, name: str) -> str:
 
 def of_loads(folder: Path, save: Save, name: str, encoding: str | None = None) -> str:
     file = saved(folder / "t.csv", save, f"time,vm,cpu [%]\n0,a,10\n0,{name},10\n")
-    return read_loads(file, encoding=encoding).series[-1].name
+    return read_loads(file, hints=Hints(Notation(encoding))).series[-1].name
 
 
 def of_mean_loads(folder: Path, save: Save, name: str, encoding: str | None = None) -> str:
     saved(folder / "t.csv", save, f"vm,cpu [%]\na,10\n{name},10\n")
-    return read_loads(folder, encoding=encoding).summaries[-1].name
+    return read_loads(folder, hints=Hints(Notation(encoding))).summaries[-1].name
 
 
 def of_inventory(folder: Path, save: Save, name: str, encoding: str | None = None) -> str:
@@ -163,7 +165,7 @@ def test_the_encoding_of_an_import_is_that_of_its_loads_too(tmp_path: Path) -> N
 def test_json_stays_in_utf_8_beside_tables_in_another_encoding(tmp_path: Path) -> None:
     file = tmp_path / "loads.json"
     file.write_text('[{"metric": {"vm": "Büro"}, "values": [[0, "1"]]}]', encoding="utf-8")
-    assert read_loads(file, encoding="ascii").series[0].name == "Büro"
+    assert read_loads(file, hints=Hints(Notation("ascii"))).series[0].name == "Büro"
 
 
 def test_the_sheets_of_an_export_may_be_gzipped(tmp_path: Path) -> None:
@@ -199,3 +201,21 @@ def test_the_limit_of_size_applies_to_the_unpacked_file(tmp_path: Path) -> None:
         pytest.raises(InvalidInput, match="is too large; at most 1 MiB"),
     ):
         list(file)
+
+
+@pytest.mark.parametrize(
+    ("content", "sentence"),
+    [
+        ("a,b\nweb".encode("utf-16") + b"\x00\xd8x\x00", "not valid UTF-16 after 'a,b.+web'"),
+        ("a,b\nweb".encode("utf-16")[:-1], "not valid UTF-16"),
+        (b"\xef\xbb\xbfa,b\nB\xfcro\n", "not valid UTF-8 after 'a,b.+B'"),
+        ("ü\n".encode() + b"a,b\n" * 40_000 + b"B\xfcro\n", "not valid UTF-8.*--encoding"),
+        (b"a,b\n\x81\x8d\n", "not valid CP1252.*--encoding"),
+    ],
+    ids=["half a pair", "cut off", "marked", "two encodings", "another encoding"],
+)
+def test_damaged_letters_are_refused(tmp_path: Path, content: bytes, sentence: str) -> None:
+    file = tmp_path / "table.csv"
+    file.write_bytes(content)
+    with pytest.raises(InvalidInput, match=sentence), TextFile(file) as lines:
+        list(lines)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import numpy as np
@@ -14,11 +14,12 @@ from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.loads.joining import join_loads
 from cluster.files.importers.loads.json_series import JSON, read_json
 from cluster.files.importers.loads.metrics import unit_named
-from cluster.files.importers.loads.readings import Measured
+from cluster.files.importers.loads.readings import NO_HINTS, Hints, Measured
 from cluster.files.importers.loads.table_form import form_of
 from cluster.files.importers.loads.tables import read_table
 from cluster.files.importers.loads.workbooks import read_workbook
-from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, is_workbook
+from cluster.files.importers.tables.limits import MAX_FILE_BYTES
+from cluster.files.importers.tables.workbook import is_workbook
 from cluster.files.output_files import reported, title_of, write_new_files
 from cluster.files.traces import plain_csv
 from cluster.files.traces.formats import trace_files
@@ -28,25 +29,30 @@ from fusion.errors import InvalidInput, Refused
 #: Load that is no share of a VM.
 _MOST_PERCENT = 100.0
 
+#: Notation for a look at the form of a table, to which its values do not matter.
+_ANY_NOTATION = tables.Notation(decimal_mark=".", day_first=True)
+
 
 @dataclass(frozen=True, slots=True)
 class LoadFiles:
     """Exports of loads for an inventory, whose traces are written to ``folder``.
 
-    ``unit`` is that of loads without one, as the user wrote it.
+    ``unit`` is that of loads without one, as the user wrote it, and ``notation`` that of tables.
     """
 
     paths: Sequence[Path]
     folder: Path
     unit: str | None = None
+    notation: tables.Notation = tables.UNNAMED
 
     def join(self, inventory: Inventory, encoding: str | None = None) -> Joined:
         """Give the VMs of ``inventory`` these loads. Raises ``InvalidInput``."""
         unit = None if self.unit is None else unit_named(self.unit)
+        hints = Hints(replace(self.notation, encoding=encoding), unit)
         exports = []
         for path in self.paths:
             try:
-                exports.append(read_loads(path, encoding=encoding))
+                exports.append(read_loads(path, hints=hints))
             except OSError as error:
                 raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
         return join_loads(inventory, exports, unit)
@@ -87,14 +93,14 @@ def write_traces(traces: Iterable[tuple[Path, str]], *, force: bool) -> None:
     write_new_files(texts)
 
 
-def read_loads(path: Path, source: str | None = None, encoding: str | None = None) -> Measured:
+def read_loads(path: Path, source: str | None = None, hints: Hints = NO_HINTS) -> Measured:
     """Return the loads in the export at ``path``, or in all files of a folder.
 
-    ``encoding`` is that of tables. Raises ``InvalidInput``, and ``OSError`` if it cannot be read.
+    Raises ``InvalidInput``, and ``OSError`` if it cannot be read.
     """
     source = path.name if source is None else source
     if path.is_dir():
-        return _read_folder(path, encoding)
+        return _read_folder(path, hints)
     if path.stat().st_size > MAX_FILE_BYTES:
         raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
     if tables.is_empty(path):
@@ -102,17 +108,17 @@ def read_loads(path: Path, source: str | None = None, encoding: str | None = Non
     with path.open("rb") as file:
         beginning = file.read(4)
     if is_workbook(beginning):
-        return read_workbook(path, source)
+        return read_workbook(path, source, hints)
     if tables.beginning_of(path).lstrip().startswith(JSON):
         return read_json(path, source)
-    return read_table(path, source, encoding)
+    return read_table(path, source, hints)
 
 
-def _read_folder(folder: Path, encoding: str | None) -> Measured:
+def _read_folder(folder: Path, hints: Hints) -> Measured:
     files = trace_files(folder)
     if not files:
         raise InvalidInput(f"{folder} has no files with loads")
-    found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/"), encoding) for file in files]
+    found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/"), hints) for file in files]
     return Measured(
         [series for each in found for series in each.series],
         [summary for each in found for summary in each.summaries],
@@ -122,7 +128,7 @@ def _read_folder(folder: Path, encoding: str | None) -> Measured:
 def are_loads_alone(path: Path) -> bool:
     """Return whether ``path`` has loads in a form or a unit that traces do not have."""
     try:
-        found = read_loads(path)
+        found = read_loads(path, hints=Hints(_ANY_NOTATION))
     except (InvalidInput, OSError):
         return False
     if found.summaries or path.is_dir() or tables.find_header(path, plain_csv.recognises) is None:

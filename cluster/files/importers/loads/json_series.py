@@ -11,7 +11,7 @@ from typing import Any
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.importers.loads.metrics import Metric, Unit, metric_of
 from cluster.files.importers.loads.readings import Measured, Readings
-from cluster.files.importers.tables.workbook import MAX_FILE_BYTES
+from cluster.files.importers.tables.limits import MAX_FILE_BYTES
 from cluster.files.traces.quantities import PERCENT
 from fusion.errors import InvalidInput
 

@@ -9,6 +9,17 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from cluster.files.importers.loads.metrics import Metric, Unit
+from cluster.files.tables import UNNAMED, Notation
+
+
+class Hints(NamedTuple):
+    """Options of the user for what tables do not tell: their notation, and the unit of loads."""
+
+    notation: Notation = UNNAMED
+    unit: Unit | None = None
+
+
+NO_HINTS = Hints()
 
 
 @dataclass(slots=True)

@@ -10,7 +10,7 @@ from pathlib import Path
 from cluster.files import tables
 from cluster.files.importers.loads.cell_units import LoadCells
 from cluster.files.importers.loads.metrics import Metric, metric_of
-from cluster.files.importers.loads.readings import Load, Measured, Summary
+from cluster.files.importers.loads.readings import Hints, Load, Measured, Summary
 from cluster.files.importers.loads.table_form import identities_in, vms_in
 from cluster.files.traces.load_columns import TIMES
 from fusion.errors import InvalidInput
@@ -18,18 +18,19 @@ from fusion.errors import InvalidInput
 _PEAK = re.compile(r"\b(?:max(?:imum)?|peak)\b")
 
 
-def read_summaries(path: Path, source: str, encoding: str | None = None) -> Measured | None:
+def read_summaries(path: Path, source: str, hints: Hints) -> Measured | None:
     """Return the means and peaks in the table at ``path``, None if it is another one.
 
     Raises ``InvalidInput`` with the line and column of a mistake, or if no VM has a load.
     """
-    header = summaries_in(path, encoding)
+    header = summaries_in(path, hints.notation.encoding)
     if header is None:
         return None
     vm, identity = vms_in(header.names), identities_in(header.names)
     assert vm is not None
     mean, peak = _best(_means(header.names)), _best(_peaks(header.names))
-    cells = LoadCells(path, source, header, *(column for column, _ in filter(None, (mean, peak))))
+    columns = (column for column, _ in filter(None, (mean, peak)))
+    cells = LoadCells(path, source, header, hints, *columns)
 
     def load(row: Sequence[str], line: int, found: tuple[int, Metric] | None) -> Load | None:
         if found is None:

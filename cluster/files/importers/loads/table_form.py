@@ -12,6 +12,7 @@ from pathlib import Path
 from cluster.files import tables
 from cluster.files.importers.loads.metrics import Metric, metric_of, unit_of
 from cluster.files.traces.dates import is_date
+from cluster.files.traces.instants import is_unit_of_time
 from cluster.files.traces.load_columns import TIMES
 from cluster.files.traces.quantities import title_of
 
@@ -69,11 +70,11 @@ def form_of(path: Path, encoding: str | None = None) -> TableForm | None:
             time = _time(written, first)
             if time is not None:
                 titles = written
-                if place and all(not each.strip() or unit_of(each) for each in written):
+                if place and _are_units(written, rows[place - 1][1], time):
                     titles = _with_units(rows[place - 1][1], written)
                 names = tuple(map(tables.normalised, titles))
                 header = tables.Header(names, tuple(titles), delimiter, number, encoding)
-                return _columns(header, time, first)
+                return _columns(header, time, [row for _, row in rows[place + 1 :]])
     return None
 
 
@@ -92,12 +93,32 @@ def _records(lines: Sequence[str], delimiter: str) -> list[tuple[int, list[str]]
     return rows
 
 
+def _are_units(row: Sequence[str], above: Sequence[str], time: int) -> bool:
+    """Return whether ``row`` has the units of the columns that the row ``above`` it names."""
+    if all(not each.strip() or unit_of(each) for each in row):
+        return True
+    pairs = list(zip_longest(above, row, fillvalue=""))
+    if not all(name.strip() for name, cell in pairs if cell.strip()):
+        return False
+    name, cell = (title_of(tables.normalised(each)).name for each in pairs[time])
+    if cell in TIMES and name not in TIMES:
+        return False
+    has_unit = any(unit_of(_bare(each)) and metric_of(each) is None for each in row)
+    return has_unit or (cell not in TIMES and name in TIMES) or cell == "-"
+
+
 def _with_units(names: Sequence[str], units: Sequence[str]) -> list[str]:
-    """Return the names of columns with the units that the row below them has."""
+    """Return the names of columns with the units of loads and times that the row below them has."""
     return [
-        f"{name} [{unit.strip()}]" if unit.strip() and not title_of(name.casefold()).unit else name
-        for name, unit in zip_longest(names, units, fillvalue="")
+        f"{name} [{unit}]"
+        if (unit_of(unit) or is_unit_of_time(unit)) and not title_of(name.casefold()).unit
+        else name
+        for name, unit in zip_longest(names, map(_bare, units), fillvalue="")
     ]
+
+
+def _bare(unit: str) -> str:
+    return unit.strip(" []()").removeprefix("in ")
 
 
 def _time(header: Sequence[str], first: Sequence[str]) -> int | None:
@@ -106,7 +127,8 @@ def _time(header: Sequence[str], first: Sequence[str]) -> int | None:
         return None
     for column, (name, cell) in enumerate(zip(header, first, strict=False)):
         named = title_of(tables.normalised(name)).name in TIMES
-        if _is_instant(cell) or (named and cell.strip() and _number(cell) is not None):
+        is_missing = cell.strip().casefold() in tables.MISSING
+        if _is_instant(cell) or (named and not is_missing and _number(cell) is not None):
             return column
     return None
 
@@ -122,7 +144,8 @@ def _number(cell: str) -> float | None:
         return None
 
 
-def _columns(header: tables.Header, time: int, first: Sequence[str]) -> TableForm:
+def _columns(header: tables.Header, time: int, rows: Sequence[Sequence[str]]) -> TableForm:
+    first = rows[0]
     names = [each.replace("_", " ") for each in header.names]
     clock = next((at for at, cell in enumerate(first) if _CLOCK.fullmatch(cell.strip())), None)
     others = [at for at in range(len(names)) if at not in (time, clock) and names[at]]
@@ -146,7 +169,7 @@ def _columns(header: tables.Header, time: int, first: Sequence[str]) -> TableFor
             part=_named(names, ("instance",) if vm is None or names[vm] != "instance" else ()),
         )
     if vm is None and len(others) > 2 * len(metrics):  # a VM can have the name of a metric
-        loads = dict.fromkeys(at for at in others if not _is_remark(at, first))
+        loads = dict.fromkeys(at for at in others if not _is_remark(at, rows))
         return TableForm(header, time, clock, None, None, loads, has_column_for_each_vm=True)
     best = min(metrics, key=lambda at: metrics[at].rank, default=None)
     loads = {} if best is None else {best: metrics[best]}
@@ -161,7 +184,9 @@ def _is_text(column: int, first: Sequence[str]) -> bool:
     return column < len(first) and bool(first[column].strip()) and _number(first[column]) is None
 
 
-def _is_remark(column: int, first: Sequence[str]) -> bool:
-    """Return whether a cell has words alone, unlike the load of a VM."""
-    cell = first[column].strip().casefold() if column < len(first) else ""
-    return cell not in tables.MISSING and cell.replace(" ", "").isalpha()
+def _is_remark(column: int, rows: Sequence[Sequence[str]]) -> bool:
+    """Return whether a column begins with words and has no number, unlike the loads of a VM."""
+    cells = [row[column].strip().casefold() for row in rows if column < len(row)]
+    filled = [cell for cell in cells if cell not in tables.MISSING]
+    has_words = bool(filled) and filled[0].replace(" ", "").isalpha()
+    return has_words and all(_number(cell) is None for cell in filled)

@@ -11,7 +11,7 @@ from pathlib import Path
 from cluster.files import tables
 from cluster.files.importers.loads.cell_units import LoadCells
 from cluster.files.importers.loads.metrics import Metric, Unit, metric_of, unit_of
-from cluster.files.importers.loads.readings import Measured, Readings
+from cluster.files.importers.loads.readings import Hints, Measured, Readings
 from cluster.files.importers.loads.summaries import read_summaries
 from cluster.files.importers.loads.table_form import TableForm, form_of
 from cluster.files.traces.instants import Instants
@@ -28,14 +28,14 @@ _DIGIT = re.compile("[0-9]")
 _UNKNOWN = Metric(9, None)
 
 
-def read_table(path: Path, source: str, encoding: str | None = None) -> Measured:
+def read_table(path: Path, source: str, hints: Hints) -> Measured:
     """Return the loads in the table at ``path``, which the user calls ``source``.
 
     Raises ``InvalidInput`` with the line and column of a mistake.
     """
-    form = form_of(path, encoding)
+    form = form_of(path, hints.notation.encoding)
     if form is None:
-        summaries = read_summaries(path, source, encoding)
+        summaries = read_summaries(path, source, hints)
         if summaries is not None:
             return summaries
         raise InvalidInput(
@@ -48,7 +48,7 @@ def read_table(path: Path, source: str, encoding: str | None = None) -> Measured
             f"{source} has no column with loads of processors, but {names}; name it cpu [MHz] or "
             "cpu [%]"
         )
-    table = _Table(path, source, form)
+    table = _Table(path, source, form, hints)
     for line, row in tables.rows(path, source, form.header):
         table.add(row, line)
     if not table.found:
@@ -63,12 +63,14 @@ def read_table(path: Path, source: str, encoding: str | None = None) -> Measured
 class _Table:
     """Readings of a table, row by row."""
 
-    def __init__(self, path: Path, source: str, form: TableForm) -> None:
+    def __init__(self, path: Path, source: str, form: TableForm, hints: Hints) -> None:
         self.found: dict[tuple[str, ...] | int, Readings] = {}
         self._source, self._form, self._path = source, form, path
-        self._instants = Instants(path, source, form.header, form.time, form.clock, any_day=True)
+        self._instants = Instants(
+            path, source, form.header, form.time, form.clock, notation=hints.notation
+        )
         self._at_s: dict[tuple[str, str], float] = {}  # instants repeat for each VM
-        self._cells = LoadCells(path, source, form.header, *form.loads)
+        self._cells = LoadCells(path, source, form.header, hints, *form.loads)
         self._metrics: dict[tuple[str, str], Metric | None] = {}
 
     def add(self, row: Sequence[str], line: int) -> None:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import csv
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
-from cluster.files.importers.loads.readings import Measured
+from cluster.files.importers.loads.readings import Hints, Measured
 from cluster.files.importers.loads.summaries import summaries_in
 from cluster.files.importers.loads.table_form import form_of
 from cluster.files.importers.loads.tables import read_table
@@ -19,12 +20,13 @@ from fusion.errors import InvalidInput
 _LIVE_OPTICS = "vmperformance"
 
 
-def read_workbook(path: Path, source: str) -> Measured:
+def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
     """Return the loads in the workbook at ``path``, which the user calls ``source``.
 
     Raises ``InvalidInput`` if no sheet has any.
     """
     workbook = Workbook(path)
+    hints = hints._replace(notation=replace(hints.notation, encoding=None))  # that of CSV files
     if "vinfo" in map(plain, workbook.names):
         raise InvalidInput(
             f"{source} is an inventory and has no loads by time; name it first, and files with "
@@ -36,7 +38,7 @@ def read_workbook(path: Path, source: str) -> Measured:
         with tempfile.TemporaryDirectory() as folder:
             table = _saved(sheet, Path(folder) / f"{path.stem}.csv")
             if form_of(table) or summaries_in(table):
-                return read_table(table, f"{source}, {sheet.title}")
+                return read_table(table, f"{source}, {sheet.title}", hints)
     raise InvalidInput(
         f"{source} has neither the sheet VM Performance of Live Optics nor a table of loads"
     )
@@ -45,5 +47,11 @@ def read_workbook(path: Path, source: str) -> Measured:
 def _saved(sheet: Sheet, file: Path) -> Path:
     """Write ``sheet`` as a spreadsheet saves it, with the same numbers of lines."""
     with file.open("w", encoding="utf-8", newline="") as stream:
-        csv.writer(stream).writerows([cells.text(each) for each in row] for row in sheet.rows)
+        csv.writer(stream).writerows(map(_text, row) for row in sheet.rows)
     return file
+
+
+def _text(value: object) -> str:
+    """Return the text of a cell. An exponent shows that the point of a number is a decimal one."""
+    text = cells.text(value)
+    return f"{text}e0" if isinstance(value, float) and "." in text and "e" not in text else text

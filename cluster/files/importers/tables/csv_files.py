@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import islice
 from pathlib import Path
 
+from cluster.files.importers.tables.limits import MAX_FILE_BYTES, MAX_ROWS
 from cluster.files.importers.tables.table import Sheet
-from cluster.files.importers.tables.workbook import MAX_FILE_BYTES, MAX_ROWS
 from cluster.files.tables import TextFile, all_rows
 from fusion.errors import InvalidInput
 
@@ -14,10 +14,7 @@ from fusion.errors import InvalidInput
 def read_csv(path: Path, encoding: str | None = None) -> Sheet:
     """Return the rows of a CSV file. Raises ``InvalidInput`` if it cannot be read."""
     with TextFile(path, encoding, MAX_FILE_BYTES) as file:
-        found = all_rows(file, str(path))
-        rows = list(islice(found, MAX_ROWS))
-        if more := sum(1 for _ in found):
-            raise InvalidInput(
-                f"{path} has {MAX_ROWS + more:,} rows; at most {MAX_ROWS:,} are read"
-            )
+        rows = list(islice(all_rows(file, str(path)), MAX_ROWS + 1))
+    if len(rows) > MAX_ROWS:
+        raise InvalidInput(f"{path} has too many rows; at most {MAX_ROWS:,} are read")
     return Sheet(path.name, rows, file.assumed_encoding)

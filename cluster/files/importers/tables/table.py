@@ -19,6 +19,11 @@ _MOST_NAMES = 8
 
 #: Text that people and programs write into cells without a value.
 _NOTHING = frozenset(("", "-", "--", "n/a", "n/e", "#n/a", "na", "none", "null", "unknown", "vm"))
+_TOTAL = re.compile(
+    r"(?:(?:grand |sub)?totals?|totale|sum|summe|somme|gesamt\w*|average|avg|mean|mittelwert"
+    r"|durchschnitt|moyenne|min(?:imum)?|max(?:imum)?)(?:$|[ :])",
+    re.IGNORECASE,
+)
 _IGNORED = re.compile(r"[^\w#]|_")
 _UNIT = re.compile(r"(?<=.)(?:mib|mb)$")
 #: Larger units at the end of a plain name, in MiB.
@@ -127,6 +132,11 @@ class Row:
         """
         there = [key for key in keys if key in self.table.columns]
         return not there or any(map(self.text, there))
+
+    @property
+    def is_total(self) -> bool:
+        """Whether the first cell with text is the title of a sum or a mean."""
+        return bool(_TOTAL.match(next(filter(None, map(cells.text, self.values)), "")))
 
     def yes(self, key: str) -> bool:
         """Return the truth value in a cell, false where it is empty. Other text is a mistake."""

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 
@@ -15,6 +17,8 @@ from cluster.files.importers.tables.workbook import Workbook, is_workbook
 from cluster.files.importers.tariffs.header import header_of
 from cluster.files.importers.tariffs.times import Times, is_time, zone_in
 from cluster.files.importers.tariffs.titles import Quantity, Title
+from cluster.files.importers.tariffs.values import values_of
+from cluster.files.tables import NAME_THE_ORDER, UNNAMED, Notation
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 
@@ -30,13 +34,20 @@ _EXAMPLES = {
 }
 
 
+class Gap(NamedTuple):
+    """First or last row of a table, which has no value: its instant, and the place of the cell."""
+
+    at_s: float
+    place: str
+
+
 @dataclass(frozen=True, slots=True)
 class Readings:
     """Values for each kWh, in a whole currency or in grams, from rising instants ``at_s`` on.
 
     Instants are seconds since 1970 by the clock of the table, or since midnight if they are
     ``daily``. The name of their column may tell the time ``zone``. So many values are ``missing``,
-    and have the one before.
+    and have the one before. The table may begin with a ``first_gap``, and end with a ``last_gap``.
     """
 
     source: str
@@ -47,9 +58,11 @@ class Readings:
     daily: bool
     zone: str
     missing: int
+    first_gap: Gap | None = None
+    last_gap: Gap | None = None
 
 
-def read_readings(path: Path) -> list[Readings]:
+def read_readings(path: Path, notation: Notation = UNNAMED) -> list[Readings]:
     """Return the columns with prices and carbon intensities of a table.
 
     Raises ``InvalidInput`` with the place of a mistake, and ``OSError``.
@@ -57,7 +70,7 @@ def read_readings(path: Path) -> list[Readings]:
     for sheet in _sheets(path):
         found = header_of(sheet)
         if found is not None:
-            return _readings(*found, path.name)
+            return _readings(*found, path.name, notation)
     raise InvalidInput(
         f"{path.name} has no column with prices or carbon intensities beside times such as "
         f"2025-01-31 08:00; name the columns time, {_EXAMPLES[Quantity.PRICE]}, and "
@@ -74,30 +87,40 @@ def _sheets(path: Path) -> Sequence[Sheet]:
     return [read_csv(path)]
 
 
-def _readings(table: Table, titles: dict[Quantity, Title], source: str) -> list[Readings]:
+def _readings(
+    table: Table, titles: dict[Quantity, Title], source: str, notation: Notation
+) -> list[Readings]:
     rows = _of_one_area(
         [
             row
             for row in table.rows()
-            if is_time(row.value("time")) or any(row.text(key) for key in titles)
+            if is_time(row.value("time")) or (any(map(row.text, titles)) and not row.is_total)
         ]
     )
     names = [cells.text(name) for name in table.sheet.rows[table.header_row - 1]]
     hours = [row.value("hour") for row in rows] if "hour" in table.columns else ()
-    times = Times(names[table.columns["time"]], [row.value("time") for row in rows], hours)
+    times = Times(
+        names[table.columns["time"]], [row.value("time") for row in rows], hours, notation
+    )
     at_s = np.array([_instant(row, times, place) for place, row in enumerate(rows)])
     order = np.argsort(at_s, kind="stable")
-    numbers = {key: [_number(row, key) for row in rows] for key in titles}
+    columns = [values_of(rows, title, notation) for title in titles.values()]
     table.check()
     _check_times(rows, at_s)
     found = []
-    for quantity, title in titles.items():
-        values = np.array(numbers[quantity], dtype=np.float64)[order]
+    for numbers, title in columns:
+        quantity, values = title.quantity, np.array(numbers, dtype=np.float64)[order]
         known = np.flatnonzero(np.isfinite(values))
         if not known.size:
             continue
         place = f"{source}, column {names[table.columns[quantity]]}"
         factor = _factor(title, values[known], place)
+        first, last = (
+            None
+            if math.isfinite(numbers[end])
+            else Gap(float(at_s[end]), rows[end].place(quantity))
+            for end in order[[0, -1]].tolist()
+        )
         found.append(
             Readings(
                 source=source,
@@ -108,6 +131,8 @@ def _readings(table: Table, titles: dict[Quantity, Title], source: str) -> list[
                 daily=times.daily,
                 zone=zone_in(names[table.columns["time"]]),
                 missing=int(known[-1] - known[0]) + 1 - len(known),
+                first_gap=first,
+                last_gap=last,
             )
         )
     if not found:
@@ -127,12 +152,18 @@ def _of_one_area(rows: Sequence[Row]) -> list[Row]:
 
 
 def _instant(row: Row, times: Times, place: int) -> float:
-    """Return the instant of ``row``; 0 after a mistake, which the table reports."""
+    """Return the instant of ``row``; 0 after a mistake, which the table reports.
+
+    Raises ``InvalidInput`` if the order of day and month is open, which concerns all rows.
+    """
     try:
         return times.seconds(place)
     except ValueError as error:
         written = cells.text(row.value("time"))[:40]
-        row.table.mistakes.append(f"{row.place('time')}: {written!r} {error}")
+        sentence = f"{row.place('time')}: {written!r} {error}"
+        if sentence.endswith(NAME_THE_ORDER):
+            raise InvalidInput(sentence) from None
+        row.table.mistakes.append(sentence)
         return 0.0
 
 
@@ -146,19 +177,6 @@ def _check_times(rows: Sequence[Row], at_s: Floats) -> None:
             f"{row.place('time')}: there are several values for {cells.text(row.value('time'))}; "
             "keep one for each time"
         )
-
-
-def _number(row: Row, quantity: Quantity) -> float:
-    """Return a value, NaN where there is none."""
-    value = row.value(quantity)
-    if isinstance(value, str):
-        value = value.replace("−", "-")  # spreadsheets can write the longer sign
-    found = cells.decimal(value)
-    if found is None:
-        row.report(quantity, value, "a number")
-    elif found < 0 and quantity is Quantity.CARBON:
-        row.report(quantity, value, "a carbon intensity, which is 0 or more")
-    return float("nan") if found is None else found
 
 
 def _factor(title: Title, values: Floats, place: str) -> float:

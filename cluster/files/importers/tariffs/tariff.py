@@ -12,14 +12,23 @@ import numpy as np
 
 from cluster.files.importers.tariffs.reader import Readings, read_readings
 from cluster.files.importers.tariffs.titles import Quantity
+from cluster.files.tables import UNNAMED, Notation
+from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 from fusion.studies.matching import DAY_S, Match, matched
 from fusion.studies.tariff import Rate, Tariff
 from fusion.units import format_count, format_duration
 
+#: Gap at an end of a table that the nearest value fills. In longer ones, prices are yet to come.
+_LONGEST_GAP_S = 6 * 3600.0
+
 
 def read_tariff(
-    paths: Sequence[Path], starts_at: datetime, until_s: float, currency: str
+    paths: Sequence[Path],
+    starts_at: datetime,
+    until_s: float,
+    currency: str,
+    notation: Notation = UNNAMED,
 ) -> tuple[Tariff, Sequence[str]]:
     """Return the tariff of a study that begins at ``starts_at``, and notes on it.
 
@@ -28,7 +37,7 @@ def read_tariff(
     found: list[Readings] = []
     for path in paths:
         try:
-            found += read_readings(path)
+            found += read_readings(path, notation)
         except OSError as error:
             raise InvalidInput(f"--tariff: {path} cannot be read: {error.strerror}") from error
         except InvalidInput as error:
@@ -81,12 +90,44 @@ def _joined(parts: Sequence[Readings]) -> Readings:
     order = np.argsort(at_s, kind="stable")
     values = np.concatenate([each.values for each in parts])[order]
     missing = sum(each.missing for each in parts)
-    return replace(parts[0], at_s=at_s[order], values=values, missing=missing)
+    first, last = (
+        min(parts, key=lambda each: each.at_s[0]),
+        max(parts, key=lambda each: each.at_s[-1]),
+    )
+    return replace(
+        parts[0],
+        at_s=at_s[order],
+        values=values,
+        missing=missing,
+        first_gap=first.first_gap,
+        last_gap=last.last_gap,
+    )
+
+
+def _with_ends(readings: Readings) -> tuple[Floats, Floats, list[str]]:
+    """Return instants and values with those of short gaps at the ends, and a note on each gap."""
+    at_s, values, notes = readings.at_s, readings.values, []
+    if (gap := readings.first_gap) is not None:
+        if readings.daily:
+            notes.append(f"{gap.place} has no value; the last one of the day counts")
+        elif at_s[0] - gap.at_s <= _LONGEST_GAP_S:
+            at_s, values = np.append(gap.at_s, at_s), np.append(values[0], values)
+            notes.append(f"{gap.place} has no value; the next one counts")
+        else:
+            notes.append(f"{gap.place} has no value; values begin at {_date(at_s[0])}")
+    if (gap := readings.last_gap) is not None:
+        if readings.daily or gap.at_s - at_s[-1] <= _LONGEST_GAP_S:
+            at_s, values = np.append(at_s, gap.at_s), np.append(values, values[-1])
+            notes.append(f"{gap.place} has no value; the one before counts")
+        else:
+            notes.append(f"{gap.place} has no value; values end at {_date(at_s[-1])}")
+    return at_s, values, notes
 
 
 def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, list[str]]:
     """Return the rate of a study that begins at ``start_s``, and notes on it."""
-    at_s, values, source = readings.at_s, readings.values, readings.source
+    at_s, values, on_ends = _with_ends(readings)
+    source = readings.source
     if readings.daily:
         if at_s[0] > 0:  # the last value of the day before holds
             at_s, values = np.append(0.0, at_s), np.append(values[-1], values)
@@ -94,7 +135,7 @@ def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, lis
     else:
         steps = np.diff(at_s)
         ends_s = float(at_s[-1]) + (median(steps[steps > 0].tolist()) if steps.any() else DAY_S)
-    notes = []
+    notes = [*on_ends]
     if readings.missing:
         missing = format_count(readings.missing, f"{readings.quantity} value")
         notes.append(f"{source}: {missing} missing; the one before counts")
@@ -104,6 +145,7 @@ def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, lis
         raise InvalidInput(
             f"--tariff: {source} has values for {lasting} only, at another time than the study, "
             f"which begins at {_date(start_s)}; add those of a whole day"
+            + "".join(f"\n{note}" for note in on_ends)
         )
     if found.match is not Match.SAME_TIME and not readings.daily:
         notes.append(

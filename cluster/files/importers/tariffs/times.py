@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
 
 from cluster.files.importers.tables import cells
-from cluster.files.traces.dates import date_in, day_comes_first, is_date, plain
+from cluster.files.tables import Notation
+from cluster.files.traces.dates import DAY_NUMBERS, date_in, day_comes_first, is_date, plain
 
 _CLOCK = re.compile(r"([0-9]{1,2}):([0-9]{2})(?::[0-9]{2})?", re.ASCII)
 _END = re.compile(r"\s+[-–]\s+.*|(?<=:[0-9]{2})\s*[-–]\s*[0-9]{1,2}:.*")
@@ -22,12 +24,22 @@ _HOURS = frozenset(
     ("hour", "hours", "hour of day", "stunde", "uhrzeit", "heure", "hora", "ora", "uur")
 )
 _DAY_HOURS = 24
+#: Date as spreadsheets count it, and the day from which they do.
+_DAY_NUMBER = re.compile(r"[0-9]{5}(?:[.,][0-9]+)?", re.ASCII)
+_DAY_ZERO = datetime(1899, 12, 30, tzinfo=UTC)
 _SECONDS_SINCE_1970 = 5e8
 
 
 def begin_of(value: object) -> str:
     """Return the begin of the interval in a cell, without its time zone."""
-    return _ZONE.sub("", _END.sub("", cells.text(value)))
+    written = cells.text(value)
+    if (
+        _DAY_NUMBER.fullmatch(written)
+        and DAY_NUMBERS[0] <= (days := cells.decimal(written) or 0) <= DAY_NUMBERS[1]
+    ):
+        # Spreadsheets save few digits, which miss the minute by some seconds.
+        return f"{_DAY_ZERO + timedelta(minutes=round(days * _DAY_HOURS * 60)):%Y-%m-%d %H:%M}"
+    return _ZONE.sub("", _END.sub("", written))
 
 
 def zone_in(name: str) -> str:
@@ -42,6 +54,11 @@ def is_time(value: object) -> bool:
     return is_date(written) or bool(_CLOCK.fullmatch(written)) or _is_since_1970(written)
 
 
+def is_day_number(value: object) -> bool:
+    """Return whether a cell has a number that can be a date of a spreadsheet, or anything else."""
+    return bool(_DAY_NUMBER.fullmatch(cells.text(value)))
+
+
 def is_hour(name: str, value: object) -> bool:
     """Return whether a column with this ``name`` and first ``value`` has hours of the day."""
     number = _HOUR.fullmatch(begin_of(value))
@@ -54,8 +71,11 @@ class Times:
     If they are ``daily``, they are those of any day.
     """
 
-    def __init__(self, name: str, column: Sequence[object], hours: Sequence[object] = ()) -> None:
+    def __init__(
+        self, name: str, column: Sequence[object], hours: Sequence[object], notation: Notation
+    ) -> None:
         begins = list(map(begin_of, column))
+        self._notation = notation
         if name.casefold() in _HOURS:
             begins = _clocks(begins)
         elif hours and not any(_MIDNIGHT.sub("", each).count(":") for each in begins):
@@ -83,7 +103,7 @@ class Times:
 
     def _begins_with_day(self) -> bool:
         if self._day_first is None:
-            self._day_first = day_comes_first(self._begins, any_day=True)
+            self._day_first = day_comes_first(self._begins, self._notation)
         return self._day_first
 
 

@@ -72,6 +72,24 @@ def title_of(written: str) -> Title | None:
     return None
 
 
+def is_unit(written: str) -> bool:
+    """Return whether a cell has a unit of prices or carbon intensities, and nothing else."""
+    unit = written.casefold().strip(" []()").removeprefix("in ")
+    return bool(_CARBON_UNIT.fullmatch(unit) or _PRICE_UNIT.fullmatch(unit))
+
+
+def title_in_cell(unit: str) -> Title | None:
+    """Return the meaning of the unit beside a number, such as ``€`` or ``g/kWh``, if it is one."""
+    name = unit.casefold()
+    if is_unit(name):
+        return title_of(name)
+    if name in _HUNDREDTHS:
+        return title_of(f"{name}/kwh")
+    if name in _CURRENCIES or (len(unit) == len("EUR") and unit.isalpha() and unit.isupper()):
+        return Title(Quantity.PRICE, None, _currency(name)[1])
+    return None
+
+
 def _currency(unit: str) -> tuple[float, str]:
     """Return the part of a currency that ``unit`` is, and the currency if it tells that."""
     if unit in _HUNDREDTHS:

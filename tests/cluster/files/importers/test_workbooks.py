@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zipfile
 from collections.abc import Callable
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -12,7 +13,7 @@ from hypothesis import strategies as st
 
 from cluster.files.datacenter import load
 from cluster.files.importers.importing import import_export
-from cluster.files.importers.tables.workbook import MAX_ROWS
+from cluster.files.importers.tables.limits import MAX_ROWS
 from fusion.errors import InvalidInput
 from tests.cluster.files.importers.workbooks import write_workbook
 
@@ -185,3 +186,29 @@ def test_a_cell_far_out_is_refused_before_the_sheet_is_read(tmp_path: Path) -> N
     source = write_workbook(tmp_path / "long.xlsx", {"vInfo": long, "vHost": HOSTS})
     with pytest.raises(InvalidInput, match=f"the cell A{MAX_ROWS + 2} is too far out"):
         import_export(source)
+
+
+@pytest.mark.parametrize(
+    ("cells", "named"),
+    [
+        (["ZZ199999"], "ZZ199999"),
+        (["CV150000", "A150001"], "A150001 or CV150000"),
+        (["AAA2", "A3"], "AAA2"),
+    ],
+)
+def test_a_stray_cell_is_named(tmp_path: Path, cells: list[str], named: str) -> None:
+    file = tmp_path / "stray.xlsx"
+    with zipfile.ZipFile(file, "w") as archive:
+        sheet = "".join(f'<c r="{cell}"><v>1</v></c>' for cell in cells)
+        archive.writestr("xl/worksheets/sheet1.xml", sheet + '<c r="XFD900000" s="1"/>' * 9999)
+    with pytest.raises(InvalidInput, match=f"the cell {named} is too far out"):
+        import_export(file)
+
+
+def test_a_workbook_that_unpacks_to_too_much_is_not_unpacked(tmp_path: Path) -> None:
+    file = tmp_path / "large.xlsx"
+    with zipfile.ZipFile(file, "w") as archive:
+        archive.writestr("xl/sharedStrings.xml", "")
+        archive.infolist()[0].file_size = 300 << 20
+    with pytest.raises(InvalidInput, match="unpacks to 300 MiB, and at most 256 MiB"):
+        import_export(file)
