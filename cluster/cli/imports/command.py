@@ -27,7 +27,8 @@ def import_estate(
         Path,
         typer.Argument(
             metavar="EXPORT",
-            help="Workbook of RVTools, folder of its CSV files, JSON of Proxmox VE, or traces.",
+            help="Workbook of RVTools or Live Optics, folder of CSV files of RVTools, JSON of "
+            "Proxmox VE, or traces.",
         ),
     ],
     file: Annotated[
@@ -83,6 +84,10 @@ def import_estate(
         )
     if loads and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--loads: traces are written beside the datacenter file; name a file")
+    from cluster.files.importers.importing import has_own_loads, import_export
+
+    if not loads and str(file) != STANDARD_OUTPUT and has_own_loads(source):
+        loads = [source]
     of_loads = {
         "--load-unit": load_unit,
         "--decimal-mark": decimal_mark,
@@ -91,7 +96,6 @@ def import_estate(
     for option, value in of_loads.items():
         if value is not None and not loads:
             raise InvalidInput(f"{option}: there are no loads; add --loads FILE")
-    from cluster.files.importers.importing import import_export
     from cluster.files.importers.loads.files import LoadFiles
     from cluster.files.importers.rvtools.reader import is_export
     from cluster.files.importers.totals import warnings
@@ -174,19 +178,22 @@ def _document(imported: Imported) -> dict[str, Any]:
             for each in inventory.skipped.values()
         ],
         "assumptions": list(inventory.assumptions),
+        "differences": inventory.differences,
+        "pinned": [vm.name for vm in inventory.vms if vm.is_pinned],
         "renamed": imported.renamed,
         **({} if imported.joined is None else {"loads": imported.joined.document()}),
     }
 
 
 def _sentences(imported: Imported) -> Iterator[str]:
-    from cluster.files.importers.totals import reduced, skipped
+    from cluster.files.importers.totals import pinned, reduced, skipped
 
     yield _summary(imported.inventory)
     if imported.joined is not None:
         yield from imported.joined.sentences()
     yield from (f"left out: {sentence}" for sentence in skipped(imported.inventory))
     yield from reduced(imported.exported, imported.inventory)
+    yield from pinned(imported.inventory)
     yield from (f"assumed: {sentence}" for sentence in imported.inventory.assumptions)
     count = sum(map(len, imported.renamed.values()))
     if count:

@@ -16,7 +16,9 @@ _LEAST_MEMORY_BYTES = int(GUEST_MEMORY.least)
 
 
 def fit(inventory: Inventory) -> None:
-    """Adjust VMs that fit on no host, and datastores that are too small; remarks name each."""
+    """Pin VMs with local disks, and adjust VMs that fit on no host and datastores that are too
+    small; remarks name each.
+    """
     largest: dict[Cluster, Host] = {}
     rooms: dict[Cluster, set[tuple[int, int]]] = {}
     for host in inventory.hosts:
@@ -25,7 +27,11 @@ def fit(inventory: Inventory) -> None:
         if (host.all_cores, host.memory_bytes) > (other.all_cores, other.memory_bytes):
             largest[host.cluster] = host
     for vm in inventory.vms:
-        if not any(
+        if vm.host is not None and any(_is_local(volume) for volume in vm.volumes):
+            vm.is_pinned = True
+            vm.remarks.append("pinned, as a disk is local there")
+            _shrink(vm, vm.host)
+        elif not any(
             vm.vcpus <= cores and vm.memory_bytes <= memory for cores, memory in rooms[vm.cluster]
         ):
             _shrink(vm, largest[vm.cluster])
@@ -44,21 +50,32 @@ def fit(inventory: Inventory) -> None:
         )
 
 
+def _is_local(volume: Volume) -> bool:
+    return volume.datastore is not None and volume.datastore.is_local
+
+
 def _assume_places(inventory: Inventory) -> None:
     """State what a table of racks and arrays would add."""
     inventory.assume("hosts", "hosts keep nothing for a management domain (dom0)")
     if not all(host.rack for host in inventory.hosts):
-        inventory.assume("hosts", "hosts without a rack are in one rack; --table can name racks")
+        inventory.assume(
+            "hosts",
+            "hosts without a rack are in one rack, so that they fail together with it; --table "
+            "can name racks",
+        )
     if not all(datastore.array for datastore in inventory.datastores):
         inventory.assume(
-            "storage", "datastores without an array are on one array; --table can name arrays"
+            "storage",
+            "datastores without an array are on one array, so that they fail together with it; "
+            "--table can name arrays",
         )
 
 
 def _shrink(vm: Vm, host: Host) -> None:
     """Reduce a VM to the size of ``host``; more than that it could not use at a time."""
+    which = "its" if vm.is_pinned else "any"
     if vm.vcpus > host.all_cores:
-        vm.remarks.append(f"{vm.vcpus} vCPUs there, more than any host has cores")
+        vm.remarks.append(f"{vm.vcpus} vCPUs there, more than {which} host has cores")
         larger = vm.vcpus / host.all_cores
         if vm.percent is not None:
             vm.percent = min(vm.percent * larger, 100.0)
@@ -68,7 +85,7 @@ def _shrink(vm: Vm, host: Host) -> None:
         vm.vcpus = host.all_cores
     if vm.memory_bytes > host.memory_bytes:
         size = format_size(vm.memory_bytes)
-        vm.remarks.append(f"{size} of memory there, more than any host has")
+        vm.remarks.append(f"{size} of memory there, more than {which} host has")
         vm.memory_bytes = host.memory_bytes
 
 

@@ -7,8 +7,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from cluster.files.datacenter.reading.text import read_text
+from cluster.files.importers.differences import differences
 from cluster.files.importers.fitting import fit
 from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.live_optics.reader import has_inventory, has_loads, read_live_optics
 from cluster.files.importers.loads.files import LoadFiles
 from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.names import rename
@@ -21,7 +23,7 @@ from cluster.files.importers.rvtools.reader import (
     read_rvtools,
 )
 from cluster.files.importers.tables.limits import MAX_FILE_BYTES
-from cluster.files.importers.tables.workbook import is_workbook
+from cluster.files.importers.tables.workbook import Workbook, is_workbook
 from cluster.files.importers.totals import totals
 from cluster.files.importers.writer import datacenter_text
 from fusion.errors import InvalidInput
@@ -66,6 +68,7 @@ def import_export(
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
     exported = totals(inventory)
     joined = None if loads is None else loads.join(inventory, encoding)
+    inventory.differences += differences(inventory)
     fit(inventory)
     renamed = rename(inventory)
     if loads is not None:
@@ -73,13 +76,28 @@ def import_export(
     return Imported(datacenter_text(inventory), inventory, renamed, exported, joined)
 
 
+def has_own_loads(source: Path) -> bool:
+    """Return whether ``source`` is an inventory with measured loads, as those of Live Optics are.
+
+    Raises ``InvalidInput`` for a workbook that cannot be read.
+    """
+    try:
+        if not (source.is_file() and is_workbook(source)):
+            return False
+        workbook = Workbook(source)
+    except OSError:
+        return False  # the import reports it
+    return has_inventory(workbook) and has_loads(workbook)
+
+
 def _inventory(source: Path, encoding: str | None) -> Inventory:
     if source.is_dir():
         return read_folder(source, encoding)
-    with source.open("rb") as file:
-        beginning = file.read(4)
-    if is_workbook(beginning):
-        return read_rvtools(source)
+    if is_workbook(source):
+        workbook = Workbook(source)
+        if has_inventory(workbook):
+            return read_live_optics(workbook, source.name)
+        return read_rvtools(workbook, source)
     if is_sheet(source.name):
         raise InvalidInput(
             f"{source} is one sheet of several; name the folder with all CSV files of the export"
@@ -94,6 +112,6 @@ def _inventory(source: Path, encoding: str | None) -> Inventory:
     begins = f"it begins with {first[:60]!r}" if first else "it is empty"
     raise InvalidInput(
         f"{source} is no export that can be imported, and no trace of a known form: {begins}; "
-        f"{TABLE_OF_LOADS}, and inventories are workbooks or folders of RVTools, or the output "
-        f"of: {COMMAND}"
+        f"{TABLE_OF_LOADS}, and inventories are workbooks or folders of RVTools, workbooks of "
+        f"Live Optics, or the output of: {COMMAND}"
     )

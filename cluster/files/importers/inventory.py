@@ -37,6 +37,7 @@ class Cluster:
     baseline: str = ""
     memory_ratio: float = 1.0  # memory of VMs for each byte of a host, if they may have more
     rules: list[Rule] = field(default_factory=list)
+    stated_hosts: int = 0  # their number according to the export; 0: it has none
     remarks: list[str] = field(default_factory=list)
 
 
@@ -47,6 +48,17 @@ class Rule:
     name: str
     together: bool
     vms: list[Vm]
+
+
+@dataclass(slots=True)
+class Stated:
+    """Sums that an export has for a host, beside the rows of its VMs; None where it has none."""
+
+    used_mhz: float | None = None
+    peak_mhz: float | None = None
+    used_bytes: float | None = None
+    running_vms: int | None = None
+    vms: int | None = None  # running ones or all, depending on the version
 
 
 @dataclass(slots=True, eq=False)
@@ -61,6 +73,7 @@ class Host:
     generation: str = ""
     power_class: str = ""  # class of its processors, from which its power follows
     start: bool = True
+    stated: Stated = field(default_factory=Stated)
     group: str = ""
     remarks: list[str] = field(default_factory=list)
 
@@ -71,11 +84,12 @@ class Host:
 
 @dataclass(slots=True, eq=False)
 class Datastore:
-    """Datastore. Without a capacity, one is assumed."""
+    """Datastore, which ``is_local`` if one host reaches it. Without a capacity, one is assumed."""
 
     name: str
     capacity_bytes: int = 0
     array: str = ""
+    is_local: bool = False
     group: str = ""
     remarks: list[str] = field(default_factory=list)
 
@@ -96,7 +110,8 @@ class Vm:
     ``guest_name`` the name that its guest has in the network.
 
     ``samples`` are measured loads in per cent, one for each interval of the inventory's loads, and
-    ``trace`` is the file that has them.
+    ``trace`` is the file that has them. Where the export has no times, ``assumed_peak`` tells how
+    the time of their peak was chosen.
     """
 
     name: str
@@ -113,6 +128,8 @@ class Vm:
     guest_name: str = ""
     samples: Samples | None = None
     trace: str = ""
+    assumed_peak: str = ""
+    is_pinned: bool = False
     volumes: tuple[Volume, ...] = ()
     networks: tuple[str, ...] = ()
     ha: bool = True
@@ -122,6 +139,11 @@ class Vm:
     shares: int = 0
     group: str = ""
     remarks: list[str] = field(default_factory=list)
+
+    @property
+    def used_mhz(self) -> float:
+        """Load in MHz, 0 if it is not known."""
+        return (self.percent or 0.0) / 100 * self.vcpus * self.mhz
 
 
 @dataclass(slots=True, eq=False)
@@ -139,6 +161,7 @@ class Inventory:
     """Content of an export.
 
     ``assumptions`` are sentences on what it lacks, by the key of the file to which they apply.
+    ``differences`` are sentences on sums of the export that its rows contradict.
     Measured loads begin at ``loads_from``, a date, and have a sample each ``loads_interval_s``.
     """
 
@@ -150,6 +173,7 @@ class Inventory:
     datastores: list[Datastore] = field(default_factory=list)
     skipped: dict[str, Skipped] = field(default_factory=dict)
     assumptions: dict[str, str] = field(default_factory=dict)
+    differences: list[str] = field(default_factory=list)
     loads_from: str = ""
     loads_interval_s: float = 0.0
 

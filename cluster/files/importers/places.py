@@ -58,9 +58,7 @@ def apply_places(path: Path, inventory: Inventory, encoding: str | None) -> None
 
 def sheets_of(path: Path, encoding: str | None = None) -> Sequence[Sheet]:
     """Return the first sheet of a workbook, or the one of a CSV file."""
-    with path.open("rb") as file:
-        beginning = file.read(4)
-    if is_workbook(beginning):
+    if is_workbook(path):
         workbook = Workbook(path)
         return workbook.sheets(workbook.names[:1])
     return [read_csv(path, encoding)]
@@ -82,6 +80,8 @@ def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
 
 def _set_speed(host: Host, mhz: int, inventory: Inventory) -> None:
     if mhz:
+        if host.stated.used_mhz is not None:  # it was a share of the former speed
+            host.stated.used_mhz *= mhz / host.mhz
         host.mhz = mhz
         for vm in inventory.vms:
             if vm.host is host:

@@ -45,6 +45,12 @@ def read_resources(text: str, source: str) -> Inventory:
     inventory.state_missing_hosts("write the file as a user who may see all nodes")
     inventory.assume("hosts", f"cores have {ASSUMED_MHZ} MHz, and each thread counts as a core")
     inventory.assume("vms", "VMs have only their first disk, on the largest datastore they can use")
+    if {each.is_local for each in inventory.datastores} == {True, False}:
+        inventory.assume(
+            "vms",
+            "disks are on shared storage, although nodes have local storage too; add pinned_to to "
+            "VMs whose disks are local",
+        )
     return inventory
 
 
@@ -108,6 +114,10 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
             memory_bytes=int(_number(sized, "maxmem")),
             start=node.get("status") != "offline",
         )
+        if known and "cpu" in node:
+            host.stated.used_mhz = _number(node, "cpu") * host.cores * host.mhz
+        if known and "mem" in node:
+            host.stated.used_bytes = _number(node, "mem")
         host.remarks += [] if host.start else ["offline there"]
         host.remarks += [] if known else ["assumed size"]
         hosts.append(host)
@@ -126,7 +136,9 @@ def _datastores(resources: Sequence[Resource], inventory: Inventory) -> list[Dat
             name, group = f"{name}.{node}", node
         else:
             group = ""
-        datastore = found.setdefault((name, group), Datastore(name, group=group))
+        datastore = found.setdefault(
+            (name, group), Datastore(name, is_local=bool(group), group=group)
+        )
         capacity = int(_number(resource, "maxdisk"))
         datastore.capacity_bytes = max(datastore.capacity_bytes, capacity)
     return [each for each in found.values() if each.capacity_bytes]  # others are offline

@@ -6,10 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
 from cluster.files.importers.inventory import Inventory
-from fusion.units import format_size
+from fusion.base.names import format_names
+from fusion.units import format_count, format_size
 
-#: Ranges of rows in a sentence.
+#: Ranges of rows, and names, in a sentence.
 _MOST_RANGES = 6
+_MOST_NAMES = 3
 
 
 def totals(inventory: Inventory) -> dict[str, int]:
@@ -57,10 +59,21 @@ def reduced(exported: Mapping[str, int], inventory: Inventory) -> Iterator[str]:
         )
 
 
+def pinned(inventory: Inventory) -> Iterator[str]:
+    """Yield a sentence on VMs that their disks tie to a host."""
+    names = [vm.name for vm in inventory.vms if vm.is_pinned]
+    if names:
+        yield (
+            f"pinned: {format_count(len(names), 'VM')} with a disk that only their host reaches "
+            f"({format_names(names, _MOST_NAMES)}); remove pinned_to where it is replicated"
+        )
+
+
 def warnings(inventory: Inventory) -> Iterator[str]:
-    """Yield sentences on an export without VMs, and on clusters whose running VMs have more memory
-    than their hosts.
+    """Yield sentences on an export without VMs or with wrong sums, and on clusters whose running
+    VMs have more memory than their hosts.
     """
+    yield from inventory.differences
     if not inventory.vms:
         yield f"{inventory.source} has no VMs; see the rows that are left out"
     for cluster in inventory.clusters:

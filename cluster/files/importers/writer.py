@@ -16,6 +16,7 @@ from cluster.files.importers.inventory import (
     Vm,
     Volume,
 )
+from cluster.files.importers.services import offered_services
 from cluster.files.importers.totals import skipped
 from cluster.files.importers.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.errors import InvalidInput
@@ -43,6 +44,7 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     yield f"# Imported from {escaped(inventory.source)}. Values that it does not have are marked as"
     yield "# assumed, or are the defaults."
     yield from (f"# Left out: {escaped(sentence)}" for sentence in skipped(inventory))
+    yield from (f"# Differs: {escaped(sentence)}" for sentence in inventory.differences)
     yield from _assumptions("datacenter", inventory)
     yield f"datacenter: {scalar(inventory.name)}"
     if len(inventory.hosts) > _PROCESSES:
@@ -71,6 +73,7 @@ def _lines(inventory: Inventory) -> Iterator[str]:
         yield from _section("vms", inventory)
         for vm in inventory.vms:
             yield f"  - {_vm(vm, several, inventory)}{comment(vm.remarks)}"
+    yield from offered_services(inventory.vms)
 
 
 def _section(key: str, inventory: Inventory) -> Iterator[str]:
@@ -157,6 +160,7 @@ def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
             ("name", scalar(vm.name)),
             ("cluster", scalar(vm.cluster.name) if several else ""),
             ("initial_host", scalar(vm.host.name) if vm.host is not None else ""),
+            ("pinned_to", scalar(vm.host.name) if vm.host is not None and vm.is_pinned else ""),
             ("start", "" if vm.start else "false"),
             ("vcpus", str(vm.vcpus)),
             ("mhz", str(vm.mhz)),
@@ -179,7 +183,8 @@ def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
 def _workload(vm: Vm, inventory: Inventory) -> str:
     if vm.trace:
         interval = f"{inventory.loads_interval_s:g}s"
-        return mapping((("kind", "trace"), ("file", scalar(vm.trace)), ("interval", interval)))
+        pairs = ("kind", "trace"), ("file", scalar(vm.trace)), ("interval", interval)
+        return mapping((*pairs, ("assumed_peak", vm.assumed_peak)))
     if vm.percent is None:
         return ""
     return mapping(

@@ -249,6 +249,7 @@ class TraceLoad(Entry):
     kind: Literal["trace"]
     file: Annotated[str, Limits(1)]
     interval: StepDuration = 300.0
+    assumed_peak: Literal["together", "spread"] | None = None  # nobody has measured its time
 
 
 class TracesLoad(Entry):

@@ -10,6 +10,7 @@ import numpy as np
 
 from cluster.files import tables
 from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.live_optics.reader import has_inventory
 from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.loads.joining import join_loads
 from cluster.files.importers.loads.json_series import JSON, read_json
@@ -19,7 +20,7 @@ from cluster.files.importers.loads.table_form import form_of
 from cluster.files.importers.loads.tables import read_table
 from cluster.files.importers.loads.workbooks import read_workbook
 from cluster.files.importers.tables.limits import MAX_FILE_BYTES
-from cluster.files.importers.tables.workbook import is_workbook
+from cluster.files.importers.tables.workbook import Workbook, is_workbook
 from cluster.files.output_files import reported, title_of, write_new_files
 from cluster.files.traces import plain_csv
 from cluster.files.traces.formats import trace_files
@@ -105,9 +106,7 @@ def read_loads(path: Path, source: str | None = None, hints: Hints = NO_HINTS) -
         raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
     if tables.is_empty(path):
         raise InvalidInput(f"{path} is empty; export the loads again")
-    with path.open("rb") as file:
-        beginning = file.read(4)
-    if is_workbook(beginning):
+    if is_workbook(path):
         return read_workbook(path, source, hints)
     if tables.beginning_of(path).lstrip().startswith(JSON):
         return read_json(path, source)
@@ -122,12 +121,15 @@ def _read_folder(folder: Path, hints: Hints) -> Measured:
     return Measured(
         [series for each in found for series in each.series],
         [summary for each in found for summary in each.summaries],
+        [row for each in found for row in each.hosts],
     )
 
 
 def are_loads_alone(path: Path) -> bool:
     """Return whether ``path`` has loads in a form or a unit that traces do not have."""
     try:
+        if path.is_file() and is_workbook(path) and has_inventory(Workbook(path)):
+            return False
         found = read_loads(path, hints=Hints(_ANY_NOTATION))
     except (InvalidInput, OSError):
         return False

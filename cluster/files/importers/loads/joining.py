@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import math
+from collections import Counter
 from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from cluster.files.importers.inventory import ASSUMED_LOADS, Inventory, Vm
+from cluster.files.importers.inventory import ASSUMED_LOADS, Host, Inventory, Vm
+from cluster.files.importers.live_optics.host_loads import state_loads
 from cluster.files.importers.loads.joined import Joined, shortened
 from cluster.files.importers.loads.matching import VmFinder, has_lost_letters
 from cluster.files.importers.loads.metrics import Unit
+from cluster.files.importers.loads.peaks import courses
 from cluster.files.importers.loads.readings import Measured, Readings, Summary
 from cluster.files.importers.loads.timeline import Timeline, timeline_of
 from cluster.files.importers.loads.unknown_units import units_of
@@ -32,6 +36,11 @@ _UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
 
 #: Half hours in a day, for loads without times.
 _HALF_HOUR_S, _HALF_HOURS = 1800.0, 48
+_MOST_DAYS = 7
+
+_SPREAD = "peaks are taken to coincide as far as the peak of their host allows"
+_ABOVE_PEAK = "hosts whose VMs need more than the peak that the export has for them"
+_HIGHER_MEAN = "VMs whose peak raises their mean"
 
 
 def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | None) -> Joined:
@@ -69,9 +78,13 @@ def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | N
     timeline = timeline_of([at_s for at_s, _, _ in timed.values()])
     for vm, (at_s, loads, _) in timed.items():
         _set(vm, timeline, at_s, loads, joined)
-    _set_summaries(
-        {vm: found for vm, found in summaries.items() if vm.samples is None}, timeline, joined
-    )
+    untimed = {vm: found for vm, found in summaries.items() if vm.samples is None}
+    for vm in (*timed, *untimed):
+        if vm.host is not None:  # its load at one instant says nothing about that of days
+            vm.host.stated.used_mhz = None
+    for export in exports:
+        state_loads(export.hosts, inventory.hosts)
+    _set_summaries(untimed, inventory, timeline, joined)
     if not joined.vms:
         raise InvalidInput(f"--loads: no VM gets a load: {'; '.join(joined.reasons())}")
     _state(inventory, timeline, joined)
@@ -150,29 +163,65 @@ def _percent(vm: Vm, summary: Summary, unit: Unit | None) -> tuple[float, float]
 
 
 def _set_summaries(
-    summaries: Mapping[Vm, Sequence[tuple[float, float]]], timeline: Timeline, joined: Joined
+    summaries: Mapping[Vm, Sequence[tuple[float, float]]],
+    inventory: Inventory,
+    timeline: Timeline,
+    joined: Joined,
 ) -> None:
-    """Give VMs without times a day in which their peaks coincide, and their means are kept."""
-    if summaries and not timeline.count:
-        timeline.interval_s, timeline.count = _HALF_HOUR_S, _HALF_HOURS
+    """Give VMs without times a course with their mean and their peak."""
     _check_sizes([mean for found in summaries.values() for mean, _ in found])
-    peaks = 0
+    known = {}
     for vm, found in summaries.items():
-        mean, peak = found[0]
         if any(each != found[0] for each in found):
             joined.leave_out(_UNTIMED, vm.name)
-            continue
-        rest = max((mean * timeline.count - peak) / max(timeline.count - 1, 1), 0.0)
-        samples = np.full(timeline.count, rest, dtype=np.float32)
-        samples[0] = peak
-        peaks += peak > mean
-        _give(vm, samples, joined)
-    if peaks:
-        joined.notes.append(
-            f"{format_count(peaks, 'VM')} with a mean and a peak, and no times: all peaks are "
-            f"taken to coincide, for {format_duration(timeline.interval_s)}"
-        )
-    if summaries and not peaks:
+        else:
+            known[vm] = np.minimum(found[0], 100.0)
+    if not known:
+        return
+    if not timeline.count:
+        # A rare peak needs several days in which its VM keeps its mean.
+        rarest = max((peak / mean for mean, peak in known.values() if mean), default=1.0)
+        days = min(math.ceil(rarest / _HALF_HOURS), _MOST_DAYS)
+        timeline.interval_s, timeline.count = _HALF_HOUR_S, days * _HALF_HOURS
+    by_host: dict[Host | None, list[Vm]] = {}
+    for vm in inventory.vms:
+        limited = vm.start and vm.host is not None and vm.host.stated.peak_mhz
+        by_host.setdefault(vm.host if limited else None, []).append(vm)
+    for host, vms in by_host.items():
+        _set_courses(host, vms, known, timeline.count, joined)
+    _state_peaks(list(known), timeline, joined)
+
+
+def _set_courses(
+    host: Host | None, vms: Sequence[Vm], known: Mapping[Vm, Floats], count: int, joined: Joined
+) -> None:
+    """Give a course to the ``vms`` with a ``known`` mean and peak, within the peak of ``host``."""
+    own = [vm for vm in vms if vm in known]
+    if not own:
+        return
+    room = np.full(count, (host and host.stated.peak_mhz) or math.inf)
+    for vm in vms:
+        if vm not in known:
+            room -= vm.used_mhz if vm.samples is None else vm.samples / 100 * vm.vcpus * vm.mhz
+    percent_mhz = np.array([vm.vcpus * vm.mhz / 100 for vm in own])
+    means, peaks = np.array([known[vm] for vm in own]).T * percent_mhz
+    loads = courses(means, peaks, room)
+    joined.count(_ABOVE_PEAK, bool((loads.sum(axis=0) > room + 1).any()))
+    joined.count(_HIGHER_MEAN, int((peaks > means * count).sum()))
+    for vm, samples, varies in zip(own, loads / percent_mhz[:, None], peaks > means, strict=True):
+        _give(vm, samples.astype(np.float32), joined)
+        if varies:
+            vm.assumed_peak = "together" if host is None else "spread"
+
+
+def _state_peaks(vms: Sequence[Vm], timeline: Timeline, joined: Joined) -> None:
+    counts = Counter(vm.assumed_peak for vm in vms if vm.assumed_peak)
+    lasting = format_duration(timeline.interval_s)
+    for kind, count in counts.items():
+        how = "all peaks are taken to coincide" if kind == "together" else _SPREAD
+        which = f"{format_count(count, 'VM')} with a mean and a peak, and no times"
+        joined.notes.append(f"{which}: {how}, for {lasting}")
+    if not counts:
         joined.notes.append("loads without times and peaks are constant")
 
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from cluster.files.importers.loads.metrics import Metric, Unit
+from cluster.files.importers.tables.table import Row
 from cluster.files.tables import UNNAMED, Notation
 
 
@@ -71,7 +72,8 @@ class Summary:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """Content of one export."""
+    """Content of one export. Some have rows with the means and peaks of ``hosts``."""
 
     series: Sequence[Readings] = ()
     summaries: Sequence[Summary] = ()
+    hosts: Sequence[Row] = ()

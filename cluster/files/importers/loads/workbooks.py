@@ -7,6 +7,8 @@ import tempfile
 from dataclasses import replace
 from pathlib import Path
 
+from cluster.files.importers.live_optics.columns import VM_LOADS
+from cluster.files.importers.live_optics.host_loads import host_loads
 from cluster.files.importers.loads.readings import Hints, Measured
 from cluster.files.importers.loads.summaries import summaries_in
 from cluster.files.importers.loads.table_form import form_of
@@ -15,9 +17,6 @@ from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Sheet, plain
 from cluster.files.importers.tables.workbook import Workbook
 from fusion.errors import InvalidInput
-
-#: Sheet with the means and peaks of VMs.
-_LIVE_OPTICS = "vmperformance"
 
 
 def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
@@ -33,12 +32,13 @@ def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
             "loads after --loads"
         )
     # Other sheets of Live Optics have numbers of processors.
-    names = [name for name in workbook.names if plain(name) == _LIVE_OPTICS] or workbook.names
+    names = [name for name in workbook.names if plain(name) == VM_LOADS] or workbook.names
     for sheet in workbook.sheets(names):
         with tempfile.TemporaryDirectory() as folder:
             table = _saved(sheet, Path(folder) / f"{path.stem}.csv")
             if form_of(table) or summaries_in(table):
-                return read_table(table, f"{source}, {sheet.title}", hints)
+                found = read_table(table, f"{source}, {sheet.title}", hints)
+                return replace(found, hosts=host_loads(workbook))
     raise InvalidInput(
         f"{source} has neither the sheet VM Performance of Live Optics nor a table of loads"
     )

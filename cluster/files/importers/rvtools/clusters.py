@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from cluster.files.importers.inventory import Cluster
 from cluster.files.importers.rvtools.hosts import HostRow
+from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
 from fusion.errors import InvalidInput
 from fusion.units import format_count
@@ -28,8 +29,11 @@ def read_settings(table: Table, hosts: Sequence[HostRow]) -> None:
                 "one of the two rows, or give one of the clusters another name, on all sheets"
             )
     for key, row in rows.items():
-        for cluster in _named(key, hosts):
+        named = _named(key, hosts)
+        for cluster in named:
             _apply(row, cluster)
+        if len(named) == 1:
+            named[0].stated_hosts = cells.whole(row.value("hosts")) or 0
     table.check()
 
 

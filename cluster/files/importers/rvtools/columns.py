@@ -57,6 +57,9 @@ HOST = Columns(
         "cores": ("#cores", "numcpucores", "cpucores"),
         "usage": ("cpuusage", "overallcpuusage"),
         "memory": ("#memory", "memorysize", "memorytotal", "memory"),
+        "memory_usage": ("memoryusage", "overallmemoryusage"),
+        "vms": ("#vms", "numvms"),
+        "all_vms": ("#vmstotal",),
         "generation": ("maxevc", "maxevcmodekey"),
         "baseline": ("currentevc", "currentevcmodekey"),
         "server": _SERVER,
@@ -116,6 +119,7 @@ CLUSTER = Columns(
     prefix="vcluster",
     names={
         "name": ("name", "cluster", "clustername"),
+        "hosts": ("numhosts",),
         "ha": ("haenabled", "dasenabled", "enabled"),
         "admission": ("admissioncontrolenabled",),
         "failover": ("failoverlevel",),
@@ -135,6 +139,8 @@ DATASTORE = Columns(
     names={
         "name": ("name", "datastore", "datastorename"),
         "capacity": ("capacity",),
+        "host_count": ("#hosts", "numhosts"),
+        "hosts": ("hosts",),
         "server": _SERVER,
     },
     required={"name": "Name"},

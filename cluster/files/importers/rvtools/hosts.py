@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from cluster.files.importers.inventory import ASSUMED_MHZ, Cluster, Host, Inventory
+from cluster.files.importers.inventory import ASSUMED_MHZ, Cluster, Host, Inventory, Stated
 from cluster.files.importers.processors import class_of
+from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
 from fusion.errors import InvalidInput
 from fusion.policy.cpu_models import has_all_of
@@ -29,11 +30,10 @@ _AMD = {"zen": "naples", "zen2": "rome", "zen3": "milan", "zen4": "genoa", "zen5
 
 @dataclass(frozen=True, slots=True)
 class HostRow:
-    """Host with its row in the export, and its load if that is known."""
+    """Host with its row in the export."""
 
     row: Row
     host: Host
-    used_mhz: float | None
 
 
 def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
@@ -78,9 +78,8 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
             host.remarks.append("assumed speed")
         if not host.start:
             host.remarks.append("in maintenance mode there")
-        usage = row.decimal("usage")
-        used_mhz = None if usage is None else usage / 100 * host.all_cores * host.mhz
-        found[row.text("server").casefold(), name.casefold()] = HostRow(row, host, used_mhz)
+        host.stated = _stated(row, host)
+        found[row.text("server").casefold(), name.casefold()] = HostRow(row, host)
     table.check()
     if not found:
         raise InvalidInput(
@@ -93,10 +92,23 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
     return list(found.values())
 
 
+def _stated(row: Row, host: Host) -> Stated:
+    """Return the sums of a host. Those that are only compared cause no refusal."""
+    usage, memory = row.decimal("usage"), cells.decimal(row.value("memory_usage"))
+    vms = cells.whole(row.value("vms"))
+    return Stated(
+        used_mhz=None if usage is None else usage / 100 * host.all_cores * host.mhz,
+        used_bytes=None if memory is None else memory / 100 * host.memory_bytes,
+        running_vms=vms if "all_vms" in row.table.columns else None,
+        vms=vms,
+    )
+
+
 def _mhz(row: Row) -> int:
     """Return the speed of a core, if need be from the name of the processor; 0: not known."""
     named = _SPEED.search(row.text("model"))
-    return row.whole("mhz") or (round(1000 * float(named[1])) if named else 0)
+    ghz = row.decimal("ghz") or (float(named[1]) if named else 0.0)
+    return row.whole("mhz") or round(1000 * ghz)
 
 
 def _cores(row: Row) -> tuple[int, int]:

@@ -6,12 +6,14 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from cluster.files.importers.inventory import ASSUMED_LOADS, Cluster, Host, Inventory, Vm
-from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.rvtools.vms import VmRows, links_to
 from cluster.files.importers.tables.table import Table
 
 #: Load up to which a host without VMs is really empty, as a share of the mean of its cluster.
 _IDLE_SHARE = 0.25
+
+#: Share of its processors that a host may use by itself.
+_OWN_SHARE = 0.05
 
 
 def read_loads(cpus: Table, vms: VmRows) -> None:
@@ -25,15 +27,36 @@ def read_loads(cpus: Table, vms: VmRows) -> None:
         row = next(iter(links.find(own) or ()), None)
         if row is None:
             continue
-        most_mhz, used_mhz = row.whole("most") or vm.vcpus * vm.mhz, row.amount("used")
+        used_mhz = row.amount("used")  # Max is no base: limits and small hosts lower it
         if vm.start and used_mhz is not None:
-            vm.percent = min(max(100 * used_mhz / most_mhz, 0.0), 100.0)
+            vm.percent = min(max(100 * used_mhz / (vm.vcpus * vm.mhz), 0.0), 100.0)
         vm.limit_mhz = max(int(row.amount("limit") or 0), 0)  # -1: none
         vm.reservation_mhz, vm.shares = row.whole("reservation"), row.whole("shares")
     cpus.check()
 
 
-def assume_loads(hosts: Sequence[HostRow], inventory: Inventory) -> None:
+def discard_zeros(inventory: Inventory) -> None:
+    """Take loads of 0 for missing ones on busy hosts where most VMs have them."""
+    running: dict[Host, list[Vm]] = {}
+    for vm in inventory.vms:
+        if vm.start and vm.host is not None:
+            running.setdefault(vm.host, []).append(vm)
+    discarded = 0
+    for host, vms in running.items():
+        zeros = [vm for vm in vms if vm.percent == 0]
+        rest_mhz = (host.stated.used_mhz or 0.0) - sum(vm.used_mhz for vm in vms)
+        if 2 * len(zeros) > len(vms) and rest_mhz > _OWN_SHARE * host.all_cores * host.mhz:
+            discarded += len(zeros)
+            for vm in zeros:
+                vm.percent = None
+    if discarded:
+        inventory.assume(
+            ASSUMED_LOADS,
+            f"a load of 0 was not measured where most VMs of a busy host have it ({discarded:,})",
+        )
+
+
+def assume_loads(inventory: Inventory) -> None:
     """Divide the load of each host among its running VMs without a load of their own, and do the
     same in each cluster for VMs whose hosts are not in the export.
     """
@@ -44,21 +67,20 @@ def assume_loads(hosts: Sequence[HostRow], inventory: Inventory) -> None:
         if not vm.start:
             continue
         if vm.percent is not None and vm.host is not None:
-            known_mhz[vm.host] += vm.percent / 100 * vm.vcpus * vm.mhz
+            known_mhz[vm.host] += vm.used_mhz
         elif vm.host is not None:
             running.setdefault(vm.host, []).append(vm)
         elif vm.percent is None:
             elsewhere.setdefault(vm.cluster, []).append(vm)
-    for each in hosts:
-        vms = running.get(each.host, [])
-        if not vms or each.used_mhz is None:
+    for host, vms in running.items():
+        if host.stated.used_mhz is None:
             continue
-        _divide(max(each.used_mhz - known_mhz[each.host], 0.0), vms)
+        _divide(max(host.stated.used_mhz - known_mhz[host], 0.0), vms)
         inventory.assume(
             ASSUMED_LOADS,
-            "VMs have equal shares of the load of their host, as the export has no loads of VMs",
+            "VMs have equal shares of the load of their host, where the export has none for them",
         )
-    divided = sum(_assume_of_cluster(hosts, vms, inventory) for vms in elsewhere.values())
+    divided = sum(_assume_of_cluster(vms, inventory) for vms in elsewhere.values())
     if divided:
         inventory.assume(
             ASSUMED_LOADS,
@@ -73,7 +95,7 @@ def _divide(load_mhz: float, vms: Sequence[Vm]) -> None:
         vm.percent, vm.assumes_load = percent, True
 
 
-def _assume_of_cluster(hosts: Sequence[HostRow], vms: Sequence[Vm], inventory: Inventory) -> int:
+def _assume_of_cluster(vms: Sequence[Vm], inventory: Inventory) -> int:
     """Assume the load of the ``vms`` of one cluster that have no host, and return their number; 0
     if the load of the hosts is not known.
 
@@ -82,9 +104,9 @@ def _assume_of_cluster(hosts: Sequence[HostRow], vms: Sequence[Vm], inventory: I
     """
     cluster = vms[0].cluster
     used_mhz = {
-        each.host: each.used_mhz
-        for each in hosts
-        if each.host.cluster is cluster and each.host.start and each.used_mhz is not None
+        host: host.stated.used_mhz
+        for host in inventory.hosts
+        if host.cluster is cluster and host.start and host.stated.used_mhz is not None
     }
     if not used_mhz:
         return 0
@@ -97,7 +119,6 @@ def _assume_of_cluster(hosts: Sequence[HostRow], vms: Sequence[Vm], inventory: I
     load_mhz = sum(free)
     if missing > len(free):
         load_mhz = max(load_mhz, missing * mean_mhz)
-    known = (vm for vm in running if vm.host is None and vm.percent is not None)
-    load_mhz -= sum((vm.percent or 0.0) / 100 * vm.vcpus * vm.mhz for vm in known)
+    load_mhz -= sum(vm.used_mhz for vm in running if vm.host is None)
     _divide(max(load_mhz, 0.0), vms)
     return len(vms)

@@ -10,7 +10,7 @@ from cluster.files.importers.inventory import Inventory
 from cluster.files.importers.rvtools.clusters import read_settings
 from cluster.files.importers.rvtools.columns import SHEETS
 from cluster.files.importers.rvtools.hosts import read_hosts
-from cluster.files.importers.rvtools.loads import assume_loads, read_loads
+from cluster.files.importers.rvtools.loads import assume_loads, discard_zeros, read_loads
 from cluster.files.importers.rvtools.rules import read_rules
 from cluster.files.importers.rvtools.storage import Datastores, read_volumes
 from cluster.files.importers.rvtools.vms import read_networks, read_vms
@@ -52,9 +52,8 @@ def read_folder(source: Path, encoding: str | None = None) -> Inventory:
     return inventory_of(sheets, source.name)
 
 
-def read_rvtools(source: Path) -> Inventory:
-    """Return the content of a workbook, under the same conditions."""
-    workbook = Workbook(source)
+def read_rvtools(workbook: Workbook, source: Path) -> Inventory:
+    """Return the content of the workbook at ``source``, under the same conditions."""
     sheets = _sheets(source, workbook.names, workbook.sheets)
     return inventory_of(sheets, source.name)
 
@@ -76,17 +75,18 @@ def inventory_of(sheets: dict[str, Sheet], source: str) -> Inventory:
     vms = read_vms(tables["vinfo"], hosts, inventory)
     if "vcpu" in tables:
         read_loads(tables["vcpu"], vms)
-    assume_loads(hosts, inventory)
+        discard_zeros(inventory)
+    assume_loads(inventory)
     if "vnetwork" in tables:
         read_networks(tables["vnetwork"], vms)
     datastores = Datastores(tables.get("vdatastore"), inventory)
     read_volumes(tables.get("vdisk"), datastores, vms, inventory)
     read_rules(vms)
-    _name(inventory, tables["vhost"])
+    name_datacenter(inventory, tables["vhost"])
     return inventory
 
 
-def _name(inventory: Inventory, hosts: Table) -> None:
+def name_datacenter(inventory: Inventory, hosts: Table) -> None:
     """Name the datacenter as in vSphere, if there is only one."""
     names = {row.text("datacenter") for row in hosts.rows()} - {""}
     if len(names) == 1:

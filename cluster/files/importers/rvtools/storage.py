@@ -7,6 +7,7 @@ import re
 from cluster.files.importers.inventory import Datastore, Inventory, Vm, Volume
 from cluster.files.importers.rvtools.hosts import TOTALS
 from cluster.files.importers.rvtools.vms import VmRows, links_to
+from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
 from fusion.units import MIB
 
@@ -27,14 +28,23 @@ class Datastores:
             is_total = key[1] in TOTALS and not key[0]
             if is_total or not key[1] or key in self._found or not row.has_any(*_DETAILS):
                 reason = "repeated datastores, and rows that are none"
+                if key in self._found and not _is_local(row):
+                    self._found[key].is_local = False
                 inventory.skip(reason, row.table.sheet.title, row.number)
                 continue
             self._found[key] = Datastore(
-                row.text("name"), row.mib("capacity") * MIB, group=row.text("server")
+                row.text("name"),
+                row.mib("capacity") * MIB,
+                is_local=_is_local(row),
+                group=row.text("server"),
             )
         if table is not None:
             table.check()
         inventory.datastores += self._found.values()
+        if table is None or table.columns.keys().isdisjoint(("host_count", "hosts")):
+            inventory.assume(
+                "storage", "all hosts reach all datastores, as the export does not tell local ones"
+            )
 
     def of_path(self, path: str, server: str) -> Datastore | None:
         """Return the datastore that a path begins with."""
@@ -52,6 +62,14 @@ class Datastores:
             self._found[server.casefold(), name.casefold()] = found
             self._inventory.datastores.append(found)
         return found
+
+
+def _is_local(row: Row) -> bool:
+    """Return whether one host reaches a datastore, by their number or else by their names."""
+    count, names = cells.whole(row.value("host_count")), row.text("hosts")
+    if count is None and names.isdecimal():
+        count = int(names)
+    return count == 1 if count is not None else len(re.findall(r"[^,; ]+", names)) == 1
 
 
 def read_volumes(
@@ -95,4 +113,6 @@ def _whole_volume(
             "capacities",
         )
     datastore = datastores.of_path(row.text("path"), vm.group)
+    if first := row.text("datastore").partition(",")[0].strip():
+        datastore = datastores.named(first, vm.group)
     return (Volume(size, datastore),) if size else ()

@@ -9,6 +9,7 @@ from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
 from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.rvtools.links import Links
+from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
 from fusion.units import MIB
 
@@ -17,6 +18,8 @@ _PRIORITIES = {"highest": "high", "high": "high", "low": "low", "lowest": "low"}
 #: Power states in several programs.
 _ON = ("poweredon", "on", "running", "started")
 _OFF = ("poweredoff", "off", "stopped", "shutoff", "suspended", "paused")
+#: Columns of which a VM has at least one.
+_DETAILS = ("power", "host", "cluster")
 _NETWORKS = tuple(f"network{number}" for number in range(1, 9))
 
 #: VMs with their rows on the sheet vInfo.
@@ -38,16 +41,34 @@ def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmR
         cluster, host = located
         found.append((row, _vm(row, cluster, host, locations.mhz(cluster, host))))
     info.check()
+    _compare_total(info, inventory)
     if "power" not in info.columns:
         inventory.assume("vms", "all VMs are running, as the export has no Powerstate")
     inventory.vms += [vm for _, vm in found]
-    inventory.state_missing_hosts("check the names of hosts on vInfo and vHost")
+    sheets = f"{info.sheet.title} and {hosts[0].row.table.sheet.title}"
+    inventory.state_missing_hosts(f"check the names of hosts on {sheets}")
     return found
+
+
+def _compare_total(info: Table, inventory: Inventory) -> None:
+    """Compare the sums in a row of totals with the other rows, of which some may be lost."""
+    rows = [row for row in info.rows() if row.has_any(*_DETAILS)]
+    totals = [row for row in info.rows() if not row.has_any(*_DETAILS) and row.is_total]
+    if len(totals) != 1 or totals[0].text("vm").casefold() == "average":
+        return
+    (last,) = totals
+    for key in ("cpus", "memory"):
+        stated = cells.amount(last.value(key))
+        found = sum(cells.amount(row.value(key)) or 0 for row in rows)
+        if stated and abs(stated - found) >= 1:
+            inventory.differences.append(
+                f"{last.place(key)}: the total is {stated:,.0f}, and the rows have {found:,.0f}"
+            )
 
 
 def _reason_to_skip(row: Row, seen: set[tuple[str, ...]]) -> str:
     """Return the reason why ``row`` is left out, empty if it is a VM."""
-    if not row.text("vm") or not row.has_any("power", "host", "cluster"):
+    if not row.text("vm") or not row.has_any(*_DETAILS):
         return "rows that are no VMs, such as totals"
     if row.yes("template"):
         return "templates"

@@ -26,9 +26,9 @@ _TOTAL = re.compile(
 )
 _IGNORED = re.compile(r"[^\w#]|_")
 _UNIT = re.compile(r"(?<=.)(?:mib|mb)$")
-#: Larger units at the end of a plain name, in MiB.
-_LARGER = re.compile(r"(.+)([gt])i?b")
-_MIB = {"g": 1 << 10, "t": 1 << 20}
+#: Other units at the end of a plain name, in MiB.
+_OTHER_UNIT = re.compile(r"(.+)([kgt])i?b")
+_MIB = {"k": 1 / 1024, "g": 1 << 10, "t": 1 << 20}
 
 
 def plain(name: object) -> str:
@@ -85,7 +85,7 @@ class Table:
     sheet: Sheet
     header_row: int
     columns: Mapping[str, int]
-    units: Mapping[str, int]
+    units: Mapping[str, float]
     mistakes: list[str] = field(default_factory=list)
 
     def rows(self) -> Iterator[Row]:
@@ -213,9 +213,9 @@ def tells(sheet: Sheet, columns: Columns) -> bool:
     return bool(columns.telling) and set(columns.telling) <= _header(sheet, columns)[0].keys()
 
 
-def _header(sheet: Sheet, columns: Columns) -> tuple[dict[str, int], dict[str, int], int]:
+def _header(sheet: Sheet, columns: Columns) -> tuple[dict[str, int], dict[str, float], int]:
     """Return the indices of known columns and their units, with the row that has most of them."""
-    best, units, header_row = dict[str, int](), dict[str, int](), 1
+    best, units, header_row = dict[str, int](), dict[str, float](), 1
     for number, values in enumerate(sheet.rows[:_HEADER_ROWS], start=1):
         found, found_units = _found(values, columns)
         if len(found) > len(best):
@@ -223,26 +223,26 @@ def _header(sheet: Sheet, columns: Columns) -> tuple[dict[str, int], dict[str, i
     return best, units, header_row
 
 
-def _found(header: Sequence[object], columns: Columns) -> tuple[dict[str, int], dict[str, int]]:
+def _found(header: Sequence[object], columns: Columns) -> tuple[dict[str, int], dict[str, float]]:
     """Return the indices of known columns, and the units of those that have another one.
 
     Of several with one name, the first counts.
     """
     indices: dict[str, int] = {}
-    larger: dict[str, tuple[int, int]] = {}
+    sized: dict[str, tuple[int, float]] = {}
     for index, value in enumerate(header):
         name = plain(value) if isinstance(value, str) else ""
         indices.setdefault(name, index)
         name = name.removeprefix(columns.prefix)
         indices.setdefault(name, index)
-        if unit := _LARGER.fullmatch(name):
-            larger.setdefault(unit[1], (index, _MIB[unit[2]]))
+        if unit := _OTHER_UNIT.fullmatch(name):
+            sized.setdefault(unit[1], (index, _MIB[unit[2]]))
     found, units = {}, {}
     for key, names in columns.names.items():
         if present := [name for name in names if name in indices]:
             found[key] = indices[present[0]]
-        elif present := [name for name in names if name in larger]:
-            found[key], units[key] = larger[present[0]]
+        elif present := [name for name in names if name in sized]:
+            found[key], units[key] = sized[present[0]]
     return found, units
 
 
@@ -260,6 +260,5 @@ def _without(sheet: Sheet, header_row: int, missing: Sequence[str], *, found_any
     more = ", ..." if len(there) > _MOST_NAMES else ""
     listed = ", ".join(map(repr, there[:_MOST_NAMES]))
     return (
-        f"{sentence}, but {listed}{more}; export it with RVTools, or restore the header if it was "
-        "changed"
+        f"{sentence}, but {listed}{more}; export it again, or restore the header if it was changed"
     )

@@ -30,9 +30,10 @@ _PACKED, _OLDER = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
 Range: TypeAlias = tuple[tuple[int, int], tuple[int, int]]
 
 
-def is_workbook(beginning: bytes) -> bool:
-    """Return whether a file with this ``beginning`` can be a workbook."""
-    return beginning.startswith((_PACKED, _OLDER))
+def is_workbook(path: Path) -> bool:
+    """Return whether the file at ``path`` begins as a workbook does. Raises ``OSError``."""
+    with path.open("rb") as file:
+        return file.read(len(_PACKED)) in (_PACKED, _OLDER)
 
 
 class Workbook:

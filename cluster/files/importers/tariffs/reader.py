@@ -79,9 +79,7 @@ def read_readings(path: Path, notation: Notation = UNNAMED) -> list[Readings]:
 
 
 def _sheets(path: Path) -> Sequence[Sheet]:
-    with path.open("rb") as file:
-        beginning = file.read(4)
-    if is_workbook(beginning):
+    if is_workbook(path):
         workbook = Workbook(path)
         return workbook.sheets(workbook.names)
     return [read_csv(path)]

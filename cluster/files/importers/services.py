@@ -1,0 +1,39 @@
+"""Services that the names of VMs suggest, as comments for the datacenter file."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from cluster.files.importers.inventory import Vm
+from cluster.files.importers.names import Names
+from cluster.files.importers.yaml_text import listing, scalar
+
+_NUMBER = re.compile(r"[0-9]+")
+
+
+def offered_services(vms: Sequence[Vm]) -> Iterator[str]:
+    """Yield comments with a service for running VMs whose names differ only in one number."""
+    patterns = {vm.name: _patterns(vm.name) for vm in vms if vm.start}
+    counts = Counter(pattern for found in patterns.values() for pattern in found)
+    groups: dict[tuple[str, str], list[str]] = {}
+    for name, found in patterns.items():
+        for pattern in [each for each in found if counts[each] > 1][:1]:
+            groups.setdefault(pattern, []).append(name)
+    groups = {pattern: members for pattern, members in groups.items() if len(members) > 1}
+    if not groups:
+        return
+    yield ""
+    yield "# The names of these VMs differ only in their number. Where one can stand in for the"
+    yield "# others, remove the # before its service, and before 'services:'."
+    yield "# services:"
+    names = Names("service")
+    for (before, after), members in groups.items():
+        name = scalar(names.of(before.rstrip("-_.") + after, (before, after)))
+        yield f"#   - {{name: {name}, needs: [{{any: {listing(map(scalar, members))}}}]}}"
+
+
+def _patterns(name: str) -> list[tuple[str, str]]:
+    """Return the text before and after each number in ``name``, the last number first."""
+    return [(name[: each.start()], name[each.end() :]) for each in _NUMBER.finditer(name)][::-1]

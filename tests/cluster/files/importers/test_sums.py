@@ -1,0 +1,57 @@
+"""Loads of an export, and the sums that it has beside its rows."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cluster.files.importers.importing import import_export
+from cluster.files.importers.inventory import Inventory
+from tests.cluster.files.importers.exports import export
+
+HOSTS = """\
+Host,Cluster,Speed,# Cores,CPU usage %,# Memory,Memory usage %,# VMs
+esx1,prod,2500,16,40,131072,{memory},{vms}
+"""
+VMS = """\
+VM,Powerstate,CPUs,Memory,Cluster,Host
+a,poweredOn,8,16384,prod,esx1
+b,poweredOn,8,16384,prod,esx1
+"""
+
+
+def imported(folder: Path, used: int, memory: int = 20, vms: int = 2, **sheets: str) -> Inventory:
+    loads = f"VM,Max,Overall,Host\na,20000,{used},esx1\nb,9000,{used},esx1\n"
+    usual = {"vHost": HOSTS.format(memory=memory, vms=vms), "vInfo": VMS, "vCPU": loads}
+    return import_export(export(folder, **(usual | sheets))).inventory
+
+
+def test_the_load_is_in_mhz_whatever_the_vm_may_use(tmp_path: Path) -> None:
+    found = imported(tmp_path, 7500)
+    assert [vm.used_mhz for vm in found.vms] == [7500, 7500]
+    assert found.differences == []
+
+
+def test_zeros_on_a_busy_host_were_not_measured(tmp_path: Path) -> None:
+    found = imported(tmp_path, 0)
+    assert [vm.used_mhz for vm in found.vms] == [8000, 8000]
+    assert any("a load of 0 was not measured" in each for each in found.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("changed", "sentence"),
+    [
+        ({"used": 200}, "hosts use 40 % of their processors, and the VMs of the export 1 %"),
+        ({"used": 16000}, "hosts use 40 % of their processors, and the VMs of the export 80 %"),
+        ({"memory": 60}, "hosts use 60 % of their memory, and the VMs of the export have 25 %"),
+        ({"vms": 10}, "hosts count 10 VMs, and the export lists 2"),
+        ({"vCluster": "Name,NumHosts\nprod,3\n"}, "3 hosts according to the export, which lists 1"),
+        ({"vInfo": f"{VMS}Total,,20,32768,,\n"}, "(C4): the total is 20, and the rows have 16"),
+    ],
+)
+def test_sums_that_the_rows_contradict_are_named(
+    tmp_path: Path, changed: dict, sentence: str
+) -> None:
+    (found,) = imported(tmp_path, **({"used": 8000} | changed)).differences
+    assert sentence in found
