@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from cluster.files.datacenter.loader import CheckedFile
 from cluster.files.datacenter.schema.schema import HostGroup
 from cluster.runtime.policies import loading as policy
+from cluster.studies.basis import Basis, basis_of
 from cluster.studies.file_columns import estate_of_file
 from cluster.studies.policies import stopping
 from cluster.studies.purchase import fewest_bought
@@ -52,6 +53,7 @@ class Answers:
     is by cluster, where the power of all hosts is known.
     """
 
+    basis: Basis
     without_room: tuple[SharedReason, ...]
     losses: Mapping[str, Sequence[Loss]]
     fewest: Sequence[FewestHosts] | None = None
@@ -67,7 +69,7 @@ def answers(
     checked: CheckedFile,
     lost: Sequence[str],
     questions: Sequence[str],
-    until_s: float,
+    until_s: float | None,
     *,
     limits: Limits = UNLIMITED,
     monthly: float = 0.0,
@@ -77,7 +79,7 @@ def answers(
     """Return the answers for the datacenter of a file as it is right after its launch, in which
     ``limits`` hold for questions. The number of VMs grows by a share ``monthly``.
     The fewest hosts are ``bought`` ones if there is such a kind. So many hosts of a cluster may
-    fail at once, where an answer is about failures.
+    fail at once, where an answer is about failures. Without ``until_s``, all loads count.
 
     Raises ``InvalidInput`` for unknown parts and questions.
     """
@@ -91,6 +93,8 @@ def answers(
     policies = stopping(policy.made(policy.sources(datacenter)))
     launch = place_launch(datacenter, policies)
     estate = estate_of_file(checked, datacenter)
+    basis = basis_of(estate, until_s=until_s)
+    until_s = basis.until_s
     demand_mhz = demands(estate, until_s)
     losses = Losses(datacenter, launch, policies, demand_mhz)
     planner = Planner(datacenter, launch, policies, demand_mhz, limits)
@@ -104,6 +108,7 @@ def answers(
     elif FEWEST_HOSTS in questions:
         fewest = [planner.fewest_hosts(cluster, tolerated) for cluster in clusters]
     return Answers(
+        basis=_with_power(basis, replaced) if replaced else basis,
         without_room=grouped(launch.why_none),
         losses={
             written: [losses.of(part.name, part.hosts, part.disks) for part in each]
@@ -125,6 +130,14 @@ def answers(
         if FULL_WHEN in questions
         else None,
     )
+
+
+def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:
+    """Return the basis of an answer that compares the power of present and new hosts."""
+    more = ["power is that of hosts which share the load evenly"]
+    if any(each.new.assumes_power for each in replaced.values()):
+        more.append("new hosts have an assumed power curve, that of servers with such processors")
+    return replace(basis, has_energy=True, more=tuple(more))
 
 
 def _parts(written: str, datacenter: Datacenter) -> Sequence[LostPart]:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from cluster.files.datacenter.loader import check_file
+from cluster.files.datacenter.loader import check_file, has_groups, load
+from cluster.studies.columns import estate_of
 from cluster.studies.file_columns import estate_of_file
+from fusion.spec import Datacenter
 from fusion.studies.estate import Estate
 
 
@@ -17,3 +19,13 @@ def load_estate(source: str | Path, *, datasets: str | Path | None = None) -> Es
     """
     found = check_file(str(source), datasets=None if datasets is None else Path(datasets))
     return estate_of_file(found)
+
+
+def load_site(source: str, datasets: Path | None) -> tuple[Datacenter, Estate]:
+    """Return the datacenter of any file, and its estate, which has the marks of assumptions."""
+    if not has_groups(source):
+        datacenter = load(source, datasets=datasets)
+        return datacenter, estate_of(datacenter)
+    checked = check_file(source, datasets=datasets)
+    datacenter = checked.expand()
+    return datacenter, estate_of_file(checked, datacenter)

@@ -5,6 +5,7 @@ Nothing here is done for each host or VM, unless the file says something about e
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
@@ -23,7 +24,7 @@ from cluster.files.datacenter.expansion.expansion import (
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
 from cluster.files.datacenter.expansion.study_expansion import study_settings
 from cluster.files.datacenter.loader import CheckedFile
-from cluster.files.datacenter.schema.schema import ConstantLoad
+from cluster.files.datacenter.schema.schema import ConstantLoad, TraceLoad
 from cluster.studies.columns import grouped, left_out_of
 from cluster.studies.file_datastores import volumes_of_file
 from cluster.studies.loads import Source, load_of, source_of
@@ -89,6 +90,7 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         vm_ends_s=_times([plan.deleted_s for plan in vms], vm_sizes),
         load=load_of(full_mhz, sources, which, seed=file.seed, tick_s=tick_s),
         vm_load_assumed=np.repeat([_is_assumed(plan) for plan in vms], vm_sizes),
+        assumed_peaks=_assumed_peaks(vms),
         seed=file.seed,
         starts_at=file.starts_at,
         heartbeat_s=file.heartbeat.interval,
@@ -142,6 +144,14 @@ def _vm_groups(
 
 def _is_assumed(plan: VmPlan) -> bool:
     return isinstance(plan.group.workload, ConstantLoad) and plan.group.workload.assumed
+
+
+def _assumed_peaks(vms: Sequence[VmPlan]) -> Mapping[str, int]:
+    counts = Counter[str]()
+    for plan in vms:
+        if isinstance(load := plan.group.workload, TraceLoad) and load.assumed_peak:
+            counts[load.assumed_peak] += len(plan.names)
+    return counts
 
 
 def _sources(plan: VmPlan) -> tuple[Sequence[Source], Ints]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from math import isfinite
 from typing import Any
@@ -18,10 +19,13 @@ from fusion.studies.overview import ClusterOverview, overview
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """Clusters and datastores of an estate, the fullest of each first."""
+    """Clusters and datastores of an estate, the fullest of each first, and the numbers of VMs
+    that are ``pinned`` by cluster.
+    """
 
     clusters: Sequence[ClusterOverview]
     datastores: Sequence[DatastoreUse]
+    pinned: Mapping[str, int]
 
     def document(self) -> dict[str, Any]:
         """Return the overview for JSON documents."""
@@ -34,7 +38,11 @@ class Overview:
 def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overview:
     """Return the overview of a file, whose ``estate`` this is, right after its launch."""
     datastores = with_swap_files(volumes_of_file(checked), estate.swap_bytes)
-    return Overview(overview(estate, until_s), datastores)
+    pinned = Counter[str]()
+    for plan in checked.vms:
+        if plan.group.start and plan.group.pinned_to:
+            pinned[plan.cluster] += len(plan.names)
+    return Overview(overview(estate, until_s), datastores, pinned)
 
 
 def _cluster(found: ClusterOverview) -> dict[str, Any]:

@@ -9,7 +9,6 @@ from typing import NamedTuple
 from cluster.studies.overview import Overview
 from fusion.base.names import format_names
 from fusion.storage.datastores import DatastoreUse
-from fusion.studies.assumed_power import sentences_on
 from fusion.studies.overview import ClusterOverview
 from fusion.units import format_count
 
@@ -50,12 +49,6 @@ def fullest_host(found: ClusterOverview) -> str:
     return f"{host.host} {format_filling(host.share)}" if host.host else "-"
 
 
-def sentences(found: Overview) -> Iterator[str]:
-    """Yield all findings, and the data that nobody has measured."""
-    yield from map(str, findings(found))
-    yield from assumptions(found)
-
-
 def findings(found: Overview) -> Iterator[Finding]:
     """Yield which cluster fills up first, those without a spare host, datastores that are too small
     for their volumes, and clusters with many vCPUs.
@@ -64,21 +57,6 @@ def findings(found: Overview) -> Iterator[Finding]:
     yield from _without_spare(found)
     yield from _full_datastores(found)
     yield from _many_vcpus(found)
-
-
-def assumptions(found: Overview) -> Iterator[str]:
-    """Yield the data that nobody has measured."""
-    vms, hosts = (sum(getattr(each, name) for each in found.clusters) for name in ("vms", "hosts"))
-    assumed = sum(each.assumed_loads for each in found.clusters)
-    if assumed:
-        yield (
-            f"{assumed:,} of {format_count(vms, 'VM')} have no load that was measured over time; "
-            "'fusion import --loads' adds those of an export"
-        )
-    without = sum(each.hosts_without_power for each in found.clusters)
-    yield from sentences_on(
-        without, sum(each.hosts_with_assumed_power for each in found.clusters), hosts
-    )
 
 
 def _first_full(found: Overview) -> Iterator[Finding]:
@@ -106,6 +84,8 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
         why += f"{whose} have no {worst.loss.resource} at all"
     elif share > 1:
         why += f"{whose} need {format_filling(share)} of the {worst.loss.resource}"
+    elif pinned := found.pinned.get(worst.name):
+        why = f"{pinned:,} of {whose if len(bad) == 1 else f'the {whose}'} can run on one host only"
     else:
         why += f"not all of {whose} find a host with enough room"
     yield Finding(f"{_names(bad)} could not lose a host", why)

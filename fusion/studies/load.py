@@ -215,6 +215,17 @@ class Load:
         self._places: tuple[Ints, Ints] | None = None
         self._expected: Floats | None = None  # shares of ``full_mhz``
 
+    @property
+    def length_s(self) -> float:
+        """Length of the longest trace, 0 if there is none."""
+        lengths_s = [0.0]
+        for _, part in self.parts:
+            if isinstance(part, Samples):
+                lengths_s.append(len(part.percents) * part.interval_s)
+            elif isinstance(part, UnequalSamples):
+                lengths_s.append(int(part.length.max(initial=0)) * part.interval_s)
+        return max(lengths_s)
+
     def demand_mhz(self, at_s: float) -> Floats:
         """Return the demand ``[V]`` at an instant."""
         if len(self.parts) == 1 and self._in_order(self.parts[0][0]):

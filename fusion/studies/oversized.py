@@ -13,8 +13,9 @@ from fusion.studies.estate import Estate
 #: Load of the processors that a VM should have in 95 % of the time, at most.
 USUAL_LOAD = 0.8
 
-#: Instants at which loads are read, at most.
-MOST_SAMPLES = 2016  # a week, every five minutes
+#: Instants at which loads are read, at most: a week every five minutes, and for traces, of which
+#: any sample can be the peak, two months.
+MOST_SAMPLES, _MOST_OF_TRACES = 2016, 62 * 288
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,11 +70,12 @@ def _loads(estate: Estate, until_s: float) -> tuple[Floats, Floats]:
     """Return for each VM the load of its 95th percentile and its peak, in whole per cent."""
     full_mhz = estate.load.full_mhz
     samples, at_s = [], 0.0
+    step_s = until_s / (_MOST_OF_TRACES if estate.load.length_s else MOST_SAMPLES)
     while at_s < until_s:
         demand = estate.load.demand_mhz(at_s) / full_mhz
         present = (estate.vm_starts_s <= at_s) & (at_s < estate.vm_ends_s)
         samples.append(np.where(present, np.ceil(100 * demand - 1e-9), 0).astype(np.uint8))
-        at_s = max(estate.load.next_change(at_s), at_s + until_s / MOST_SAMPLES)
+        at_s = max(estate.load.next_change(at_s), at_s + step_s)
     loads = np.sort(np.stack(samples), axis=0)
     rank = int(np.ceil(0.95 * len(loads))) - 1
     return loads[rank] / 100.0, loads[-1] / 100.0

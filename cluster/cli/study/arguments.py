@@ -22,7 +22,7 @@ class StudyArguments(NamedTuple):
     """Arguments of the command line; the names are those of its options."""
 
     source: str
-    duration: str = "24h"
+    duration: str | None = None
     policy: tuple[str, ...] = ()
     vary: tuple[str, ...] = ()
     rules: str | None = None
@@ -48,8 +48,10 @@ class StudyArguments(NamedTuple):
     json: bool = False
 
     @property
-    def until_s(self) -> float:
-        """Duration of the study. Raises ``InvalidInput``."""
+    def until_s(self) -> float | None:
+        """Duration of the study, None if the loads decide. Raises ``InvalidInput``."""
+        if self.duration is None:
+            return None
         try:
             until_s = parse_duration(self.duration)
         except InvalidInput as mistake:
@@ -82,7 +84,9 @@ class StudyArguments(NamedTuple):
 
     def command(self) -> str:
         """Return the shell command that repeats the study."""
-        words = ["fusion", "study", self.source, "--for", self.duration]
+        words = ["fusion", "study", self.source]
+        if self.duration is not None:
+            words += ["--for", self.duration]
         for option, values in (
             ("policy", self.policy),
             ("vary", self.vary),
@@ -94,23 +98,21 @@ class StudyArguments(NamedTuple):
             words += [f"--{option}={value}" for value in values]
         if self.buy is not None:
             words += ["--buy", self.buy]
-        for option, value in (("into", self.into), ("waves", self.waves), ("grow", self.grow)):
+        for option, value in (
+            ("into", self.into),
+            ("waves", self.waves),
+            ("grow", self.grow),
+            ("tolerated-hosts", self.tolerated_hosts),
+            ("rules", self.rules),
+            ("power-management", self.power_management),
+            ("repeats", self.repeats),
+            ("pue", None if self.pue is None else f"{self.pue:g}"),
+            ("decimal-mark", self.decimal_mark),
+            ("date-order", self.date_order),
+        ):
             if value is not None:
-                words += [f"--{option}", value]
-        if self.tolerated_hosts is not None:
-            words += ["--tolerated-hosts", str(self.tolerated_hosts)]
-        if self.rules is not None:
-            words += ["--rules", self.rules]
-        if self.power_management is not None:
-            words += ["--power-management", self.power_management]
-        if self.repeats is not None:
-            words += ["--repeats", str(self.repeats)]
-        if self.pue is not None:
-            words += ["--pue", f"{self.pue:g}"]
+                words += [f"--{option}", str(value)]
         words += [f"--tariff={path}" for path in self.tariff]
-        for option, value in (("decimal-mark", self.decimal_mark), ("date-order", self.date_order)):
-            if value is not None:
-                words += [f"--{option}", value]
         if self.datasets is not None:
             words += ["--datasets", str(self.datasets)]
         return shlex.join(words)

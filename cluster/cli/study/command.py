@@ -19,7 +19,7 @@ _OBJECTS_AT_ONCE = 200_000
 def study(
     source: options.Source,
     *,
-    duration: options.Duration = "24h",
+    duration: options.Duration = None,
     policy: options.Policies = None,
     vary: options.Vary = None,
     rules: options.Rules = None,

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.cli.study.arguments import StudyArguments
+from cluster.cli.study.basis import basis_text
 from cluster.cli.study.conditions import (
     conditions_document,
     parse_growth,
@@ -20,8 +21,9 @@ from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.cli.terminal.writable_places import check_folder
-from cluster.files.datacenter.loader import load
 from cluster.files.output_files import write_text
+from cluster.studies.basis import basis_of
+from cluster.studies.estates import load_site
 from cluster.studies.overview_phrases import format_filling
 from cluster.studies.relocation import relocation_of
 from cluster.studies.relocation_phrases import (
@@ -73,12 +75,16 @@ def answer(arguments: StudyArguments) -> int:
     monthly = 0.0 if arguments.grow is None else parse_growth(arguments.grow)
     waves = 1 if arguments.waves is None else parse_waves(arguments.waves)
     check_folder(arguments.report, "--report")
+    until_s = arguments.until_s
+    present, here = load_site(arguments.source, arguments.datasets)
+    platform, there = load_site(arguments.into, arguments.datasets)
+    basis = basis_of(here, there, until_s=until_s)
     found, notes = relocation_of(
-        load(arguments.source, datasets=arguments.datasets),
-        load(arguments.into, datasets=arguments.datasets),
+        present,
+        platform,
         arguments.map,
         waves,
-        arguments.until_s,
+        basis.until_s,
         limits=limits,
         monthly=monthly,
     )
@@ -87,9 +93,11 @@ def answer(arguments: StudyArguments) -> int:
         for note in notes:
             output.note(f"note: {note}")
         if arguments.json:
-            output.document(document(found) | conditions_document(limits, tolerated))
+            output.document(
+                document(found) | basis.document() | conditions_document(limits, tolerated)
+            )
             return
-        for line in _text(found, tolerated):
+        for line in (*_text(found, tolerated), *basis_text(basis)):
             print(line)
 
     def write(folder: Path) -> None:
@@ -97,7 +105,7 @@ def answer(arguments: StudyArguments) -> int:
         from cluster.studies.report.relocation import relocation_page, write_relocation
 
         versions = provenance.current_origin().versions
-        page = relocation_page(found, tolerated, limits, arguments.command(), versions)
+        page = relocation_page(found, tolerated, limits, arguments.command(), versions, basis=basis)
         write_text(folder / "report.html", page)
         write_relocation(found, folder)
         if not arguments.json:

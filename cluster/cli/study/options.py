@@ -17,7 +17,13 @@ Source = Annotated[
     typer.Argument(metavar="FILE", help="Datacenter file, or name of a packaged scenario."),
 ]
 Duration = Annotated[
-    str, typer.Option("--for", metavar="TIME", help="Emulated duration, such as 24h or 7d.")
+    str | None,
+    typer.Option(
+        "--for",
+        metavar="TIME",
+        help="Emulated duration, such as 24h or 7d; default: the length of the measured loads, and "
+        "at least a day.",
+    ),
 ]
 Policies = Annotated[
     list[str] | None,

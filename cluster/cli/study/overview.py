@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.cli.study.arguments import StudyArguments
+from cluster.cli.study.basis import basis_text
 from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.datacenter.loader import CheckedFile
+from cluster.studies.basis import Basis
 from cluster.studies.overview import Overview, overview_of
 from cluster.studies.overview_phrases import (
     after_loss,
+    findings,
     format_filling,
     fullest_host,
-    sentences,
 )
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.estate import Estate
@@ -28,7 +30,9 @@ MOST_VMS = 100_000
 _MOST_CLUSTERS, _MOST_DATASTORES = 10, 5
 
 
-def begin(arguments: StudyArguments, checked: CheckedFile, estate: Estate) -> Overview | None:
+def begin(
+    arguments: StudyArguments, checked: CheckedFile, estate: Estate, basis: Basis
+) -> Overview | None:
     """Return the overview of a file with this ``estate``, and print it where it comes first.
 
     There is none of estates for which it would take longer than their study.
@@ -36,9 +40,9 @@ def begin(arguments: StudyArguments, checked: CheckedFile, estate: Estate) -> Ov
     if estate.vms > MOST_VMS:
         output.note(f"note: no overview, as there are more than {MOST_VMS:,} VMs")
         return None
-    found = overview_of(checked, estate, arguments.until_s)
+    found = overview_of(checked, estate, basis.until_s)
     if arguments.begins_with_overview and not arguments.json:
-        for line in overview_text(found):
+        for line in (*overview_text(found), *basis_text(basis)):
             print(line)
         print(flush=True)  # the rest can take a while
     return found
@@ -54,8 +58,8 @@ def overview_text(found: Overview) -> Iterator[str]:
         yield from _datastores(used[:_MOST_DATASTORES])
         yield from _more(len(used) - _MOST_DATASTORES)
     yield ""
-    for sentence in sentences(found):
-        yield from paragraph(sentence, indent=2)
+    for finding in findings(found):
+        yield from paragraph(str(finding), indent=2)
 
 
 def _more(count: int) -> Iterator[str]:

@@ -84,6 +84,11 @@ def load(
     )
 
 
+def has_groups(source: str) -> bool:
+    """Return whether ``source`` is for ``check_file``, unlike a file with a resolved datacenter."""
+    return not is_resolved(_read(source)[0])
+
+
 @dataclass(frozen=True, slots=True)
 class CheckedFile:
     """Datacenter file without mistakes, whose groups are not expanded yet."""

@@ -10,6 +10,7 @@ from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, folded_table, grid
 from cluster.studies.answers import Answers, TooLarge
 from cluster.studies.replacement import Replacement, format_watts
+from cluster.studies.report.basis import basis_list
 from cluster.studies.report.tables import Row, write_table
 from fusion.base.shared_reasons import SharedReason
 from fusion.chaos.experiment.formatting import NOTHING
@@ -28,6 +29,7 @@ def answers_page(name: str, found: Answers, command: str, versions: Mapping[str,
     return document(
         title,
         element("header", element("p", "Study", class_="kicker"), element("h1", title)),
+        basis_list(found.basis),
         section("VMs without a host", _reasons(found.without_room)) if found.without_room else None,
         section("Fewest hosts", _fewest(found.fewest), _conditions(found))
         if found.fewest is not None

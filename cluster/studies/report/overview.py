@@ -12,7 +12,6 @@ from cluster.studies.overview import Overview
 from cluster.studies.overview_phrases import (
     Finding,
     after_loss,
-    assumptions,
     findings,
     format_filling,
     fullest_host,
@@ -27,19 +26,26 @@ _MOST_ROWS = 50
 _NEARLY_FULL = 0.9
 
 
-def overview_section(found: Overview) -> Markup:
-    """Return what fills up first and why, then the clusters and the datastores in use."""
-    told = list(findings(found))
+def overview_section(found: Overview, *, leads: bool = True) -> Markup:
+    """Return what fills up first and why, then the clusters and the datastores in use.
+
+    The first finding stands out if the overview ``leads`` its page.
+    """
+    told, led = list(findings(found)), int(leads)
     return section(
         "Overview",
         element(
             "div",
-            [element("div", element("p", _finding(first)), class_="verdict") for first in told[:1]],
-            element("ul", [element("li", _finding(each)) for each in told[1:]], class_="findings"),
+            [
+                element("div", element("p", _finding(first)), class_="verdict")
+                for first in told[:led]
+            ],
+            element(
+                "ul", [element("li", _finding(each)) for each in told[led:]], class_="findings"
+            ),
             _table("Clusters", "cluster", _CLUSTERS, list(_clusters(found))),
             element("p", _EXPLAINED, class_="note"),
             _table("Datastores", "datastore", _DATASTORES, list(_datastores(found))),
-            element("ul", [element("li", each) for each in assumptions(found)], class_="note"),
             class_="estate",
         ),
         "at the beginning, the fullest first",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from importlib.resources import files
 
@@ -11,16 +12,20 @@ import numpy as np
 from cluster.files.reports.charts.axis import TimeAxis
 from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.charts.lanes import group, lane
-from cluster.files.reports.charts.plots import Curve, background, curves, scale
+from cluster.files.reports.charts.plots import background, scale
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, folded_table
+from cluster.studies.basis import Basis, basis_of
 from cluster.studies.comparison import Compared, Request
 from cluster.studies.overview import Overview
+from cluster.studies.report.basis import basis_list
 from cluster.studies.report.heat_map import heat_map, key
+from cluster.studies.report.lines import lines_of
 from cluster.studies.report.overview import overview_section
 from cluster.studies.report.tariff import energy_over_time
 from cluster.studies.report.tradeoff import tradeoff
-from fusion.arrays import Floats, Ints
+from cluster.studies.verdict import Verdict, verdict_of
+from fusion.arrays import Floats
 from fusion.base.shared_reasons import SharedReason
 from fusion.chaos.experiment.formatting import NOTHING, format_count
 from fusion.studies.decisions.catalogue import USUAL
@@ -40,6 +45,8 @@ def page(
     command: str,
     versions: Mapping[str, str],
     overview: Overview | None = None,
+    *,
+    basis: Basis | None = None,
 ) -> Markup:
     """Return the page of ``results``; equal input results in equal bytes."""
     estate, until_s = request.estate, request.until_s
@@ -49,6 +56,10 @@ def page(
         title += f" under {', '.join(names[:-1]) + ' and ' if names[1:] else ''}{names[-1]}"
     size = f"{format_count(estate.hosts, 'host')} and {format_count(estate.vms, 'VM')}"
     chart = tradeoff(results, published=request.published)
+    if basis is None:
+        basis = replace(basis_of(estate, until_s=until_s), has_energy=True, has_capacity=False)
+    verdict = verdict_of(results)
+    about = None if overview is None else overview_section(overview, leads=verdict is None)
     return document(
         title,
         element(
@@ -56,8 +67,9 @@ def page(
             element("p", f"Study of {size} over {format_duration(until_s)}", class_="kicker"),
             element("h1", title),
         ),
-        _notes(request.notes),
-        overview_section(overview) if overview is not None else None,
+        None if verdict is None else _verdict(verdict),
+        basis_list(basis, request.notes),
+        about if verdict is None else None,
         section("Results", _table(results, request.repeats, currency_of(estate.settings))),
         section(chart[0], chart[1]) if chart else None,
         section(
@@ -65,6 +77,7 @@ def page(
             _courses(results, tariff_of(estate.settings or NO_SETTINGS)),
             _left_out(results),
         ),
+        None if verdict is None else about,
         section(
             "In detail",
             [
@@ -80,10 +93,11 @@ def page(
     )
 
 
-def _notes(notes: Sequence[str]) -> Markup | None:
-    if not notes:
-        return None
-    return element("ul", [element("li", note, class_="note") for note in notes])
+def _verdict(verdict: Verdict) -> Markup:
+    caveats = "".join(f"; {each}" for each in verdict.caveats)
+    return element(
+        "div", element("p", element("strong", verdict.answer), caveats), class_="verdict answer"
+    )
 
 
 def _table(results: Sequence[Compared], repeats: int, currency: str) -> list[Child]:
@@ -174,10 +188,10 @@ def _left_out(results: Sequence[Compared]) -> str:
 
 
 def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
-    """Return the charts over time, each with a lane for every variant on a common scale."""
+    """Return the charts over time, with a line for each variant."""
     drawn = results[:_MOST_DRAWN]
     axis = TimeAxis(drawn[0].course.until_s)
-    lanes = partial(_lanes, axis, drawn)
+    lanes = partial(lines_of, axis, [each.variant.name for each in drawn])
     pictured = [each for each in drawn if len(each.course.picture)]
     periods = max(len(each.course.migrations) for each in drawn)
     return element(
@@ -230,32 +244,6 @@ def _unmet(result: Compared) -> Floats:
     unmet_mhz = np.maximum(course.demand_mhz - course.granted_mhz, 0.0)
     share: Floats = 100 * unmet_mhz / np.maximum(course.demand_mhz, 1e-9)
     return share
-
-
-def _lanes(
-    axis: TimeAxis,
-    results: Sequence[Compared],
-    values: Sequence[Floats | Ints],
-    noun: str,
-    unit: str = "",
-) -> list[Markup]:
-    """Return a curve for each variant, on a common scale from 0."""
-    top = max(float(each.max(initial=0.0)) for each in values) or 1.0
-    found = []
-    for result, column in zip(results, values, strict=True):
-        length_s = axis.end_s / len(column)
-        points = [(place * length_s, float(value)) for place, value in enumerate(column)]
-        points.append((axis.end_s, points[-1][1]))
-        label = f"{result.variant.name}: at most {column.max():,.4g} {noun}"
-        ticks = [(top, f"{top:,.3g}{unit and ' ' + unit}"), (0.0, "0")]
-        found.append(
-            lane(
-                _label(result),
-                curves(axis, label, [Curve("run", points)], top=top, ticks=ticks),
-                "gauge",
-            )
-        )
-    return found
 
 
 def _without(

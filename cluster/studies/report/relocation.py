@@ -10,6 +10,7 @@ from cluster.files.output_files import write_text
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, grid
+from cluster.studies.basis import Basis
 from cluster.studies.overview_phrases import format_filling
 from cluster.studies.relocation_phrases import (
     after_loss,
@@ -19,6 +20,7 @@ from cluster.studies.relocation_phrases import (
     wave_rows,
 )
 from cluster.studies.report.answers import full_when_table
+from cluster.studies.report.basis import basis_list
 from cluster.studies.report.tables import Row, write_table
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.relocation.result import Filled, Relocation
@@ -40,6 +42,8 @@ def relocation_page(
     limits: Limits,
     command: str,
     versions: Mapping[str, str],
+    *,
+    basis: Basis,
 ) -> Markup:
     """Return the page of an answer that observes ``limits``; ``tolerated`` is 0 if no host needs to
     be spare.
@@ -51,6 +55,7 @@ def relocation_page(
         title,
         element("header", element("p", "Study", class_="kicker"), element("h1", title)),
         element("ul", [element("li", each) for each in short]) if short else None,
+        basis_list(basis),
         section("VMs that do not fit", _left_out(found)) if found.left_out else None,
         section(
             "Clusters", _clusters(found), "; ".join(filter(None, ("after the move", f"{limits}")))

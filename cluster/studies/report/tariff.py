@@ -14,7 +14,7 @@ from cluster.studies.comparison import Compared
 from fusion.arrays import Floats, Ints
 from fusion.studies.tariff import Rate, Tariff
 
-#: Draws a curve for each variant, with a noun for its values.
+#: Draws a chart with a line for each variant, with a noun for its values.
 Lanes = Callable[[Sequence[Floats | Ints], str], list[Markup]]
 
 

@@ -50,7 +50,7 @@ def test_vcpus_per_core_as_people_write_them(written: str) -> None:
 def test_the_answer_has_its_reason(estate: str, fusion: Fusion) -> None:
     limits = "--limit=memory=80%", "--limit=vcpus-per-core=4"
     told = fusion("study", estate, *limits, "--tolerated-hosts=1").out
-    assert told.splitlines() == [
+    assert told.partition("\n\nperiod: 1d\n")[0].splitlines() == [
         "a: 6 of 8 hosts are enough, and any one of them may fail; memory decides",
         "  with 5, cluster a could not lose a host",
         "",
@@ -135,6 +135,6 @@ def test_a_single_host(tmp_path: Path, fusion: Fusion) -> None:
     host = "{name: h, cores: 16, mhz: 2000, memory: 64GiB}"
     file.write_text(f"hosts: [{host}]\nvms: [{{name: x, vcpus: 4, mhz: 2000, memory: 8GiB}}]")
     told = fusion("study", str(file), "--tolerated-hosts=1").out
-    assert told == "default: its only host may not fail\n"
+    assert told.startswith("default: its only host may not fail\n\nperiod: 1d\n")
     told = fusion("study", str(file), "--tolerated-hosts=1", "--grow=3%/month").out
     assert "default is full already; " in told

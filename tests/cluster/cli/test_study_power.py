@@ -44,10 +44,10 @@ def test_the_text_names_assumed_and_missing_curves(studied):
     assert "kWh" not in text
 
 
-def test_a_comparison_without_overview_has_a_note(studied):
+def test_a_comparison_without_overview_names_the_assumption(studied):
     ended = studied(", cpu_generation: rome", ", power: genoa", "--policy", "static")
-    assert f"note: 4 {ASSUMED}" in " ".join(ended.err.split())
-    assert "note" not in studied("", "", "--policy", "static").err
+    assert f"4 {ASSUMED}" in " ".join(ended.out.split())
+    assert ASSUMED not in " ".join(studied("", "", "--policy", "static").out.split())
 
 
 def test_a_cluster_gets_no_curves_while_some_would_miss(studied):

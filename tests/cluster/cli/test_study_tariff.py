@@ -59,7 +59,7 @@ def test_the_text_has_them(files, fusion: Fusion):
         ["CO2", "of", "the", "energy", "0.8", "kg"],
     ]
     table = fusion("study", *files, "--policy", "static", "--policy", "thr-mmt").out
-    assert table.startswith("one: 1 host, 1 VM, 1d, prices in EUR")
+    assert table.splitlines()[2] == "one: 1 host, 1 VM, 1d, prices in EUR"
 
 
 def test_a_file_can_have_constant_ones(tmp_path, fusion: Fusion):
@@ -72,7 +72,7 @@ def test_a_file_can_have_constant_ones(tmp_path, fusion: Fusion):
 
 def test_a_tariff_for_unknown_energy_has_a_note(files, fusion: Fusion):
     ended = fusion("study", "desktops", "--for", "1h", files[1])
-    assert "10 of 10 hosts have no power curve" in " ".join(ended.err.split())
+    assert "10 of 10 hosts have no power curve" in " ".join(ended.out.split())
 
 
 def test_an_unusable_table_is_refused(files, tmp_path, fusion: Fusion):

@@ -10,7 +10,7 @@ from cluster.files.datacenter.loader import check_file
 from cluster.studies.answers import answers
 from cluster.studies.file_columns import estate_of_file
 from cluster.studies.overview import overview_of
-from cluster.studies.overview_phrases import sentences
+from cluster.studies.overview_phrases import findings
 from cluster.studies.report.overview import overview_section, write_overview
 from fusion.errors import FusionError
 from tests.support.generated_estates import generated
@@ -29,6 +29,10 @@ vms:
     memory: 1GiB
     volumes: [{size: 512GiB, datastore: b, thin: false}]
 """
+
+
+def sentences(found):
+    return list(map(str, findings(found)))
 
 
 def overview_in(folder, text):
@@ -51,6 +55,11 @@ def test_sentences_name_the_fullest_cluster_and_why(tmp_path):
     first, second, *_ = sentences(found)
     assert first.startswith("default fills up first: its VMs need 75 % of the memory")
     assert second == "default could not lose a host: without h-1, its VMs need 150 % of the memory"
+
+
+def test_pins_are_the_reason_where_there_is_room(tmp_path):
+    _, found = overview_in(tmp_path, ESTATE.replace("count: 3,", "count: 3, pinned_to: h-1,"))
+    assert sentences(found)[1].endswith("lose a host: 3 of its VMs can run on one host only")
 
 
 def test_thin_volumes_can_outgrow_their_datastore(tmp_path):

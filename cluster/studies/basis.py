@@ -1,0 +1,123 @@
+"""Period and assumptions on which an answer rests, the same in text, JSON and pages."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from fusion.base.calendar import DEFAULT_START
+from fusion.studies.assumed_power import hosts_with_assumed_power, sentences_on
+from fusion.studies.demands import MOST_PERIODS, PERIOD_S
+from fusion.studies.estate import Estate
+from fusion.units import format_count, format_duration
+
+_DAY_S = 86400.0
+
+#: Time in which capacity is judged, at most.
+_JUDGED_S = MOST_PERIODS * PERIOD_S
+
+_PEAKS = {
+    "together": "all peaks are assumed to coincide, which is the worst case",
+    "spread": "peaks are assumed to coincide as far as the measured peak of their host allows",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Basis:
+    """Period of ``until_s`` from ``starts_at``, of loads whose longest trace has ``loads_s``.
+
+    ``assumed_peaks`` are numbers of VMs by the assumption on the times of their peaks. Power
+    matters to an answer that ``has_energy``, and half hours to one that ``has_capacity``.
+    """
+
+    until_s: float
+    starts_at: datetime
+    loads_s: float
+    vms: int
+    assumed_loads: int
+    assumed_peaks: Mapping[str, int]
+    hosts: int
+    hosts_without_power: int
+    hosts_with_assumed_power: int
+    has_energy: bool = False
+    has_capacity: bool = True
+    more: tuple[str, ...] = ()  # assumptions of one kind of answer
+
+    @property
+    def period(self) -> str:
+        """Period in words, with the part of the loads that it leaves out."""
+        begin = "" if self.starts_at == DEFAULT_START else f" from {self.starts_at:%Y-%m-%d %H:%M}"
+        told, loads = f"{format_duration(self.until_s)}{begin}", format_duration(self.loads_s)
+        if self.loads_s > self.until_s:
+            rest = format_duration(self.loads_s - self.until_s)
+            told += f"; {rest} of the {loads} of loads are left out, and count without --for"
+        elif self.loads_s == self.until_s:
+            told += ", the whole length of the loads"
+        elif self.loads_s:
+            told += f", in which the loads of {loads} repeat"
+        if self.has_capacity and self.until_s > _JUDGED_S:
+            told += f"; what fits is judged by the first {format_duration(_JUDGED_S)} only"
+        return told
+
+    @property
+    def assumptions(self) -> list[str]:
+        """Sentences on the data that nobody has measured."""
+        return [*self._on_loads(), *self._on_power(), *self.more]
+
+    def sentences(self) -> list[str]:
+        """Return the period and the assumptions."""
+        return [f"period: {self.period}", *self.assumptions]
+
+    def document(self) -> dict[str, Any]:
+        """Return the keys that all JSON documents of studies have."""
+        return {
+            "period": {
+                "for_s": self.until_s,
+                "starts_at": f"{self.starts_at:%Y-%m-%d %H:%M}",
+                "loads_s": self.loads_s or None,
+                "left_out_s": max(self.loads_s - self.until_s, 0.0),
+                "text": self.period,
+            },
+            "assumptions": self.assumptions,
+        }
+
+    def _on_loads(self) -> Iterator[str]:
+        vms = format_count(self.vms, "VM")
+        if self.assumed_loads:
+            yield (
+                f"{self.assumed_loads:,} of {vms} have no load that was measured over time, but an "
+                "assumed one; 'fusion import --loads' adds those of an export"
+            )
+        for kind, count in self.assumed_peaks.items():
+            yield f"{count:,} of {vms} have a mean and a peak without times: {_PEAKS[kind]}"
+
+    def _on_power(self) -> Iterator[str]:
+        if self.has_energy:
+            yield from sentences_on(
+                self.hosts_without_power, self.hosts_with_assumed_power, self.hosts
+            )
+
+
+def basis_of(*estates: Estate, until_s: float | None = None) -> Basis:
+    """Return the basis of an answer about ``estates``, which begins when the first one does.
+
+    Without ``until_s``, the period is the whole length of their loads, and at least a day.
+    """
+    loads_s = max(each.load.length_s for each in estates)
+    assumed = [each.vm_load_assumed for each in estates if each.vm_load_assumed is not None]
+    return Basis(
+        until_s=until_s or max(loads_s, _DAY_S),
+        starts_at=estates[0].starts_at,
+        loads_s=loads_s,
+        vms=sum(each.vms for each in estates),
+        assumed_loads=sum(int(each.sum()) for each in assumed),
+        assumed_peaks=sum((Counter(each.assumed_peaks) for each in estates), Counter[str]()),
+        hosts=sum(each.hosts for each in estates),
+        hosts_without_power=sum(
+            int((~each.host_sizes.metered[each.host_kind]).sum()) for each in estates
+        ),
+        hosts_with_assumed_power=sum(map(hosts_with_assumed_power, estates)),
+    )
