@@ -10,9 +10,10 @@ from cluster.files.datacenter.reading.text import read_text
 from cluster.files.importers.differences import differences
 from cluster.files.importers.fitting import fit
 from cluster.files.importers.inventory import Inventory
-from cluster.files.importers.live_optics.reader import has_inventory, has_loads, read_live_optics
+from cluster.files.importers.live_optics.reader import has_inventory, read_live_optics
 from cluster.files.importers.loads.files import LoadFiles
 from cluster.files.importers.loads.joined import Joined
+from cluster.files.importers.loads.workbooks import has_loads_of_vms
 from cluster.files.importers.names import rename
 from cluster.files.importers.places import apply_places
 from cluster.files.importers.proxmox import COMMAND, read_resources
@@ -87,7 +88,7 @@ def has_own_loads(source: Path) -> bool:
         workbook = Workbook(source)
     except OSError:
         return False  # the import reports it
-    return has_inventory(workbook) and has_loads(workbook)
+    return has_inventory(workbook) and has_loads_of_vms(workbook)
 
 
 def _inventory(source: Path, encoding: str | None) -> Inventory:

@@ -5,34 +5,20 @@ from __future__ import annotations
 from pathlib import Path
 
 from cluster.files.importers.inventory import Inventory
-from cluster.files.importers.live_optics.columns import HOST, HOSTS, VM, VM_LOADS, VMS
+from cluster.files.importers.live_optics.columns import HOST, HOSTS, VM, VMS
 from cluster.files.importers.live_optics.host_loads import host_loads, state_loads
-from cluster.files.importers.loads.metrics import metric_of
 from cluster.files.importers.rvtools.hosts import read_hosts
 from cluster.files.importers.rvtools.loads import assume_loads
 from cluster.files.importers.rvtools.reader import name_datacenter
 from cluster.files.importers.rvtools.storage import Datastores, read_volumes
 from cluster.files.importers.rvtools.vms import read_vms
-from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import plain, table_of
 from cluster.files.importers.tables.workbook import Workbook
-from cluster.files.tables import HEADER_LINES
 
 
 def has_inventory(workbook: Workbook) -> bool:
     """Return whether ``workbook`` has the hosts and VMs of Live Optics."""
     return {HOSTS, VMS} <= set(map(plain, workbook.names))
-
-
-def has_loads(workbook: Workbook) -> bool:
-    """Return whether ``workbook`` has loads of VMs, which a collection can leave out."""
-    sheets = workbook.sheets([name for name in workbook.names if plain(name) == VM_LOADS])
-    return any(
-        metric_of(cells.text(name)) and any(map(any, sheet.rows[number:]))
-        for sheet in sheets
-        for number, row in enumerate(sheet.rows[:HEADER_LINES], start=1)
-        for name in row
-    )
 
 
 def read_live_optics(workbook: Workbook, source: str) -> Inventory:

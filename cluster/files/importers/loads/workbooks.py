@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cluster.files.importers.live_optics.columns import VM_LOADS
 from cluster.files.importers.live_optics.host_loads import host_loads
+from cluster.files.importers.loads.metrics import metric_of
 from cluster.files.importers.loads.readings import Hints, Measured
 from cluster.files.importers.loads.summaries import summaries_in
 from cluster.files.importers.loads.table_form import form_of
@@ -16,6 +17,7 @@ from cluster.files.importers.loads.tables import read_table
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Sheet, plain
 from cluster.files.importers.tables.workbook import Workbook
+from cluster.files.tables import HEADER_LINES
 from fusion.errors import InvalidInput
 
 
@@ -41,6 +43,17 @@ def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
                 return replace(found, hosts=host_loads(workbook))
     raise InvalidInput(
         f"{source} has neither the sheet VM Performance of Live Optics nor a table of loads"
+    )
+
+
+def has_loads_of_vms(workbook: Workbook) -> bool:
+    """Return whether a workbook of Live Optics has loads, which a collection can leave out."""
+    sheets = workbook.sheets([name for name in workbook.names if plain(name) == VM_LOADS])
+    return any(
+        metric_of(cells.text(name)) and any(map(any, sheet.rows[number:]))
+        for sheet in sheets
+        for number, row in enumerate(sheet.rows[:HEADER_LINES], start=1)
+        for name in row
     )
 
 

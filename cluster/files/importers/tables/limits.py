@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import re
 import zipfile
+from collections.abc import Iterator
 from pathlib import Path
+
+import numpy as np
 
 from cluster.files.importers.tables.table import letters
 from fusion.errors import InvalidInput
@@ -17,9 +20,9 @@ MAX_COLUMNS = 702  # to ZZ
 MAX_CELLS = 10_000_000
 
 _SHEET = re.compile(r"xl/worksheets/[^/]*\.xml")
-#: Rest of the tag of a cell with content, from its column on.
-_FILLED = rb' r="(%s)([0-9]{1,9})"[^>]{0,200}(?<!/)>'
-_CELL = re.compile(_FILLED % b"[A-Z]+")
+#: Tag of a cell with content, from its place on.
+_CELL = re.compile(rb' r="([A-Z]+)([0-9]{1,9})"[^>]{0,200}(?<!/)>')
+_BLOCK_BYTES, _LETTERS = 1 << 20, 26
 #: Text before the end of a cell that surely has its beginning.
 _CELL_BYTES = 1 << 18
 
@@ -66,16 +69,22 @@ def _check_cells(path: Path, content: bytes) -> None:
     last, rows = b"".join(cells[-1]).decode(), max(int(cells[-1][1]), 1)
     if rows > MAX_ROWS:
         raise too_far(str(path), last)
-    pattern = re.compile(_FILLED % _columns_from(min(MAX_CELLS // rows, MAX_COLUMNS)))
-    if pattern.fullmatch(f' r="{last}">'.encode()):
-        raise too_far(str(path), last)
-    if far := pattern.search(content):
-        cell = (far[1] + far[2]).decode()
-        raise too_far(str(path), *([cell] if len(far[1]) > len("ZZ") else [last, cell]))
+    for place in _columns_from(content, min(MAX_CELLS // rows, MAX_COLUMNS)):
+        if far := _CELL.match(content, place):
+            cell = (far[1] + far[2]).decode()
+            is_alone = len(far[1]) > len("ZZ") or int(far[2]) == rows
+            raise too_far(str(path), *([cell] if is_alone else [last, cell]))
 
 
-def _columns_from(column: int) -> bytes:
-    """Return a pattern for the letters of the columns from this one on, which has at least two."""
-    first, second, *third = letters(column)
-    later = "" if first == "Z" else f"|[{chr(ord(first) + 1)}-Z][A-Z]"
-    return ("[A-Z]{3}" if third else f"[A-Z]{{3}}|{first}[{second}-Z]{later}").encode()
+def _columns_from(content: bytes, column: int) -> Iterator[int]:
+    """Yield the places of attributes that may name a cell in this column, which has two letters, or
+    in a later one. A regular expression takes seconds for millions of cells.
+    """
+    text = np.frombuffer(content, dtype=np.uint8)
+    for start in range(0, len(text), _BLOCK_BYTES):
+        block = text[start : start + _BLOCK_BYTES + len('="AAA')]
+        signs = np.flatnonzero(block[: -len('="AAA')] == ord("="))
+        first, second, third = (block[signs + shift] - np.uint8(ord("A")) for shift in (2, 3, 4))
+        is_far = (third < _LETTERS) | ((first + 1.0) * _LETTERS + second >= column)
+        found = signs[(first < _LETTERS) & (second < _LETTERS) & is_far]
+        yield from (found + start - len(" r")).tolist()
