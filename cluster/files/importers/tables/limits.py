@@ -44,8 +44,10 @@ def check_extent(path: Path) -> None:
             )
         for entry in entries:
             # An entry that is larger than it states ends here, with a wrong checksum.
+            content = bytearray()
             with archive.open(entry) as stream:
-                content = stream.read(entry.file_size + 1)
+                while block := stream.read(_BLOCK_BYTES):
+                    content += block
             if _SHEET.fullmatch(entry.filename):
                 _check_cells(path, content)
 
@@ -59,7 +61,7 @@ def too_far(place: str, *cells: str) -> InvalidInput:
     )
 
 
-def _check_cells(path: Path, content: bytes) -> None:
+def _check_cells(path: Path, content: bytearray) -> None:
     end = content.rfind(b"</c>")
     if end < 0:
         end = content.rfind(b":c>")
@@ -76,7 +78,7 @@ def _check_cells(path: Path, content: bytes) -> None:
             raise too_far(str(path), *([cell] if is_alone else [last, cell]))
 
 
-def _columns_from(content: bytes, column: int) -> Iterator[int]:
+def _columns_from(content: bytearray, column: int) -> Iterator[int]:
     """Yield the places of attributes that may name a cell in this column, which has two letters, or
     in a later one. A regular expression takes seconds for millions of cells.
     """
