@@ -13,6 +13,8 @@ define install
 	$(BIN)/pip install --quiet --disable-pip-version-check --constraint constraints.txt --editable '$(1)'
 endef
 
+collect = $(BIN)/python -m pytest --collect-only -p no:cacheprovider >/dev/null
+
 # What runs a datacenter takes half as long to install as what the project is developed with.
 .venv/running: pyproject.toml constraints.txt
 	$(call install,.)
@@ -20,6 +22,8 @@ endef
 
 .venv/installed: pyproject.toml constraints.txt
 	$(call install,.[dev])
+	@# Bytecode of all tests and of what they import; else each worker would compile all of it.
+	@$(collect) tests/cluster & $(collect) tests --ignore tests/cluster; wait
 	@touch .venv/running $@
 
 demo: .venv/running

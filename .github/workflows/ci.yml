@@ -31,7 +31,7 @@ jobs:
         part: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["nightly", "coverage", "versions"]'
-            || '["short", "long-model", "long-live demo"]') }}
+            || '["lint short", "long-model", "long-live demo"]') }}
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run ${{ matrix.part }}

@@ -32,6 +32,12 @@ def isolated(it: PairSite) -> None:
     it.wait(2 * LEASE_S)
 
 
+def isolated_far_from_the_witness(it: PairSite) -> None:
+    """The same; a node that keeps asking the witness does so a few times a second only."""
+    isolated(it)
+    it.slow(FIRST, ARBITER, SLOW)
+
+
 def lost_after_order(it: PairSite) -> None:
     it.order()
     it.wait(1.0)
@@ -184,7 +190,7 @@ CASES: dict[str, tuple[Schedule, str]] = {
     "alone-after-grant": (isolated, TWO_ACTIVE),
     "note-request": (restart_before_grant, STUCK),
     "repeat-grant": (grant_is_held, STUCK),
-    "refused-rejoins": (isolated, STUCK),
+    "refused-rejoins": (isolated_far_from_the_witness, STUCK),
     "hold-while-arming": (cut_before_pair_is_granted, TWO_ACTIVE),
     "arm-complete": (cut_while_joining, SHOWN),
     "snapshot": (isolated, "4 (equal databases)"),

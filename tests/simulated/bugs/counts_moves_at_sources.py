@@ -12,7 +12,7 @@ from tests.support.balanced_datacenter import balanced_datacenter
 from tests.support.trial import STORED_PLAN
 
 SEEDS = 5
-FIRST = 3
+FIRST = 5
 PLAN = STORED_PLAN
 KINDS = {"plan": 1}
 GAP_S = 6.0

@@ -14,7 +14,7 @@ from tests.support.balanced_datacenter import often_planned_datacenter
 from tests.support.trial import STORED_PLAN
 
 SEEDS = 5
-FIRST = 2
+FIRST = 3
 DATACENTER = often_planned_datacenter
 #: After a crash, the VRM would keep all hosts on for a while.
 PLAN = STORED_PLAN.changed({FaultKind.VRM_CRASH: None})

@@ -22,4 +22,4 @@ def test_each_complete_copy_is_of_one_instant(seed: int) -> None:
 @pytest.mark.planted
 @pytest.mark.parametrize("bug", BUGS)
 def test_planted_bugs_are_found(bug: Callable[[], AbstractContextManager[None]]) -> None:
-    assert any(run_copy_trial(seed, bug).found for seed in range(1, 4))
+    assert any(run_copy_trial(seed, bug).found for seed in (2, 1, 3))
