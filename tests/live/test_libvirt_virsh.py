@@ -35,12 +35,20 @@ READS = (
     ("domifaddr web-01", r"10\.0\.0\.2/24"),
     ("pool-list", "ds-01 +active"),
     ("vol-list ds-01", "vol-00000001 +/fusion/ds-01/vol-00000001"),
+    ("vcpucount web-01", "current +config +2"),
+    ("cpu-stats web-01 --total", "cpu_time"),
     ("net-list", "default +active"),
 )
 REFUSED = (
     ("start web-01", "Domain is already active"),
     ("resume web-01", "resume is refused: web-01 is running"),
     ("start web-04 --paused", "cannot start a VM paused"),
+    ("shutdown web-01 --mode agent", "cannot ask an agent"),
+    ("setvcpus web-01 8 --maximum --config", "omit --maximum"),
+    ("setvcpus web-04 4 --live", "domain is not running"),
+    ("migrate --live --p2p --suspend web-01 qemu+tcp://cna-02/system", "paused at its destination"),
+    ("migrate --live --p2p --dname b web-01 qemu+tcp://cna-02/system", "destination_name"),
+    ("migrate --p2p web-01 qemu+tcp://cna-02/system", "add --live"),
     ("shutdown web-04", "domain is not running"),
     ("vcpucount web-04 --live --active", "domain is not running"),
     ("undefine web-01", "cannot undefine web-01 while it runs"),
@@ -137,6 +145,17 @@ def test_sizes_of_a_vm_change(served: ServedHosts) -> None:
         assert done.returncode == 0, done.stderr
     one, other = (served.hosts["cna-01"].named(name) for name in ("web-01", "web-04"))
     assert (one.vcpus, one.memory_kib, other.memory_kib) == (4, 4 << 20, 3 << 20)
+
+
+def test_an_edit_is_for_the_next_start(
+    served: ServedHosts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("VISUAL", raising=False)
+    monkeypatch.setenv("EDITOR", "sed -i 's/>2<.vcpu/>3<\\/vcpu/'")
+    done = served.virsh("edit web-01")
+    assert done.returncode == 0, done.stderr
+    assert served.virsh("vcpucount web-01 --live --active").stdout == "2"
+    assert served.virsh("vcpucount web-01 --config --active").stdout == "3"
 
 
 def test_volumes_are_created_filled_and_deleted(served: ServedHosts, tmp_path: Path) -> None:

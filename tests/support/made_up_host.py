@@ -17,6 +17,7 @@ from cluster.frontends.libvirt.machines import (
     Order,
     Pool,
     Refused,
+    Size,
     State,
     Unreachable,
     Volume,
@@ -49,6 +50,7 @@ class MadeUpHost:
         self.volumes = [Volume("free", f"{STORE}/free", 10 * GIB, 0)]  # of no VM
         self._listeners: list[Callable[[Change], None]] = []
         made = [self._make(number) for number in range(1, vms + 1)]
+        self._next: dict[bytes, dict[str, int]] = {}  # sizes of the next start
         self._machines = {machine.uuid: machine for machine in made}
 
     def _make(self, number: int) -> Machine:
@@ -136,7 +138,8 @@ class MadeUpHost:
         if same and same[0].uuid != wanted.uuid:
             raise Refused(f"there is a VM {wanted.name} already")
         if same:
-            same[0].vcpus, same[0].memory_kib = wanted.vcpus, wanted.memory_kib
+            for size in Size:
+                await self.resize(same[0], size, getattr(wanted, size), now=False, lasting=True)
             same[0].definition = wanted.definition
             return same[0]
         machine = Machine(
@@ -162,6 +165,22 @@ class MadeUpHost:
         self._machines[machine.uuid] = machine
         self.send(machine, Event.DEFINED)
         return machine
+
+    async def create_running(self, wanted: Wanted) -> Machine:
+        machine = await self.create(wanted)
+        await self.order(machine, Order.START)
+        return machine
+
+    async def resize(
+        self, machine: Machine, size: Size, value: int, *, now: bool, lasting: bool
+    ) -> None:
+        later = self._next.setdefault(machine.uuid, {})
+        later[size] = value if lasting else later.get(size, getattr(machine, size))
+        if now or not machine.active:
+            setattr(machine, size, value)
+
+    async def at_next_start(self, machine: Machine) -> Machine:
+        return replace(machine, **self._next.get(machine.uuid, {}))
 
     async def delete(self, machine: Machine) -> None:
         if machine.active:
@@ -211,7 +230,11 @@ class MadeUpHost:
                 if not forced:
                     self.send(machine, Event.SHUTDOWN)
                 machine.id = -1
+                for size, value in self._next.pop(machine.uuid, {}).items():
+                    setattr(machine, size, value)
                 self.send(machine, Event.STOPPED, int(forced))
+                if machine.transient:
+                    await self.delete(machine)
             case ((Order.REBOOT | Order.FORCE_REBOOT), State.RUNNING):
                 self.send(machine, Event.REBOOTED)
             case Order.PAUSE, State.RUNNING:

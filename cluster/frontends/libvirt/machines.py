@@ -41,6 +41,18 @@ class Order(StrEnum):
     RESUME = "resume"
 
 
+class Size(StrEnum):
+    """Sizes that clients change, by their names in ``Machine``."""
+
+    VCPUS = "vcpus"
+    MEMORY_KIB = "memory_kib"
+
+
+#: End of the definition of a VM that is deleted when it is off. It lasts as long as the definition:
+#: beyond a failure of the host, and until a client defines the VM.
+TRANSIENT = "<!-- transient -->"
+
+
 class Refused(Exception):
     """The manager refuses an order."""
 
@@ -99,6 +111,10 @@ class Machine:
     @property
     def active(self) -> bool:
         return self.id >= 0
+
+    @property
+    def transient(self) -> bool:
+        return self.definition.endswith(TRANSIENT)
 
     @property
     def current_kib(self) -> int:
@@ -207,7 +223,21 @@ class Host(Protocol):
     def networks(self) -> Sequence[Network]: ...
 
     async def create(self, wanted: Wanted) -> Machine:
-        """Create a VM that is off and bound to this host, or change the one with this UUID."""
+        """Create a VM that is off and bound to this host, or change the one with this UUID.
+
+        One that runs has its new sizes from the next start on.
+        """
+
+    async def create_running(self, wanted: Wanted) -> Machine:
+        """Create a VM and start it. One that does not start is not left behind."""
+
+    async def resize(
+        self, machine: Machine, size: Size, value: int, *, now: bool, lasting: bool
+    ) -> None:
+        """Change a size of the running VM ``now``, and a ``lasting`` one for its next starts."""
+
+    async def at_next_start(self, machine: Machine) -> Machine:
+        """Return a VM with the sizes of its next start; without the manager, the present ones."""
 
     async def delete(self, machine: Machine) -> None:
         """Delete a VM that is off. Its volumes stay, since clients define it anew with them."""

@@ -13,6 +13,7 @@ from cluster.frontends.libvirt.answers.answers import Answers
 from cluster.frontends.libvirt.answers.events import SendEvent
 from cluster.frontends.libvirt.machines import Host, Refused, Unreachable
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError, unsupported
+from cluster.frontends.libvirt.protocol.flags import check_flags
 from cluster.frontends.libvirt.protocol.procedures import (
     PROCEDURES,
     REFUSED,
@@ -51,10 +52,15 @@ class Calls:
         try:
             procedure = self._procedure(head)
             arguments = _arguments(procedure, message)
+            if procedure.has_flags:
+                check_flags(procedure.name, arguments[-1])
             method = self._answers.method(procedure.number)
             if iscoroutinefunction(method):
                 return partial(_carry_out, head, procedure, partial(method, *arguments))
-            return framed(head.reply(OK), procedure.packed(method(*arguments)))
+            result = method(*arguments)
+            if iscoroutinefunction(result):
+                return partial(_carry_out, head, procedure, result)
+            return framed(head.reply(OK), procedure.packed(result))
         except Exception as error:
             return _failed(head, procedure, error)
 

@@ -12,7 +12,8 @@ from hypothesis import strategies as st
 from cluster.frontends.libvirt.answers.answers import method_name
 from cluster.frontends.libvirt.answers.found import described
 from cluster.frontends.libvirt.answers.orders import OrderAnswers
-from cluster.frontends.libvirt.protocol.errors import Code
+from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
+from cluster.frontends.libvirt.protocol.flags import OBEYED, check_flags
 from cluster.frontends.libvirt.protocol.procedures import PROCEDURES, REFUSED
 from cluster.live.libvirt.calls import Calls
 from cluster.live.libvirt.frames import CALL, ERROR, OK, QEMU, REMOTE, REPLY, Head, framed, head_of
@@ -45,6 +46,7 @@ def test_any_arguments_have_an_answer_or_a_reason(data: st.DataObject, name: str
         "domain": st.sampled_from(domains) | values_of("domain"),
         "string": st.sampled_from(["web-01", "vda", "vnet0", "default", "ds-01"]) | st.text(),
         "int": st.integers(-2, 5) | values_of("int"),
+        "uint": st.integers(0, 3) | values_of("uint"),  # most other flags are refused at once
     }
     arguments = data.draw(record_of(ARGUMENTS[name], known))
     answer = reply(opened(host), call(name, *arguments, serial=12))
@@ -107,3 +109,36 @@ def test_orders_are_never_open_to_read_only_clients() -> None:
     changing = {method_name(each.name) for each in PROCEDURES.values() if each.changes}
     volumes = {f"storage_vol_{order}" for order in ("create_xml", "delete", "upload")}
     assert orders | volumes == changing
+
+
+@pytest.mark.parametrize("name", [each.name for each in PROCEDURES.values() if each.has_flags])
+def test_other_flags_than_the_obeyed_ones_are_refused(name: str) -> None:
+    for flag in (1 << bit for bit in range(32) if not OBEYED.get(name, 0) >> bit & 1):
+        with pytest.raises(LibvirtError, match=f"{flag:#x}|validate"):
+            check_flags(name, flag)
+
+
+def test_all_flags_are_checked() -> None:
+    checked = {each.name for each in PROCEDURES.values() if each.has_flags}
+    assert checked == {name for name, fields in ARGUMENTS.items() if "flags:" in str(fields)}
+    assert set(OBEYED) <= checked
+
+
+@pytest.mark.parametrize(
+    ("name", "flags", "count"),
+    [
+        *(("Networks", *each) for each in ((1, 0), (2 | 16, 1), (8, 0), (2 | 32, 0), (3, 1))),
+        *(("StoragePools", *each) for each in ((1, 0), (2 | 64, 1), (256, 0), (64 | 256, 1))),
+    ],
+)
+def test_flags_select_networks_and_pools(name: str, flags: int, count: int) -> None:
+    assert results(reply(opened(), call(f"ConnectListAll{name}", 1, flags)))[1] == count
+
+
+def test_only_secure_documents_have_passwords() -> None:
+    calls, screen = opened(), "<devices><graphics type='vnc' passwd='word'/></devices>"
+    xml = f"<domain><name>new</name><memory>1024</memory>{screen}</domain>"
+    (domain,) = results(reply(calls, call("DomainDefineXML", xml)))
+    for flags in (0, 1):
+        (shown,) = results(reply(calls, call("DomainGetXMLDesc", domain, flags)))
+        assert ("word" in shown) == bool(flags)

@@ -1,6 +1,7 @@
 """All answers for one client. The name of a method is that of its procedure.
 
-Plain methods read what the host knows. Coroutines are orders to the manager.
+Plain methods read what the host knows. Coroutines are orders to the manager, and so is a coroutine
+function that a plain method returns.
 """
 
 from __future__ import annotations

@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from typing import TypeVar
 
 from cluster.frontends.libvirt.answers.found import Domain, Found, described
-from cluster.frontends.libvirt.answers.lists import listed
+from cluster.frontends.libvirt.answers.lists import listed, passes
 from cluster.frontends.libvirt.answers.node import cpu_map
 from cluster.frontends.libvirt.documents import domain as documents
 from cluster.frontends.libvirt.documents.notes import note
 from cluster.frontends.libvirt.machines import Host, Machine, State
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
+from cluster.frontends.libvirt.protocol.flags import CONFIG, INACTIVE, LIVE, SECURE
 from cluster.frontends.libvirt.protocol.xdr import Parameter
 from cluster.frontends.libvirt.topology import cpu_count
 
-#: Flag of a document for the next start, and of a figure for the present one.
-_INACTIVE, _LIVE = 2, 1
+T = TypeVar("T")
 
+#: An answer for which the manager is asked first.
+Later = Callable[[], Awaitable[T]]
 
 #: Bits of flags that select by one property each. Without any of them, all VMs are selected.
 _GROUPS = (0x3, 0xC, 0xF0, 0x300, 0xC00, 0x3000, 0xC000)
@@ -25,10 +28,10 @@ _GROUPS = (0x3, 0xC, 0xF0, 0x300, 0xC00, 0x3000, 0xC000)
 def _properties(machine: Machine) -> int:
     """Return the bits that select ``machine``."""
     state = {State.RUNNING: 0x10, State.PAUSED: 0x20, State.OFF: 0x40}.get(machine.state, 0x80)
-    persistent, no_snapshots, no_checkpoints = 0x4, 0x2000, 0x8000
+    no_snapshots, no_checkpoints = 0x2000, 0x8000
     return (
         (0x1 if machine.active else 0x2)
-        | persistent
+        | (0x8 if machine.transient else 0x4)
         | state
         | (0x100 if machine.saved else 0x200)
         | (0x400 if machine.autostart else 0x800)
@@ -38,10 +41,9 @@ def _properties(machine: Machine) -> int:
 
 
 def selected(machines: Collection[Machine], flags: int) -> Collection[Machine]:
-    wanted = [flags & group for group in _GROUPS if flags & group]
-    if not wanted:
+    if not flags:
         return machines
-    return [each for each in machines if all(bits & _properties(each) for bits in wanted)]
+    return [each for each in machines if passes(_properties(each), flags, _GROUPS)]
 
 
 class DomainAnswers:
@@ -84,8 +86,20 @@ class DomainAnswers:
         sizes = machine.memory_kib, machine.current_kib, machine.vcpus
         return machine.state, *sizes, machine.cpu_ns
 
-    def domain_get_xml_desc(self, domain: Domain, flags: int) -> str:
-        return documents.domain(self._found.known(domain), live=not flags & _INACTIVE)
+    def domain_get_xml_desc(self, domain: Domain, flags: int) -> str | Later[str]:
+        live, secure = not flags & INACTIVE, bool(flags & SECURE)
+        machine = self._found.known(domain)
+        return self._of(machine, lambda it: documents.domain(it, live, secure=secure), now=live)
+
+    def _of(self, machine: Machine, answer: Callable[[Machine], T], *, now: bool) -> T | Later[T]:
+        """Return an answer about a VM as it is ``now``, or else as it will start next."""
+        if now or not machine.active:
+            return answer(machine)
+
+        async def later() -> T:
+            return answer(await self._host.at_next_start(machine))
+
+        return later
 
     def domain_get_os_type(self, domain: Domain) -> str:
         return "hvm"
@@ -94,8 +108,7 @@ class DomainAnswers:
         return int(self._found.known(domain).active)
 
     def domain_is_persistent(self, domain: Domain) -> int:
-        self._found.known(domain)
-        return 1
+        return int(not self._found.known(domain).transient)
 
     def domain_is_updated(self, domain: Domain) -> int:
         self._found.known(domain)
@@ -119,11 +132,15 @@ class DomainAnswers:
     def domain_get_max_vcpus(self, domain: Domain) -> int:
         return self._found.known(domain).vcpus
 
-    def domain_get_vcpus_flags(self, domain: Domain, flags: int) -> int:
-        return self._affected(domain, flags).vcpus
+    def domain_get_vcpus_flags(self, domain: Domain, flags: int) -> int | Later[int]:
+        return self._of(self._affected(domain, flags), lambda it: it.vcpus, now=not flags & CONFIG)
 
     def _affected(self, domain: Domain, flags: int) -> Machine:
-        return self._found.running(domain) if flags & _LIVE else self._found.known(domain)
+        if flags & LIVE and flags & CONFIG:
+            raise LibvirtError(
+                Code.INVALID_ARGUMENT, "ask for the running VM or for its next start, not for both"
+            )
+        return self._found.affected(domain, flags)
 
     def domain_get_vcpus(
         self, domain: Domain, most: int, map_bytes: int
@@ -136,9 +153,12 @@ class DomainAnswers:
 
     def domain_get_vcpu_pin_info(
         self, domain: Domain, maps: int, map_bytes: int, flags: int
-    ) -> tuple[bytes, int]:
-        count = max(0, min(self._affected(domain, flags).vcpus, maps))
-        return self._anywhere(map_bytes) * count, count
+    ) -> tuple[bytes, int] | Later[tuple[bytes, int]]:
+        def pins(machine: Machine) -> tuple[bytes, int]:
+            count = max(0, min(machine.vcpus, maps))
+            return self._anywhere(map_bytes) * count, count
+
+        return self._of(self._affected(domain, flags), pins, now=not flags & CONFIG)
 
     def _anywhere(self, size: int) -> bytes:
         """Return ``size`` bytes of the map of a vCPU that any processor may run."""
@@ -170,7 +190,7 @@ class DomainAnswers:
     domain_list_all_checkpoints = domain_list_all_snapshots
 
     def domain_get_metadata(self, domain: Domain, type: int, uri: str | None, flags: int) -> str:
-        found = note(self._found.known(domain).definition, type, uri)
+        found = note(self._affected(domain, flags).definition, type, uri)
         if not found:
             raise LibvirtError(
                 Code.NO_METADATA, "metadata not found: Requested metadata element is not present"

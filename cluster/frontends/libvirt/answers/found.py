@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Iterable
 
 from cluster.frontends.libvirt.machines import Host, Machine
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
+from cluster.frontends.libvirt.protocol.flags import CONFIG, LIVE
 from cluster.frontends.libvirt.uuids import uuid_text
 
 #: Name, UUID and id of a VM, as messages have them.
@@ -39,6 +40,15 @@ class Found:
         if not machine.active:
             raise LibvirtError(
                 Code.OPERATION_INVALID, "Requested operation is not valid: domain is not running"
+            )
+        return machine
+
+    def affected(self, domain: Domain, flags: int) -> Machine:
+        """Return a VM that has the states for which ``flags`` ask."""
+        machine = self.running(domain) if flags & LIVE else self.known(domain)
+        if flags & CONFIG and machine.transient:
+            raise LibvirtError(
+                Code.OPERATION_INVALID, f"{machine.name} is transient, and has no next start"
             )
         return machine
 

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from cluster.frontends.libvirt.answers.lists import listed
+from cluster.frontends.libvirt.answers.lists import listed, passes
 from cluster.frontends.libvirt.documents import resources as documents
 from cluster.frontends.libvirt.machines import Host, Network
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
 from cluster.frontends.libvirt.uuids import uuid_text
 
 Named = tuple[str, bytes]
+
+#: Bits of networks and pools, which are active, persistent and start by themselves; their groups.
+LASTING, GROUPS = 0x2 | 0x4 | 0x10, (0x3, 0xC, 0x30)
 
 
 class NetworkAnswers:
@@ -27,7 +30,7 @@ class NetworkAnswers:
         return self._first(lambda each: each.uuid == network[1], repr(network[0]))
 
     def connect_list_all_networks(self, wanted: int, flags: int) -> tuple[Sequence[Network], int]:
-        return listed(self._host.networks(), wanted)
+        return listed(self._host.networks() if passes(LASTING, flags, GROUPS) else (), wanted)
 
     def connect_num_of_networks(self) -> int:
         return len(self._host.networks())

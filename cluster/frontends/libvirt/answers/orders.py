@@ -6,26 +6,20 @@ from collections.abc import Sequence
 
 from cluster.frontends.libvirt.answers.found import Domain, Found, described
 from cluster.frontends.libvirt.documents.definitions import wanted
-from cluster.frontends.libvirt.machines import Host, Machine, Order, Wanted, WantedCard
+from cluster.frontends.libvirt.machines import TRANSIENT, Host, Machine, Order, Size, Wanted
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
+from cluster.frontends.libvirt.protocol.flags import CONFIG, LIVE, MAXIMUM, PEER_TO_PEER
 from cluster.frontends.libvirt.protocol.xdr import Parameter
-
-#: Flags of a start that the manager does not know.
-_UNKNOWN_STARTS = {1: "paused", 2: "for as long as you stay", 8: "without its stored memory"}
-
-
-def _check_start(flags: int) -> None:
-    for flag, how in _UNKNOWN_STARTS.items():
-        if flags & flag:
-            raise LibvirtError(
-                Code.ARGUMENT_UNSUPPORTED, f"this host cannot start a VM {how} (flag {flag:#x})"
-            )
 
 
 def _client_migrates() -> LibvirtError:
     return LibvirtError(
         Code.INVALID_ARGUMENT, "the VRM moves VMs, not the client: use virsh migrate --live --p2p"
     )
+
+
+def _unsupported(wish: str) -> LibvirtError:
+    return LibvirtError(Code.ARGUMENT_UNSUPPORTED, f"this host cannot {wish}")
 
 
 def _checked(size: int) -> int:
@@ -35,18 +29,9 @@ def _checked(size: int) -> int:
     return size
 
 
-def as_wanted(machine: Machine) -> Wanted:
-    """Return the definition that ``machine`` fulfils now."""
-    return Wanted(
-        machine.name,
-        machine.uuid,
-        machine.vcpus,
-        machine.memory_kib,
-        disks=[disk.path for disk in machine.disks],
-        cards=[WantedCard(card.network, card.mac) for card in machine.cards],
-        on_crash=machine.on_crash,
-        definition=machine.definition,
-    )
+def _is_for_now(machine: Machine, flags: int) -> bool:
+    """Return whether a change is for the running VM. Without flags, it is if that runs."""
+    return bool(flags & LIVE) or (machine.active and not flags & CONFIG)
 
 
 class OrderAnswers:
@@ -57,7 +42,6 @@ class OrderAnswers:
         await self._host.order(self._found.known(domain), Order.START)
 
     async def domain_create_with_flags(self, domain: Domain, flags: int) -> Domain:
-        _check_start(flags)
         await self.domain_create(domain)
         return described(self._found.known(domain))
 
@@ -89,33 +73,52 @@ class OrderAnswers:
         await self._host.set_autostart(self._found.known(domain), bool(on))
 
     async def domain_set_vcpus(self, domain: Domain, count: int) -> None:
-        wanted_now = as_wanted(self._found.known(domain))
-        await self._host.create(wanted_now._replace(vcpus=_checked(count)))
+        await self.domain_set_vcpus_flags(domain, count, 0)
 
     async def domain_set_vcpus_flags(self, domain: Domain, count: int, flags: int) -> None:
-        await self.domain_set_vcpus(domain, count)
+        machine = self._resizable(domain, flags)
+        if flags & MAXIMUM and count > (await self._host.at_next_start(machine)).vcpus:
+            raise _unsupported("give a VM a limit above its vCPUs, and needs none: omit --maximum")
+        await self._resize(machine, Size.VCPUS, count, flags)
 
     async def domain_set_memory(self, domain: Domain, kib: int) -> None:
-        wanted_now = as_wanted(self._found.known(domain))
-        await self._host.create(wanted_now._replace(memory_kib=_checked(kib)))
+        await self.domain_set_memory_flags(domain, kib, 0)
 
     async def domain_set_memory_flags(self, domain: Domain, kib: int, flags: int) -> None:
-        await self.domain_set_memory(domain, kib)
+        await self._resize(self._resizable(domain, flags), Size.MEMORY_KIB, kib, flags)
 
     async def domain_set_max_memory(self, domain: Domain, kib: int) -> None:
-        await self.domain_set_memory(domain, kib)
+        await self.domain_set_memory_flags(domain, kib, MAXIMUM)
+
+    def _resizable(self, domain: Domain, flags: int) -> Machine:
+        machine = self._found.affected(domain, flags)
+        if flags & MAXIMUM and _is_for_now(machine, flags):
+            raise _unsupported("change the maximum of a running VM: give --config alone")
+        return machine
+
+    async def _resize(self, machine: Machine, size: Size, value: int, flags: int) -> None:
+        now = _is_for_now(machine, flags)
+        lasting = bool(flags & CONFIG) or not now
+        await self._host.resize(machine, size, _checked(value), now=now, lasting=lasting)
 
     async def domain_define_xml(self, xml: str) -> Domain:
-        return described(await self._host.create(wanted(xml, await self._host.pools())))
+        return described(await self._host.create(await self._wanted(xml.replace(TRANSIENT, ""))))
 
     async def domain_define_xml_flags(self, xml: str, flags: int) -> Domain:
         return await self.domain_define_xml(xml)
 
     async def domain_create_xml(self, xml: str, flags: int) -> Domain:
-        _check_start(flags)
-        machine = await self._host.create(wanted(xml, await self._host.pools()))
-        await self._host.order(machine, Order.START)
-        return described(self._found.by_uuid(machine.uuid))
+        new = await self._wanted(xml + TRANSIENT)
+        known = self._host.machines().get(new.uuid or b"")
+        if known is None:
+            return described(await self._host.create_running(new))
+        paths = [disk.path for disk in known.disks]
+        if (new.vcpus, new.memory_kib, new.disks) != (known.vcpus, known.memory_kib, paths):
+            raise _unsupported(f"start {known.name} with another definition: define it first")
+        return await self.domain_create_with_flags(described(known), flags)
+
+    async def _wanted(self, xml: str) -> Wanted:
+        return wanted(xml, await self._host.pools())
 
     async def domain_undefine(self, domain: Domain) -> None:
         machine = self._found.known(domain)
@@ -143,7 +146,11 @@ class OrderAnswers:
         cookie: bytes,
         flags: int,
     ) -> bytes:
-        if not destination:
+        if not (destination and flags & PEER_TO_PEER):
             raise _client_migrates()
+        if not flags & LIVE:
+            raise _unsupported("pause a VM for its whole migration: add --live")
+        if values:
+            raise _unsupported(f"migrate with the parameter {values[0].name!r}")
         await self._host.migrate(self._found.running(domain), destination)
         return b""

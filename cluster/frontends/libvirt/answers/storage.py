@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from cluster.frontends.libvirt.answers.lists import listed
-from cluster.frontends.libvirt.answers.networks import Named
+from cluster.frontends.libvirt.answers.lists import listed, passes
+from cluster.frontends.libvirt.answers.networks import GROUPS, LASTING, Named
 from cluster.frontends.libvirt.documents import resources as documents
 from cluster.frontends.libvirt.documents.new_volumes import wanted_volume
 from cluster.frontends.libvirt.machines import Host, Pool, Volume
@@ -16,6 +16,9 @@ from cluster.frontends.libvirt.uuids import uuid_text
 VolumeKey = tuple[str, str, str]
 
 _POOL_RUNNING = 2
+
+#: Bit of the type of all pools, and those of all types.
+_DIRECTORY, _TYPES = 0x40, 0xFFFC0
 
 
 def _key(pool: Pool, volume: Volume) -> VolumeKey:
@@ -50,7 +53,9 @@ class StorageAnswers:
     async def connect_list_all_storage_pools(
         self, wanted: int, flags: int
     ) -> tuple[Sequence[Named], int]:
-        return listed([(pool.name, pool.uuid) for pool in await self._host.pools()], wanted)
+        selected = passes(LASTING | _DIRECTORY, flags, (*GROUPS, _TYPES))
+        pools = await self._host.pools() if selected else ()
+        return listed([(pool.name, pool.uuid) for pool in pools], wanted)
 
     async def connect_num_of_storage_pools(self) -> int:
         return len(await self._host.pools())

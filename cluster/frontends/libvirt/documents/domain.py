@@ -15,17 +15,19 @@ from cluster.frontends.libvirt.uuids import uuid_text
 _BUSES = {"vd": "virtio", "sd": "sata", "hd": "ide"}
 
 
-def domain(machine: Machine, live: bool = True) -> str:
+def domain(machine: Machine, live: bool = True, *, secure: bool = True) -> str:
     """Return the XML by which a client has defined ``machine``, with its present values.
 
     A VM that the emulator has defined gets one with all that it has. Without ``live`` it is what
-    the next start will be like.
+    the next start will be like. Only a ``secure`` one has the passwords of screens.
     """
     present = _present(machine, live and machine.active)
     if not machine.definition:
         return written(present)
     root = parsed(machine.definition)
     set_present_values(root, present, dict(map(_named_path, machine.disks)))
+    for screen in () if secure else root.findall("devices/graphics"):
+        screen.attrib.pop("passwd", None)
     return written(root)
 
 

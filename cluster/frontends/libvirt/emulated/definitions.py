@@ -12,7 +12,7 @@ from cluster.frontends.libvirt.machines import Refused, Wanted
 from cluster.frontends.libvirt.protocol.errors import LibvirtError
 from cluster.frontends.libvirt.uuids import uuid_text
 from cluster.frontends.usual_vm import usual_vm
-from cluster.rpc.v1 import common_pb2, volumes_pb2
+from cluster.rpc.v1 import common_pb2, snapshots_pb2, volumes_pb2
 from cluster.rpc.v1 import vrm_pb2 as pb
 from fusion.spec import HostSpec
 from fusion.vms.states import vm_number
@@ -54,30 +54,54 @@ class Definitions:
 
     async def _attach(self, vm: str, disks: Sequence[str]) -> None:
         """Attach the volumes of a new VM, which is deleted if it cannot have one of them."""
-        for place, path in enumerate(disks):
-            order = volumes_pb2.AttachVolumeOrder(
-                request_id=self._manager.new_id(), vm=vm, volume=_volume_at(path)
-            )
-            try:
-                await self._manager.do(lambda vrm: vrm.volumes.AttachVolume, order)
-            except (Refused, LibvirtError):
-                await self.delete(vm, disks[:place])
-                raise
+        try:
+            for path in disks:
+                await self._attach_one(vm, PurePosixPath(path).name)
+        except (Refused, LibvirtError):
+            await self.delete(vm)
+            raise
 
-    async def delete(self, vm: str, disks: Sequence[str]) -> None:
-        """Delete a VM. Its volumes, given by their paths, stay as those of libvirt do."""
-        for path in reversed(disks):  # the first one decides on the VM until the end
-            order = volumes_pb2.DetachVolumeOrder(
-                request_id=self._manager.new_id(),
-                volume=_volume_at(path),
-                vm=vm,
-                drop_snapshots=True,
+    async def _attach_one(self, vm: str, volume: str, index: int | None = None) -> None:
+        order = volumes_pb2.AttachVolumeOrder(
+            request_id=self._manager.new_id(), vm=vm, volume=volume, index=index
+        )
+        await self._manager.do(lambda vrm: vrm.volumes.AttachVolume, order)
+
+    async def delete(self, vm: str, *, keep_volumes: bool = True) -> None:
+        """Delete a VM. Its volumes stay as those of libvirt do; after a refusal it has them all."""
+        await self._check_deletable(vm)
+        query = volumes_pb2.ListVolumesQuery(vm=vm, without_use=True)
+        found = await self._manager.ask(lambda vrm: vrm.volumes.ListVolumes, query)
+        volumes = sorted(found.volumes if keep_volumes else (), key=lambda each: each.index)
+        detached: list[volumes_pb2.VolumeEntry] = []
+        try:
+            for volume in reversed(volumes):  # the first one decides on the VM until the end
+                order = volumes_pb2.DetachVolumeOrder(
+                    request_id=self._manager.new_id(), volume=volume.id, vm=vm
+                )
+                await self._manager.do(lambda vrm: vrm.volumes.DetachVolume, order)
+                detached.append(volume)
+            await self._manager.do(lambda vrm: vrm.vms.DeleteVm, self._manager.order(vm))
+        except (Refused, LibvirtError):
+            for volume in reversed(detached):
+                await self._attach_one(vm, volume.id, volume.index)
+            raise
+
+    async def _check_deletable(self, vm: str) -> None:
+        """Raise ``Refused`` for the usual reasons, before any volume is detached."""
+        found = await self._manager.vm(vm)
+        name = found.spec.name
+        if found.state != common_pb2.VM_STATE_STOPPED or found.failing_over:
+            raise Refused(f"cannot undefine {name}, which is hibernated or about to start")
+        query = snapshots_pb2.ListVmSnapshotsRequest(vm=vm)
+        if (await self._manager.ask(lambda vrm: vrm.snapshots.ListVmSnapshots, query)).snapshots:
+            raise Refused(
+                f"cannot undefine {name}, which has snapshots; 'fusion vm snapshot delete' "
+                "removes them"
             )
-            await self._manager.do(lambda vrm: vrm.volumes.DetachVolume, order)
-        await self._manager.do(lambda vrm: vrm.vms.DeleteVm, self._manager.order(vm))
 
     async def change(self, vm: str, wanted: Wanted) -> None:
-        """Give a VM the size and the definition that a client wants."""
+        """Give a VM the definition that a client wants, and its size from the next start on."""
         spec = common_pb2.VmSpec(vcpus=wanted.vcpus, memory_bytes=wanted.memory_kib << 10)
         await self._reconfigure(vm, spec, ["vcpus", "memory_bytes"], wanted.definition)
 
@@ -92,11 +116,7 @@ class Definitions:
             vm=vm,
             spec=spec,
             mask=FieldMask(paths=paths),
+            at_restart=True,
             definition=definition,
         )
         await self._manager.do(lambda vrm: vrm.vms.ReconfigureVm, order)
-
-
-def _volume_at(path: str) -> str:
-    """Return the identity of the volume that clients know by ``path``."""
-    return PurePosixPath(path).name

@@ -19,6 +19,7 @@ from cluster.frontends.libvirt.machines import (
     Network,
     Order,
     Pool,
+    Size,
     Volume,
     Wanted,
     WantedVolume,
@@ -192,6 +193,21 @@ class EmulatedHost:
 
     async def create(self, wanted: Wanted) -> Machine:
         return await self._orders.create(wanted)
+
+    async def create_running(self, wanted: Wanted) -> Machine:
+        return await self._orders.create_running(wanted)
+
+    async def resize(
+        self, machine: Machine, size: Size, value: int, *, now: bool, lasting: bool
+    ) -> None:
+        await self._orders.resize(machine, size, value, now=now, lasting=lasting)
+
+    async def at_next_start(self, machine: Machine) -> Machine:
+        return await self._orders.at_next_start(machine)
+
+    async def delete_transient(self) -> None:
+        """Delete the transient VMs that are off."""
+        await self._orders.delete_transient()
 
     async def delete(self, machine: Machine) -> None:
         await self._orders.delete(machine)

@@ -105,6 +105,8 @@ class EmulatedHosts:
                 for host in self._powered_hosts():
                     host.drop_absent(off.get(host.name, {}))
                 await self._complete_definitions()
+                for host in self._powered_hosts():
+                    await host.delete_transient()
             await self._manager.clock.sleep(self._pause_s)
             self._see(self._agent.view)  # a host without VMs has no new view when it has booted
 

@@ -14,6 +14,7 @@ from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
 from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.common_pb2 import STOP_MODE_FORCE, STOP_MODE_SAFE
+from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.clock import Clock
@@ -36,6 +37,7 @@ class VrmStubs:
 
     def __init__(self, network: Network) -> None:
         self._vrm, self._volumes = Stubs(network, VrmStub), Stubs(network, VolumesStub)
+        self._snapshots = Stubs(network, VmSnapshotsStub)
 
     @property
     def vms(self) -> VrmStub:
@@ -44,6 +46,10 @@ class VrmStubs:
     @property
     def volumes(self) -> VolumesStub:
         return self._volumes[VRM]
+
+    @property
+    def snapshots(self) -> VmSnapshotsStub:
+        return self._snapshots[VRM]
 
 
 #: Method of a service that is asked.
@@ -104,6 +110,12 @@ class Manager:
         if last.status != pb.TASK_STATUS_SUCCEEDED:
             raise Refused(last.reason or f"task {last.id} did not succeed")
         return last
+
+    async def vm(self, vm: str) -> pb.Vm:
+        """Return a VM as the VRM has it."""
+        query = pb.ListVmsQuery(vms=[vm], without_use=True)
+        found: pb.Vm = (await self.ask(lambda vrm: vrm.vms.ListVms, query)).vms[0]
+        return found
 
     def order(self, vm: str, *, host: str = "", forced: bool = False) -> pb.VmOrder:
         """Return an order for ``vm``, which starts on ``host`` if that is given."""

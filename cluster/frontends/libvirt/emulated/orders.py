@@ -5,11 +5,22 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress
+from dataclasses import replace
 
 from cluster.frontends.libvirt.emulated.definitions import Definitions
 from cluster.frontends.libvirt.emulated.domain_list import DomainList
 from cluster.frontends.libvirt.emulated.manager import Manager
-from cluster.frontends.libvirt.machines import Machine, Order, Refused, State, Wanted
+from cluster.frontends.libvirt.emulated.resizing import next_size, resize
+from cluster.frontends.libvirt.machines import (
+    Machine,
+    Order,
+    Refused,
+    Size,
+    State,
+    Unreachable,
+    Wanted,
+)
+from cluster.frontends.libvirt.protocol.errors import LibvirtError
 from cluster.rpc.v1.vrm_pb2 import MigrateVmOrder
 from fusion.spec import HostSpec
 from fusion.vms.states import vm_id
@@ -38,6 +49,8 @@ class Orders:
         self._host_at = host_at
         self._ask = ask
         self._definitions = Definitions(manager, host)
+        #: Names of transient VMs that an order is about to start or to delete.
+        self._busy: set[str] = set()
 
     async def give(self, machine: Machine, order: Order) -> None:
         number, manager = self._number_of(machine), self._manager
@@ -52,6 +65,8 @@ class Orders:
         elif order is Order.FORCE_STOP:
             await manager.do(lambda vrm: vrm.vms.StopVm, manager.order(vm, forced=True))
             await self._until(lambda: not self._is_active(number))
+            if machine.transient:
+                await self._delete_transient(machine)
         elif order is Order.PAUSE:
             await manager.do(lambda vrm: vrm.vms.PauseVm, manager.order(vm))
             await self._until(lambda: self._is_paused(number))
@@ -97,10 +112,59 @@ class Orders:
         await self._until(lambda: number in self._domain_list.entries)
         return self._domain_list.entries[number].machine
 
+    async def create_running(self, wanted: Wanted) -> Machine:
+        """Create a VM and start it. One that does not start is deleted."""
+        if wanted.name in self._busy:
+            raise Refused(f"another client creates or deletes a VM {wanted.name}")
+        self._busy.add(wanted.name)
+        try:
+            number = self._number_of(await self.create(wanted))
+            try:
+                await self._start(number)
+            except (Refused, LibvirtError):
+                await self._delete(number, keep_volumes=bool(wanted.disks))
+                raise
+        finally:
+            self._busy.discard(wanted.name)
+        return self._domain_list.entries[number].machine
+
+    async def resize(
+        self, machine: Machine, size: Size, value: int, *, now: bool, lasting: bool
+    ) -> None:
+        vm = vm_id(self._number_of(machine))
+        await resize(self._manager, vm, size, value, now=now, lasting=lasting)
+        await self._ask()
+
+    async def at_next_start(self, machine: Machine) -> Machine:
+        try:
+            vm = await self._manager.vm(vm_id(self._number_of(machine)))
+        except Unreachable:
+            return machine
+        vcpus, memory_kib = next_size(vm, Size.VCPUS), next_size(vm, Size.MEMORY_KIB)
+        return replace(machine, vcpus=vcpus, memory_kib=memory_kib, balloon_kib=0)
+
+    async def delete_transient(self) -> None:
+        """Delete the transient VMs that are off, for whatever reason."""
+        for machine in [entry.machine for entry in self._domain_list.entries.values()]:
+            if machine.transient and not (machine.active or machine.saved):
+                await self._delete_transient(machine)
+
+    async def _delete_transient(self, machine: Machine) -> None:
+        if machine.name in self._busy:
+            return
+        self._busy.add(machine.name)
+        try:
+            with suppress(Refused):  # it stays in the list, and is tried again
+                await self.delete(machine)
+        finally:
+            self._busy.discard(machine.name)
+
     async def delete(self, machine: Machine) -> None:
         """Delete a VM that is off. Its volumes stay."""
-        number = self._number_of(machine)
-        await self._definitions.delete(vm_id(number), [disk.path for disk in machine.disks])
+        await self._delete(self._number_of(machine), keep_volumes=True)
+
+    async def _delete(self, number: int, *, keep_volumes: bool) -> None:
+        await self._definitions.delete(vm_id(number), keep_volumes=keep_volumes)
         if number not in await self._ask():
             self._domain_list.remove(number)
 

@@ -15,6 +15,7 @@ class Procedure(NamedTuple):
     arguments: Codec
     results: Codec
     result_count: int
+    has_flags: bool  # as its last argument
 
     def packed(self, result: Any) -> bytearray:
         """Return what a method has returned: nothing, one result, or a tuple of several."""
@@ -44,6 +45,7 @@ def _procedure(line: str) -> Procedure:
         arguments=LAYOUTS.record(" ".join(fields)),
         results=LAYOUTS.record(returned),
         result_count=len(returned.split()),
+        has_flags=fields[-1:] == ["flags:uint"],
     )
 
 
