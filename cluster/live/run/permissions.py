@@ -13,8 +13,12 @@ _OWNER_ONLY = 0o700
 
 
 def create_private(file: Path) -> None:
-    """Create ``file`` if necessary, and make it readable for its owner only."""
-    os.close(os.open(file, os.O_RDWR | os.O_CREAT, 0o600))
+    """Create ``file`` if necessary, and make it readable for its owner only.
+
+    One that exists is not opened: closing it would drop all locks that this process has on it.
+    """
+    with suppress(FileExistsError):
+        os.close(os.open(file, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600))
     make_private(file)
 
 
