@@ -154,7 +154,7 @@ class Page:
 
     def forget(self) -> None:
         """Leave the page, and all that was said about it."""
-        self.driver.delete_all_cookies()
+        self.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})  # of all paths
         self.leave()
         self._messages, self.expected = [], []
         self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from urllib.parse import urlsplit
 
 import pytest
 from starlette.applications import Starlette
@@ -71,12 +70,19 @@ def test_another_page_changes_nothing(
 ) -> None:
     page.expected += ["CORS policy", "ERR_FAILED", "403", "ERR_BLOCKED_BY_RESPONSE"]
     page.open(live.url)
-    parts = urlsplit(live.url)
-    address = f"{parts.scheme}://{parts.netloc}/"
+    address = page.driver.current_url.partition("#")[0]  # for which the browser has the cookie
     page.driver.get(foreign_url)
     page.driver.execute_async_script(SEND, f"{address}orders", STOP, mode)
     assert "TypeError" in page.driver.execute_async_script(READ, f"{address}chunks/0")
     assert running_vms(live) == 17
+
+
+def test_other_ports_get_no_cookie(page: Page, live: LiveDatacenter, foreign_url: str) -> None:
+    page.open(live.url)
+    own = page.driver.current_url
+    for address, count in ((own, 1), (foreign_url, 0), (f"{foreign_url}s/other/", 0)):
+        found = page.driver.execute_cdp_cmd("Network.getCookies", {"urls": [address]})["cookies"]
+        assert [each["name"] for each in found].count(live.server.cookie["name"]) == count
 
 
 def test_an_order_of_the_page_itself_is_carried_out(page: Page, live: LiveDatacenter) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -49,7 +50,8 @@ def test_a_user_logs_in_and_out(page: Page, url: str) -> None:
     page.shows("Wrong user name or password")
     page.driver.execute_script(LOG_IN, "eva", "right")
     page.shows("synthetic", "header")
-    assert page.driver.current_url.partition("?")[0] == f"{url}#storage"
+    assert re.fullmatch(rf"{url}s/\w+/#storage", page.driver.current_url.partition("?")[0])
+    page.open(url)  # the plain address leads back to the page
     page.driver.execute_script("document.querySelector('[aria-label^=User]').click()")
     page.shows("You are eva")
     page.driver.execute_script("document.getElementById('out').click()")

@@ -3,6 +3,9 @@
 On loopback, the address that ``fusion up`` prints has a token, which a cookie keeps afterwards.
 Beyond loopback there is none. Users of the REST interface can log in at both, with their rights.
 
+Browsers send cookies to all ports of a host. So each cookie is for one path only, which nobody can
+tell without its secret, and the page is served below that path.
+
 Other pages in the same browser can reach loopback too. So the name of the host is checked, against
 names that lead here by mistake or on purpose, and changes need the ``Origin`` of the page itself.
 """
@@ -11,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from hashlib import sha256
 from hmac import compare_digest
 from ipaddress import ip_address
 from typing import Protocol
@@ -23,6 +27,10 @@ from cluster.frontends.accounts.rights import Right
 from fusion.errors import FusionError
 
 LOOPBACK_NAMES = frozenset({"127.0.0.1", "localhost", "::1"})
+
+
+#: Beginning of the paths of cookies.
+PLACES = "/s"
 
 
 class Forbidden(FusionError):
@@ -115,14 +123,31 @@ class Access:
             return OWNER
         return await self._users.visitor(shown, now=now) if self._users and shown else None
 
-    def remember(self, response: Response, secret: str) -> None:
-        """Give the browser the token, or the session of a user."""
-        secure = self._scheme == "https"
-        response.set_cookie(self.cookie, secret, httponly=True, samesite="lax", secure=secure)
+    def remember(self, request: HTTPConnection, response: Response, secret: str) -> None:
+        """Give the browser the token, or the session of a user, in place of what it had."""
+        self.forget(request, response)
+        self._set_cookie(response, place_of(secret), secret)
 
-    def forget(self, response: Response) -> None:
-        secure = self._scheme == "https"
-        response.delete_cookie(self.cookie, httponly=True, samesite="lax", secure=secure)
+    def forget(self, request: HTTPConnection, response: Response) -> None:
+        if shown := request.cookies.get(self.cookie):
+            for path in ("/", place_of(shown)):  # earlier versions had the first
+                self._set_cookie(response, path, "")
+
+    def _set_cookie(self, response: Response, path: str, secret: str) -> None:
+        response.set_cookie(
+            self.cookie,
+            secret,
+            max_age=None if secret else 0,
+            path=path,
+            httponly=True,
+            samesite="lax",
+            secure=self._scheme == "https",
+        )
+
+
+def place_of(secret: str) -> str:
+    """Return the path of the page for whoever has ``secret``. The path alone opens nothing."""
+    return f"{PLACES}/{sha256(f'place of {secret}'.encode()).hexdigest()[:24]}/"
 
 
 def _same_address(name: str, address: str) -> bool:

@@ -13,9 +13,9 @@ from starlette.responses import (
     Response,
     StreamingResponse,
 )
-from starlette.routing import Route
+from starlette.routing import Mount, Route
 
-from cluster.tools.console.access import Access, Visitor
+from cluster.tools.console.access import PLACES, Access, Visitor, place_of
 from cluster.tools.console.guard import Guard, Handler, UserHandler, problem
 from cluster.tools.console.live import LiveState
 from cluster.tools.console.login import login_routes
@@ -26,7 +26,7 @@ PAGE = Path(__file__).parent / "page"
 TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html"}
 
 #: Files of the page for those who have yet to log in.
-OPEN = ("login.js", "page.css")
+OPEN = ("login.js", "page.css", "place.js")
 
 
 def build(
@@ -48,8 +48,8 @@ def build(
     async def page(request: Request) -> Response:
         token = request.query_params.get("token")
         if token is not None and access.accepts(token):
-            answer = RedirectResponse("/", status_code=303)  # so that the address has no token
-            access.remember(answer, token)
+            answer = RedirectResponse(place_of(token), status_code=303)  # without the token
+            access.remember(request, answer, token)
             return answer
         if token is not None or await access.visitor(request) is None:
             return HTMLResponse(_text("login.html"), 401)
@@ -61,7 +61,7 @@ def build(
         return text if live else text.replace('data-source="live"', 'data-source="recorded"')
 
     async def open_file(request: Request) -> Response:
-        return _file(request.url.path.lstrip("/"))
+        return _file(request.url.path.rpartition("/")[2])
 
     async def file(request: Request) -> Response:
         return _file(request.path_params["path"])
@@ -70,17 +70,17 @@ def build(
         Route(path, guard.for_users(handler), methods=["POST"])
         for path, handler in (orders or {}).items()
     ]
-    return Starlette(
-        routes=[
-            Route("/", guard.for_all(page)),
-            *login_routes(guard, access, users, changeable=live is not None),
-            *(_live_routes(guard, access, live) if live else ()),
-            *(Route(path, guard.for_viewers(each)) for path, each in (more or {}).items()),
-            *posts,
-            *(Route(f"/{name}", guard.for_all(open_file)) for name in OPEN),
-            Route("/{path:path}", guard.for_viewers(file)),
-        ]
-    )
+    routes = [
+        Route("/", guard.for_all(page)),
+        *login_routes(guard, access, users, changeable=live is not None),
+        *(_live_routes(guard, access, live) if live else ()),
+        *(Route(path, guard.for_viewers(each)) for path, each in (more or {}).items()),
+        *posts,
+        *(Route(f"/{name}", guard.for_all(open_file)) for name in OPEN),
+        Route("/{path:path}", guard.for_viewers(file)),
+    ]
+    # Programs send the cookie by themselves, and need no place.
+    return Starlette(routes=[Mount(f"{PLACES}/{{place}}", routes=routes), *routes])
 
 
 def _live_routes(guard: Guard, access: Access, live: LiveState) -> list[Route]:

@@ -8,7 +8,7 @@ from starlette.routing import Route
 
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.bodies import parse_body, read_body
-from cluster.tools.console.access import Access, Visitor
+from cluster.tools.console.access import Access, Visitor, place_of
 from cluster.tools.console.guard import Guard
 from cluster.tools.console.users import LoggedIn
 from fusion.errors import InvalidInput, NotFound
@@ -31,15 +31,15 @@ def login_routes(
             raise NotFound("recorded runs have no users; open the address of 'fusion console'")
         name, password = str(given.get("user", "")), str(given.get("password", ""))
         secret = await users.log_in(name, password, request.client.host if request.client else "")
-        answer = JSONResponse({"user": name})
-        access.remember(answer, secret)
+        answer = JSONResponse({"user": name, "page": place_of(secret)})
+        access.remember(request, answer, secret)
         return answer
 
     async def log_out(request: Request) -> Response:
         if users is not None:
             users.log_out(request.cookies.get(access.cookie, ""))
         answer = JSONResponse({})
-        access.forget(answer)
+        access.forget(request, answer)
         return answer
 
     return [

@@ -1,9 +1,15 @@
-/** Login of a user. Afterwards the same address shows the page, with its view and second. */
+/** Login of a user. Afterwards the page opens with the view and second of the address. */
+import { takePlace } from "./place.js";
+
 const form = /** @type {HTMLFormElement} */ (document.getElementById("login")),
   problem = /** @type {HTMLElement} */ (document.getElementById("problem"));
 document.documentElement.dataset.theme = matchMedia("(prefers-color-scheme: light)").matches ? "light" : "dark";
 if (location.protocol === "https:") document.getElementById("token")?.remove(); // beyond loopback, there is none
-if (location.pathname !== "/") present(); // opened by a user who is logged in
+if (location.pathname.endsWith("/login.html")) present(); // opened by a user who is logged in
+else if (!location.search) {
+  const place = takePlace();
+  if (place && place !== location.pathname) leave(place);
+}
 
 /** Names the present user, who can leave or become another one. */
 async function present() {
@@ -12,16 +18,16 @@ async function present() {
   part("title").textContent = `You are ${(await answer.json()).user}`;
   document.getElementById("token")?.remove();
   part("present").hidden = false;
-  part("back").addEventListener("click", leave);
+  part("back").addEventListener("click", () => leave("./"));
   part("out").addEventListener("click", async () => {
     await fetch("logout", { method: "POST" });
-    leave();
+    leave("/");
   });
 }
 
-/** Shows the page, or the login, without a token that did not fit. */
-function leave() {
-  history.replaceState(null, "", `/${location.hash}`);
+/** Shows the page, or the login, without a token that did not fit. @param {string} path */
+function leave(path) {
+  history.replaceState(null, "", `${path}${location.hash}`);
   location.reload();
 }
 
@@ -32,7 +38,7 @@ form.addEventListener("submit", async (event) => {
   problem.textContent = "";
   try {
     const answer = await fetch("login", { method: "POST", body: JSON.stringify(Object.fromEntries(new FormData(form))) });
-    if (answer.ok) return leave();
+    if (answer.ok) return leave((await answer.json()).page);
     problem.textContent = sentence((await answer.json()).problem);
   } catch {
     problem.textContent = "The server does not answer. Try again in a moment.";

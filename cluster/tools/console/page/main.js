@@ -11,6 +11,7 @@ import { Live } from "./live.js";
 import { Menu, WhatIf } from "./menu.js";
 import { nothing, noteOf, stateOf } from "./notes.js";
 import { Orders } from "./orders.js";
+import { keepPlace } from "./place.js";
 import { Playback } from "./playback.js";
 import { lacking, Recorded } from "./recorded.js";
 import { indexAt } from "./run.js";
@@ -30,6 +31,7 @@ let run = null;
 /** @type {Run | null} */
 let other = null;
 let saving = 0, drawing = 0;
+keepPlace();
 
 /** Takes the state from the address. */
 function read() {

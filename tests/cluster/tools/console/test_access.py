@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from cluster.frontends.accounts.rights import Right
-from cluster.tools.console.access import Visitor
+from cluster.tools.console.access import Visitor, place_of
 from cluster.tools.console.app import build
 from tests.browser.server import TOKEN, VIEWER, Server
 from tests.cluster.tools.console.requests import ask, post
@@ -37,12 +37,22 @@ def port() -> Iterator[int]:
 
 def test_the_token_moves_from_the_address_into_a_cookie(port: int) -> None:
     answer = ask(port, f"/?token={TOKEN}")
-    assert (answer.status, answer.headers["location"]) == (303, "/")
+    assert (answer.status, answer.headers["location"]) == (303, place_of(TOKEN))
     name, *attributes = answer.headers["set-cookie"].split("; ")
     assert name == f"fusion-{port}={TOKEN}"
-    assert {"HttpOnly", "SameSite=lax"} <= set(attributes)
+    assert {"HttpOnly", "SameSite=lax", f"Path={place_of(TOKEN)}"} <= set(attributes)
     assert answer.headers["referrer-policy"] == "no-referrer"
-    assert ask(port, cookie=TOKEN).status == 200
+    assert ask(port, place_of(TOKEN), cookie=TOKEN).status == 200
+
+
+def test_the_place_of_the_cookie_is_told_to_nobody_and_opens_nothing(port: int) -> None:
+    place = place_of(TOKEN)
+    assert place != place_of(VIEWER["value"])
+    for path in ("/", "/?token=wrong", "/s/", "/s/other/", "/data", f"{place}data", place):
+        answer = ask(port, path)
+        assert answer.status == 401
+        assert place not in f"{answer.headers}{answer.body!r}"
+    assert ask(port, f"{place}data", cookie=TOKEN).json == "secret"
 
 
 @pytest.mark.parametrize("path", ["/data", f"/data?token={TOKEN}", "/data?token=", "/main.js"])

@@ -14,7 +14,7 @@ import pytest
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.accounts.users import Accounts, set_password
 from cluster.rpc.v1 import accounts_pb2 as pb
-from cluster.tools.console.access import Access
+from cluster.tools.console.access import Access, place_of
 from cluster.tools.console.app import build
 from cluster.tools.console.sessions import IDLE_S, Sessions
 from cluster.tools.console.users import FREE_ATTEMPTS, LONGEST_WAIT_S, LoggedIn, WrongLogin
@@ -167,6 +167,8 @@ def test_the_page_logs_in_and_out(site: Site) -> None:
         assert ask(port, "/login", method="POST", body={}).status == 403  # from another page
         answer = post(port, "/login", {"user": "eva", "password": "right"})
         session = answer.headers["set-cookie"].partition("=")[2].partition(";")[0]
+        assert answer.json["page"] == place_of(session)
+        assert f"Path={place_of(session)};" in answer.headers["set-cookie"]
         assert ask(port, "/session", cookie=session).json == {"user": "eva", "rights": ["view"]}
         assert ask(port, "/?token=", cookie="").status == 401  # no token opens this server
         post(port, "/logout", cookie=session)
