@@ -8,6 +8,10 @@ to it, and is separate so that the rest of the emulator does not depend on Gymna
 
 import gymnasium
 
-gymnasium.register("fusion/Placement-v0", "fusion_gym.placement:Placement")
-gymnasium.register("fusion/Consolidation-v0", "fusion_gym.consolidation:Consolidation")
-gymnasium.register("fusion/PowerManagement-v0", "fusion_gym.power_management:PowerManagement")
+for _name, _entry in (
+    ("Placement", "fusion_gym.placement:Placement"),
+    ("Consolidation", "fusion_gym.consolidation:Consolidation"),
+    ("PowerManagement", "fusion_gym.power_management:PowerManagement"),
+):
+    gymnasium.register(f"fusion/{_name}-v0", _entry)
+    gymnasium.register(f"fusion/{_name}-v1", _entry, kwargs={"truncates": True})

@@ -50,10 +50,10 @@ class Consolidation(StudyEnvironment):
         if self._choices > self._most_choices or (chosen and chosen[0] == self.wait):
             self._go_on(plan_of(self._draft) if self._draft else NO_CHANGE)
             reward = self._reward(self._passed())
-            return self._view(), reward, self.is_over, False, self._informed(possible=True)
+            return self._stepped(self._view(), reward, self._informed(possible=True))
         draft = self.draft
         is_possible = chosen is not None and self._is_choice(*chosen) and draft.choose(*chosen)
-        return draft.view(), 0.0, self.is_over, False, {"possible": is_possible}
+        return self._stepped(draft.view(), 0.0, {"possible": is_possible})
 
     def action_masks(self) -> Bools:
         """Return the possible values of both parts of an action ``[V + 3 + H]``.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import warnings
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -24,7 +25,7 @@ from fusion.studies.initial import InitialPlacement
 from fusion.studies.result import Result
 from fusion.studies.state import Decisions, Plan, State
 
-#: Observation, reward, end of the study, end by a limit, and information.
+#: Observation, reward, terminated, truncated, and information.
 Step: TypeAlias = tuple[Any, float, bool, bool, dict[str, Any]]
 
 #: Repeats from which episodes without a seed are drawn.
@@ -36,6 +37,9 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
 
     ``policy`` decides what the agent is not asked. VMs are drawn ``among`` a part of those of each
     kind. ``reward`` makes a number of what has happened since the last decision.
+
+    With ``truncates``, the end of an episode counts as a time limit, after which the datacenter
+    would go on; otherwise as a terminal state.
     """
 
     metadata: dict[str, Any] = {"render_modes": []}  # noqa: RUF012 - as Gymnasium declares it
@@ -49,7 +53,11 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         policy: str | Callable[[Estate], Decisions] = "vrm",
         reward: Reward = energy_and_waiting,
         among: Sequence[float] = (0.0, 1.0),
+        truncates: bool = False,
+        render_mode: str | None = None,
     ) -> None:
+        if render_mode is not None:
+            raise InvalidInput(f"render_mode: {render_mode!r:.60} is not possible; write None")
         check_seconds("until_s", until_s)
         if not callable(reward):
             raise InvalidInput(f"reward: {reward!r:.60} is no function of what has passed")
@@ -58,6 +66,9 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
                 f"among: {among!r:.60} is no part of VMs; write for example (0, 0.7)"
             )
         self._file = _estate(file, datasets)
+        if reward is energy_and_waiting:
+            _warn_of_unknown_energy(self._file)
+        self._truncates = truncates
         self._file.forecasts, self._file.packings  # noqa: B018 - all episodes share them
         self._file.load.expected_mhz()
         self.estate = self._file
@@ -101,6 +112,11 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         self._begin()
         self._go_on(None)
         return self._view(), {"repeat": repeat}
+
+    def _stepped(self, view: Any, reward: float, information: dict[str, Any]) -> Step:
+        """Return the result of a step."""
+        over, truncates = self.is_over, self._truncates
+        return view, reward, over and not truncates, over and truncates, information
 
     def _timed(self, decisions: Decisions) -> Decisions:
         """Return ``decisions`` with the instants of plans."""
@@ -182,6 +198,16 @@ def _estate(file: str | Path | Estate, datasets: str | Path | None) -> Estate:
     if not (estate.hosts and estate.vms):
         raise InvalidInput(f"{estate.name} has no {'VMs' if estate.hosts else 'hosts'}; add some")
     return estate
+
+
+def _warn_of_unknown_energy(estate: Estate) -> None:
+    unknown = int(np.count_nonzero(~estate.host_sizes.metered[estate.host_kind]))
+    if unknown:
+        warnings.warn(
+            f"{unknown} of {estate.hosts} hosts of {estate.name} have no power curve, so the "
+            "reward omits their energy; give them the key power, or pass a reward of your own",
+            stacklevel=2,
+        )
 
 
 def _decisions(policy: str | Callable[[Estate], Decisions], estate: Estate) -> Decisions:

@@ -11,6 +11,7 @@ from gymnasium.spaces import Box, Dict, Discrete
 from fusion.agents.columns import HOST_COLUMNS, MOST, VM_COLUMNS, Scale, host_rows
 from fusion.agents.placement import PlacementView, observed, placement_mask
 from fusion.arrays import Bools, Ints, every, some
+from fusion.errors import InvalidInput
 from fusion.policy.snapshot import NORMAL, HostsSnapshot, PlacementRequest, possible
 from fusion.studies.estate import NO_HOST
 from fusion.studies.initial import turns_of
@@ -33,10 +34,22 @@ class Placement(StudyEnvironment):
         self.observation_space = Dict({"hosts": hosts, "vm": vm})
         self.action_space = Discrete(self.estate.hosts + 1)
 
+    def reset(
+        self, *, seed: int | None = None, options: dict[str, Any] | None = None
+    ) -> tuple[Any, dict[str, Any]]:
+        """Begin an episode. Raises ``InvalidInput`` if the agent would not be asked in it."""
+        begun = super().reset(seed=seed, options=options)
+        if self.is_over:
+            raise InvalidInput(
+                f"{self.estate.name} has no VM to place: each has an initial_host with room, or "
+                "starts after until_s; remove that key, or take Consolidation"
+            )
+        return begun
+
     def step(self, action: int) -> Step:
         """Place the VM on the host ``action``. If that is not possible, it has none."""
         if self.is_over:
-            return self._view(), 0.0, True, False, self._informed(possible=False)
+            return self._stepped(self._view(), 0.0, self._informed(possible=False))
         chosen, hosts = whole(action, 1), self.estate.hosts
         host = chosen[0] if chosen else -1
         fits = 0 <= host < hosts and bool(self._takers()[host])
@@ -46,7 +59,7 @@ class Placement(StudyEnvironment):
             self._go_on(self._chosen)
             reward = self._reward(self._passed())
         information = self._informed(possible=fits or host == hosts)
-        return self._view(), reward, self.is_over, False, information
+        return self._stepped(self._view(), reward, information)
 
     def action_masks(self) -> Bools:
         """Return the actions ``[H + 1]`` among which the packaged policies would choose."""

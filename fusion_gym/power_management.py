@@ -54,7 +54,7 @@ class PowerManagement(StudyEnvironment):
         if host == hosts or self._choices == most_choices(hosts):
             self._go_on(plan_of(self.draft))
             reward = self._reward(self._passed())
-        return self._view(), reward, self.is_over, False, self._informed(possible=is_possible)
+        return self._stepped(self._view(), reward, self._informed(possible=is_possible))
 
     def action_masks(self) -> Bools:
         """Return the actions ``[H + 1]`` that may be possible.

@@ -33,7 +33,7 @@ class Asking(gymnasium.Env):
 
     def __init__(self, file):
         # The VRM plans every ten minutes.
-        made = gymnasium.make("fusion_gym:fusion/Consolidation-v0", file=file, interval_s=600)
+        made = gymnasium.make("fusion_gym:fusion/Consolidation-v1", file=file, interval_s=600)
         self._days, hosts, self._is_new = made.unwrapped, made.unwrapped.estate.hosts, True
         self.observation_space = Box(-8, 8, (hosts, len(COLUMNS)), np.float32)
         self.action_space = Discrete(hosts)
@@ -63,7 +63,7 @@ class Asking(gymnasium.Env):
         reward, is_over, information = 0.0, False, {}
         while not is_over and not self._questions.next(self._view, self._days.action_masks()):
             action = self._questions.last()
-            self._view, more, is_over, _, information = self._days.step(action)
+            self._view, more, _, is_over, information = self._days.step(action)
             reward += more
         return reward, is_over, information
 

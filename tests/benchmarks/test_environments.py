@@ -70,7 +70,7 @@ def test_steps(file: str, policy: str, tmp_path: Path) -> None:
         run(estate, DAY_S, recorder)
         plans = recorder.plans
     environment = gymnasium.make(
-        "fusion/Consolidation-v0", file=estate, policy=partial(Recorded, plans=[])
+        "fusion/Consolidation-v1", file=estate, policy=partial(Recorded, plans=[])
     ).unwrapped
     actions: list[tuple[int, int]] = []
     for plan in plans:
@@ -103,7 +103,7 @@ def test_processes() -> None:
     wait = np.array([load_estate("consolidation").vms, 0])
     for count in (1, 2):
         environments = gymnasium.make_vec(
-            "fusion/Consolidation-v0", num_envs=count, vectorization_mode="async"
+            "fusion/Consolidation-v1", num_envs=count, vectorization_mode="async"
         )
         environments.reset(seed=1)
         began_s = time.perf_counter()

@@ -41,7 +41,7 @@ def in_steps(environment, agent):
     is_over = False
     while not is_over:
         action = agent.choose(observation, environment.action_masks())
-        observation, _, is_over, _, _ = environment.step(action)
+        observation, _, _, is_over, _ = environment.step(action)
     return environment.result()
 
 
@@ -56,7 +56,7 @@ def as_policy(folder: Path, name: str, estate):
 
 
 def test_placement(tmp_path):
-    environment = gymnasium.make("fusion/Placement-v0", file="nights").unwrapped
+    environment = gymnasium.make("fusion/Placement-v1", file="nights").unwrapped
     agent, study = as_policy(tmp_path, "Fullest", environment.estate)
     steps = in_steps(environment, agent)
     assert study.migrations.sum() > 20  # by the planner
@@ -66,7 +66,7 @@ def test_placement(tmp_path):
 def test_consolidation(tmp_path):
     """Loads are means over slightly different times."""
     environment = gymnasium.make(
-        "fusion/Consolidation-v0", file="consolidation", interval_s=None
+        "fusion/Consolidation-v1", file="consolidation", interval_s=None
     ).unwrapped
     agent, study = as_policy(tmp_path, "Packs", environment.estate)
     steps = in_steps(environment, agent)

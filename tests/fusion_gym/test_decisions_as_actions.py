@@ -46,7 +46,7 @@ def assert_same(one, other):
 def test_plans(file, policy, hours, tmp_path):
     file = own_planetlab(tmp_path) if file == "planetlab" else file
     environment = gymnasium.make(
-        "fusion/Consolidation-v0",
+        "fusion/Consolidation-v1",
         file=file,
         policy=policy,
         interval_s=None,
@@ -54,7 +54,7 @@ def test_plans(file, policy, hours, tmp_path):
     ).unwrapped
     environment.reset(seed=0)
     for action in choices(environment):
-        *_, is_over, _, information = environment.step(action)
+        *_, is_over, information = environment.step(action)
         assert information["possible"]
         if is_over:
             break
@@ -65,7 +65,7 @@ def test_plans(file, policy, hours, tmp_path):
 
 @pytest.mark.parametrize("file", ["hosting", "nights"])
 def test_placements(file):
-    environment = gymnasium.make("fusion/Placement-v0", file=file, until_s=3 * HOUR_S).unwrapped
+    environment = gymnasium.make("fusion/Placement-v1", file=file, until_s=3 * HOUR_S).unwrapped
     environment.reset(seed=0)
     vms = environment.asked
     hosts = environment.decisions.place(environment.state, vms)

@@ -25,7 +25,7 @@ HOUR_S = 3600.0
 
 def made(kind, file="nights", **settings):
     """Return an environment without wrappers."""
-    return gymnasium.make(f"fusion/{kind}-v0", file=file, **settings).unwrapped
+    return gymnasium.make(f"fusion/{kind}-v1", file=file, **settings).unwrapped
 
 
 def masked(environment, draw):
@@ -61,7 +61,7 @@ def test_what_masks_allow_is_possible_and_breaks_nothing(kind, seed, tmp_path):
         action = masked(environment, draw)
         if kind == "Consolidation" and not environment.hosts_for(action[0])[action[1]]:
             continue  # no host is possible for this VM
-        *_, is_over, _, information = environment.step(action)
+        *_, is_over, information = environment.step(action)
         assert information["possible"] or kind == "PowerManagement"
         assert faults(environment.state) == []
     assert (environment.state.vm_host >= 0).all()
@@ -74,7 +74,7 @@ def test_impossible_actions_do_nothing(kind):
     size = np.shape(environment.action_space.sample())
     wrong = [np.full(size, number) for number in (-1, 10**9, 0.5, np.nan, np.inf)]
     for action in [*wrong, None, "no", np.zeros((3, 3)), []]:
-        then, reward, is_over, _, information = environment.step(action)
+        then, reward, _, is_over, information = environment.step(action)
         assert not information["possible"]
         assert not is_over
         if kind == "PowerManagement":  # time passes after each choice
@@ -89,9 +89,9 @@ def test_random_agents_reach_the_end():
         environment = made(kind, until_s=HOUR_S)
         environment.action_space.seed(1)
         environment.reset(seed=1)
-        while not environment.step(environment.action_space.sample())[2]:
+        while not environment.step(environment.action_space.sample())[3]:
             pass
-        assert environment.step(environment.action_space.sample())[2]  # without effect
+        assert environment.step(environment.action_space.sample())[3]  # without effect
         assert environment.state.now_s == HOUR_S
 
 
@@ -150,7 +150,7 @@ def test_a_host_is_emptied_and_switched_off():
 @pytest.mark.parametrize("context", ["fork", "spawn"])
 def test_processes_give_what_one_process_gives(context):
     nights = load_estate("nights")
-    each = partial(gymnasium.make, "fusion_gym:fusion/Consolidation-v0", file=nights)
+    each = partial(gymnasium.make, "fusion_gym:fusion/Consolidation-v1", file=nights)
     wait = np.tile([nights.vms, 0], (2, 1))
     several, one = AsyncVectorEnv([each] * 2, context=context), SyncVectorEnv([each] * 2)
     try:
@@ -171,7 +171,7 @@ def test_intervals_that_are_rounded(kind):
     environment.reset(seed=0)
     wait = environment.action_space.nvec - [3, 1] if kind == "Consolidation" else 8
     instants = [environment.state.now_s]
-    while not environment.step(wait)[2]:
+    while not environment.step(wait)[3]:
         instants.append(environment.state.now_s)
     assert instants == pytest.approx(np.arange(1, 100) / 100)
 
@@ -201,3 +201,37 @@ def test_a_closed_environment_keeps_no_study():
 def test_wrong_settings_are_refused(settings, problem):
     with pytest.raises(FusionError, match=problem):
         made("Consolidation", **{"file": "nights", **settings}).reset()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_the_end_is_a_time_limit_since_version_1(kind):
+    with pytest.warns(DeprecationWarning, match="out of date"):
+        released = gymnasium.make(f"fusion/{kind}-v0", file="nights", until_s=600, render_mode=None)
+    for environment, end in ((released, (True, False)), (made(kind, until_s=600), (False, True))):
+        environment.reset(seed=0)
+        environment.action_space.seed(1)
+        while not any(found := environment.step(environment.action_space.sample())[2:4]):
+            pass
+        assert found == end
+
+
+def plain(folder, vm=""):
+    file = folder / "plain.yaml"
+    file.write_text(
+        "hosts: [{name: h, cores: 8, mhz: 2600, memory: 64GiB}]\n"
+        f"vms: [{{name: vm, vcpus: 1, mhz: 2000, memory: 2GiB, {vm}}}]\n"
+    )
+    return file
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_hosts_without_power_are_named_unless_the_reward_is_another(kind, tmp_path):
+    with pytest.warns(UserWarning, match="1 of 1 hosts of plain have no power curve"):
+        made(kind, plain(tmp_path))
+    made(kind, plain(tmp_path), reward=lambda passed: -passed.waiting_s)
+
+
+def test_an_episode_without_a_vm_to_place_is_refused(tmp_path):
+    environment = made("Placement", plain(tmp_path, vm="initial_host: h"), reward=lambda _: 0.0)
+    with pytest.raises(FusionError, match="has no VM to place"):
+        environment.reset(seed=0)
