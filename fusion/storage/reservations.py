@@ -10,16 +10,21 @@ from typing import NamedTuple
 from fusion.errors import InvalidInput, ReservationConflict
 from fusion.vms.states import vm_id
 
-MAX_KEY = (1 << 63) - 1
+MAX_KEY = (1 << 64) - 1
+
+#: Key by which a VM preempts all others, where all registered VMs are holders.
+ALL_OTHERS = 0
 
 
 class ReservationType(StrEnum):
-    """Type of a reservation: its holders write, and with an exclusive one only they read."""
+    """Type of a reservation: those whom it admits write; with an exclusive one only they read."""
 
     WRITE_EXCLUSIVE = "write-exclusive"
     EXCLUSIVE = "exclusive"
     WRITE_EXCLUSIVE_REGISTERED = "write-exclusive-registered"
     EXCLUSIVE_REGISTERED = "exclusive-registered"
+    WRITE_EXCLUSIVE_REGISTRANTS_ONLY = "write-exclusive-registrants-only"
+    EXCLUSIVE_REGISTRANTS_ONLY = "exclusive-registrants-only"
 
     @property
     def for_registered(self) -> bool:
@@ -27,8 +32,13 @@ class ReservationType(StrEnum):
         return self in (self.WRITE_EXCLUSIVE_REGISTERED, self.EXCLUSIVE_REGISTERED)
 
     @property
+    def admits_registered(self) -> bool:
+        """Return whether all registered VMs write, holders or not."""
+        return self not in (self.WRITE_EXCLUSIVE, self.EXCLUSIVE)
+
+    @property
     def excludes_reads(self) -> bool:
-        return self in (self.EXCLUSIVE, self.EXCLUSIVE_REGISTERED)
+        return self in (self.EXCLUSIVE, self.EXCLUSIVE_REGISTERED, self.EXCLUSIVE_REGISTRANTS_ONLY)
 
 
 class Action(StrEnum):
@@ -51,8 +61,8 @@ class ReservationCommand(NamedTuple):
 
     def check(self) -> None:
         """Raise ``InvalidInput`` if the command lacks what its action needs."""
-        if self.action in (Action.REGISTER, Action.PREEMPT) and not 0 < self.key <= MAX_KEY:
-            raise InvalidInput("key: give a number from 1 to 2^63 - 1")
+        if not 0 <= self.key <= MAX_KEY or (self.action is Action.REGISTER and not self.key):
+            raise InvalidInput("key: give a number from 1 to 2^64 - 1")
         if self.action is Action.RESERVE and self.type is None:
             raise InvalidInput(f"type: give one of {', '.join(ReservationType)}")
 
@@ -76,10 +86,12 @@ class Reservation:
         return self.type.for_registered or vm == self.holder
 
     def may_write(self, vm: int) -> bool:
-        return self.type is None or self.holds(vm)
+        if self.type is None:
+            return True
+        return vm in self.keys and (self.type.admits_registered or vm == self.holder)
 
     def may_read(self, vm: int) -> bool:
-        return self.type is None or not self.type.excludes_reads or self.holds(vm)
+        return self.type is None or not self.type.excludes_reads or self.may_write(vm)
 
     def depends_on(self, vm: int) -> bool:
         """Return whether ``vm`` is the last holder."""
@@ -112,7 +124,7 @@ class Reservation:
         if action is Action.PREEMPT:
             return self._preempted(vm, key, wanted)
         if action is Action.RELEASE:
-            return Reservation(self.keys) if self.holds(vm) else self
+            return self._released(vm, wanted)
         return Reservation()
 
     def without(self, vm: int) -> Reservation:
@@ -129,7 +141,21 @@ class Reservation:
             return self
         raise self.conflict(vm, f"reserve {wanted}")
 
+    def _released(self, vm: int, wanted: ReservationType | None) -> Reservation:
+        if not self.holds(vm):
+            return self
+        if wanted not in (None, self.type):
+            raise self.conflict(vm, f"release {wanted}")
+        return Reservation(self.keys)
+
     def _preempted(self, vm: int, key: int, wanted: ReservationType | None) -> Reservation:
+        if key == ALL_OTHERS:
+            if self.type is None or not self.type.for_registered:
+                raise ReservationConflict(
+                    f"VM {vm_id(vm)} cannot preempt the key 0, which needs a reservation that all "
+                    "registered VMs hold"
+                )
+            return Reservation({vm: self.keys[vm]})._held_by(vm, wanted or self.type)
         keys = {each: its for each, its in self.keys.items() if each == vm or its != key}
         rest = replace(self, keys=keys)
         if key == self.holder_key:  # also its own: so a holder changes the type without a gap

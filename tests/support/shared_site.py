@@ -84,10 +84,16 @@ class Sharing:
         self.there.order(lambda: getattr(self.there.vrm, method)(order))
 
     def send(
-        self, vm: str, action: str, kind: ReservationType | None = None, victim: str = ""
+        self,
+        vm: str,
+        action: str,
+        kind: ReservationType | None = None,
+        victim: str = "",
+        key: int | None = None,
     ) -> pb.ReservationEntry:
-        command = command_to_message(ReservationCommand(Action(action), type=kind))
+        command = command_to_message(ReservationCommand(Action(action), key or 0, kind))
         order = pb.ChangeReservationOrder(volume=SHARED, vm=vm, command=command, victim=victim)
+        order.all_others = key == 0
         return self.call(lambda: self.guests.ChangeReservation(order))
 
     def reserve(self, kind: ReservationType | None = None) -> None:

@@ -15,7 +15,13 @@ from cluster.rpc.reservations import TYPE_OF, command_to_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ReservationsStub
 from fusion.errors import InvalidInput
-from fusion.storage.reservations import MAX_KEY, Action, ReservationCommand, ReservationType
+from fusion.storage.reservations import (
+    ALL_OTHERS,
+    MAX_KEY,
+    Action,
+    ReservationCommand,
+    ReservationType,
+)
 
 
 def show_reservation(
@@ -32,7 +38,7 @@ def show_reservation(
             "--key",
             metavar="KEY",
             help="Key to register or to preempt, for example 0x2a. Default: the number of the VM, "
-            "or the key of the holder.",
+            "or the key of the holder. 0 preempts all others, where all are holders.",
         ),
     ] = "",
     kind: Annotated[
@@ -40,8 +46,8 @@ def show_reservation(
         typer.Option(
             "--type",
             metavar="TYPE",
-            help=f"To reserve or preempt: {', '.join(ReservationType)}. Default: the first, or "
-            "that of the holder.",
+            help=f"To reserve, preempt or release: {', '.join(ReservationType)}. Default: the "
+            "first, or that of the holder.",
         ),
     ] = None,
     victim: Annotated[
@@ -53,14 +59,14 @@ def show_reservation(
     """Show the keys and the reservation of a shared volume, or have a guest change them."""
     for option, given, actions in (
         ("--key", key, (Action.REGISTER, Action.PREEMPT)),
-        ("--type", kind, (Action.RESERVE, Action.PREEMPT)),
+        ("--type", kind, (Action.RESERVE, Action.PREEMPT, Action.RELEASE)),
         ("--victim", victim, (Action.PREEMPT,)),
     ):
         if given and action not in actions:
             raise InvalidInput(f"{option}: this only goes with {' and '.join(actions)}")
     if action is not None and not vm:
         raise InvalidInput(f"VM: name the VM that is to {action}")
-    number = _key(key) if key else 0
+    number = _key(key, least=0 if action is Action.PREEMPT else 1) if key else 0
 
     async def question(client: VrmClient) -> pb.ReservationEntry:
         stub = ReservationsStub(client.channel)
@@ -68,6 +74,7 @@ def show_reservation(
             return await client.call(stub.GetReservation, pb.GetReservationQuery(volume=volume))
         command = command_to_message(ReservationCommand(action, number, kind))
         order = pb.ChangeReservationOrder(volume=volume, vm=vm, command=command, victim=victim)
+        order.all_others = bool(key) and number == ALL_OTHERS
         return await client.call(stub.ChangeReservation, order)
 
     entry = ask(datacenter, question)
@@ -77,13 +84,13 @@ def show_reservation(
         _print(entry)
 
 
-def _key(text: str) -> int:
+def _key(text: str, least: int) -> int:
     try:
         key = int(text, 0)
     except ValueError:
-        key = 0
-    if not 0 < key <= MAX_KEY:
-        raise InvalidInput("--key: give a number from 1 to 2^63 - 1, for example 42 or 0x2a")
+        key = -1
+    if not least <= key <= MAX_KEY:
+        raise InvalidInput(f"--key: give a number from {least} to 2^64 - 1, such as 42 or 0x2a")
     return key
 
 

@@ -23,6 +23,9 @@ CREATE TABLE reservations (
 ) WITHOUT ROWID;
 """
 
+#: Keys have 64 bits without a sign, and the integers of SQLite have one.
+_KEYS = 1 << 64
+
 
 class SharedStore:
     """Tables of shared volumes. Writes belong into the transaction of the array's store."""
@@ -43,7 +46,8 @@ class SharedStore:
     def write_reservation(self, shared: SharedVolume) -> None:
         state = shared.reservation
         keys = json.dumps(sorted(state.keys.items()))
-        row = *shared.id, keys, str(state.type or ""), state.holder, state.holder_key
+        signed = (state.holder_key + _KEYS // 2) % _KEYS - _KEYS // 2
+        row = *shared.id, keys, str(state.type or ""), state.holder, signed
         self._batch.add("INSERT OR REPLACE INTO reservations VALUES (?, ?, ?, ?, ?, ?)", [row])
 
     def delete(self, volume_id: VolumeId) -> None:
@@ -62,5 +66,5 @@ class SharedStore:
         rows = self._connection.execute("SELECT * FROM reservations ORDER BY 1, 2")
         for number, place, keys, kind, holder, holder_key in rows.fetchall():
             held = ReservationType(kind) if kind else None
-            state = Reservation(dict(json.loads(keys)), held, holder, holder_key)
+            state = Reservation(dict(json.loads(keys)), held, holder, holder_key % _KEYS)
             into.of(VolumeId(number, place)).reservation = state

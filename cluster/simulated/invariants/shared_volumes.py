@@ -13,7 +13,13 @@ from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.spec import Datacenter
 from fusion.storage.attachments import Attachment
-from fusion.storage.reservations import Action, Reservation, ReservationCommand
+from fusion.storage.reservations import (
+    ALL_OTHERS,
+    Action,
+    Reservation,
+    ReservationCommand,
+    ReservationType,
+)
 from fusion.storage.shared_volumes import SharedVolume
 from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
@@ -113,6 +119,8 @@ class SharedVolumeOwnership(Invariant):
         others = [key for each, key in state.keys.items() if each != vm_number]
         if command.action is Action.PREEMPT and command.key in others:
             self._found.append((shared.id, f"the key {command.key:#x} is registered after {who}"))
+        if command.action is Action.PREEMPT and command.key == ALL_OTHERS and others:
+            self._found.append((shared.id, f"other VMs are registered after {who} with the key 0"))
         self._seen[array][shared.id] = _Seen(dict(shared.members), state)
 
     def _compare(self, array: str, shared: SharedVolume) -> None:
@@ -129,7 +137,8 @@ class SharedVolumeOwnership(Invariant):
 def _excludes(state: Reservation, vm_number: int) -> bool:
     if state.type is None:
         return False
-    return vm_number not in state.keys or state.holder not in (0, vm_number)
+    alone = state.type in (ReservationType.WRITE_EXCLUSIVE, ReservationType.EXCLUSIVE)
+    return vm_number not in state.keys or (alone and state.holder != vm_number)
 
 
 def _harm(before: _Seen | None, shared: SharedVolume) -> Iterator[str]:

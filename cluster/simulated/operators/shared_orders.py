@@ -84,11 +84,15 @@ def _command(volume: pb.VolumeEntry, action: OperatorAction) -> ChangeReservatio
     sender = int(action.pick * len(members))
     digits = int(action.amount * 1e6)
     kind = _ACTIONS[digits % len(_ACTIONS)]
-    command = ReservationCommand(kind, type=types[digits // 10 % len(types)])
+    all_others = kind is Action.PREEMPT and action.amount > 0.8
+    # Most releases and preemptions with a random type would be refused.
+    typed = kind is Action.RESERVE or all_others or digits // 100 % 3 == 0
+    command = ReservationCommand(kind, type=types[digits // 10 % len(types)] if typed else None)
     victim = members[digits // 1000 % len(members)].vm if kind is Action.PREEMPT else ""
     return ChangeReservationOrder(
         volume=volume.name,
         vm=members[sender].vm,
         command=command_to_message(command),
         victim=victim if action.amount < 0.5 else "",
+        all_others=all_others,
     )

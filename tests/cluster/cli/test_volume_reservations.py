@@ -62,6 +62,7 @@ def test_a_command_has_its_key_and_type(fusion: Fusion) -> None:
         ("register", "VM: name the VM"),
         ("register b --key 0", "--key: give a number"),
         (f"register b --key {1 << 64}", "--key: give a number"),
+        ("preempt b --key no", "--key: give a number from 0"),
         ("release b --key 1", "--key: this only goes with"),
         ("--victim a", "--victim: this only goes with preempt"),
     ],

@@ -12,12 +12,13 @@ from fusion.storage.shared_volumes import MAX_MEMBERS, check_may_leave, free_par
 
 A, B, C = 1, 2, 3
 KEYS = {A: 0xA, B: 0xB}
-WRITE, EXCLUSIVE, WRITE_ALL, EXCLUSIVE_ALL = ReservationType
+WRITE, EXCLUSIVE, WRITE_ALL, EXCLUSIVE_ALL, WRITE_ONLY, EXCLUSIVE_ONLY = ReservationType
 REGISTER, UNREGISTER, RESERVE, RELEASE, PREEMPT, CLEAR = Action
 
 FREE = Reservation(KEYS)
 OF_A = Reservation(KEYS, WRITE, A, 0xA)
 OF_ALL = Reservation(KEYS, WRITE_ALL)
+FOR_ALL = Reservation(KEYS, WRITE_ONLY, A, 0xA)
 ORPHANED = OF_A.without(A)
 
 
@@ -28,6 +29,8 @@ ORPHANED = OF_A.without(A)
         (EXCLUSIVE, [A], [A]),
         (WRITE_ALL, [A, B], [A, B, C]),
         (EXCLUSIVE_ALL, [A, B], [A, B]),
+        (WRITE_ONLY, [A, B], [A, B, C]),
+        (EXCLUSIVE_ONLY, [A, B], [A, B]),
     ],
 )
 def test_access_by_type(kind: ReservationType, writers: list[int], readers: list[int]) -> None:
@@ -56,6 +59,13 @@ def test_access_by_type(kind: ReservationType, writers: list[int], readers: list
         (OF_ALL, A, (UNREGISTER,), Reservation({B: 0xB}, WRITE_ALL)),
         (OF_ALL.without(A), B, (UNREGISTER,), Reservation()),
         (OF_ALL, B, (RELEASE,), FREE),
+        (OF_ALL, B, (PREEMPT, 0), Reservation({B: 0xB}, WRITE_ALL)),
+        (OF_ALL, B, (PREEMPT, 0, EXCLUSIVE), Reservation({B: 0xB}, EXCLUSIVE, B, 0xB)),
+        (FOR_ALL, A, (UNREGISTER,), Reservation({B: 0xB})),
+        (FOR_ALL, B, (UNREGISTER,), Reservation({A: 0xA}, WRITE_ONLY, A, 0xA)),
+        (FOR_ALL, B, (RELEASE, 0, WRITE), FOR_ALL),
+        (FOR_ALL, A, (RELEASE, 0, WRITE_ONLY), FREE),
+        (FOR_ALL, B, (PREEMPT, 0xA), Reservation({B: 0xB}, WRITE_ONLY, B, 0xB)),
         (ORPHANED, B, (PREEMPT, 0xA), Reservation({B: 0xB}, WRITE, B, 0xB)),
         (ORPHANED, B, (RESERVE, 0, EXCLUSIVE), Reservation({B: 0xB}, EXCLUSIVE, B, 0xB)),
         (ORPHANED, B, (RELEASE,), ORPHANED),
@@ -77,6 +87,10 @@ def test_commands(before: Reservation, vm: int, command: tuple, after: Reservati
         (OF_ALL, B, (RESERVE, 0, WRITE)),
         (OF_A, B, (PREEMPT, 0xC)),
         (OF_A, B, (PREEMPT, 0xB)),
+        (OF_A, B, (PREEMPT, 0)),
+        (FREE, B, (PREEMPT, 0)),
+        (OF_A, A, (RELEASE, 0, EXCLUSIVE)),
+        (FOR_ALL, B, (RESERVE, 0, WRITE_ONLY)),
     ],
 )
 def test_conflicts(before: Reservation, vm: int, command: tuple) -> None:
@@ -84,7 +98,7 @@ def test_conflicts(before: Reservation, vm: int, command: tuple) -> None:
         before.after(vm, ReservationCommand(*command))
 
 
-@pytest.mark.parametrize("command", [(REGISTER, 0), (REGISTER, 1 << 63), (PREEMPT,), (RESERVE,)])
+@pytest.mark.parametrize("command", [(REGISTER, 0), (REGISTER, 1 << 64), (PREEMPT, -1), (RESERVE,)])
 def test_incomplete_commands(command: tuple) -> None:
     with pytest.raises(InvalidInput):
         FREE.after(A, ReservationCommand(*command))
@@ -111,8 +125,8 @@ def test_partitions_differ() -> None:
 
 
 COMMANDS = st.builds(
-    ReservationCommand, st.sampled_from(Action), st.integers(1, 3), st.sampled_from(ReservationType)
-)
+    ReservationCommand, st.sampled_from(Action), st.integers(0, 3), st.sampled_from(ReservationType)
+).filter(lambda command: command.key or command.action is not REGISTER)
 
 
 @given(st.lists(st.tuples(st.sampled_from((A, B, C)), COMMANDS), max_size=25))

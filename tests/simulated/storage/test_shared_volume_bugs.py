@@ -12,7 +12,7 @@ import pytest
 
 from cluster.roles.storage.shared_controller import SharedController
 from cluster.roles.storage.shared_store import SharedStore
-from fusion.storage.reservations import Action, Reservation, ReservationCommand
+from fusion.storage.reservations import Action, Reservation, ReservationCommand, ReservationType
 from fusion.storage.shared_volumes import SharedVolumes
 from tests.simulated.bugs.replacing import replaced
 from tests.simulated.storage.test_shared_volumes import restart_array
@@ -76,6 +76,11 @@ def preempt(shared: Sharing) -> None:
     shared.send("b", "preempt")
 
 
+def preempt_all(shared: Sharing) -> None:
+    shared.send("a", "preempt", ReservationType.WRITE_EXCLUSIVE_REGISTERED)
+    shared.send("b", "preempt", key=0)
+
+
 def detach(shared: Sharing) -> None:
     shared.done("Detach", vm="b")
 
@@ -94,6 +99,7 @@ def delete_holder(shared: Sharing) -> None:
         (trusts_every_sender, send_late, "took a write for VM i-00000001 of epoch"),
         (forgets_reservations, restart_array, "without a command"),
         (preempts_without_eviction, preempt, "is registered after preempt"),
+        (preempts_without_eviction, preempt_all, "with the key 0"),
         (keeps_registrations, detach, "is registered, and has no attachment"),
         (leaves_a_gap, delete_holder, "without a command"),
         (keeps_deleted_vms, delete_holder, "the VRM has the attachments"),

@@ -19,7 +19,7 @@ from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub
 from cluster.runtime.network import Plane
 from fusion.errors import FusionError
 from fusion.spec import GIB, VolumeSpec
-from fusion.storage.reservations import Action, ReservationCommand, ReservationType
+from fusion.storage.reservations import MAX_KEY, Action, ReservationCommand, ReservationType
 from fusion.storage.shared_volumes import MAX_MEMBERS
 from tests.simulated.bugs.replacing import replaced
 from tests.support.array_pairs import with_standby_arrays
@@ -63,7 +63,7 @@ def test_with_the_reservation_of_a_the_write_of_b_fails_and_b_runs_on() -> None:
 def test_each_type_excludes_a_vm_that_is_not_registered(kind: ReservationType) -> None:
     with sharing(sharing_datacenter("a", "b", "c")) as shared:
         shared.reserve(kind)
-        assert shared.writers() == ({"a", "b"} if kind.for_registered else {"a"})
+        assert shared.writers() == ({"a", "b"} if kind.admits_registered else {"a"})
         stub = ArraySharedVolumesStub(shared.array_channel())
         look = LookRequest(blocks=1, **shared.sender("c"))
         reply = shared.call(lambda: stub.Look(look))
@@ -297,3 +297,18 @@ def test_a_volume_is_provided_for_as_many_vms_as_it_can_have() -> None:
 def test_random_orders_and_faults(seed: int) -> None:
     trial = run_shared_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])
+
+
+def test_the_key_0_changes_the_type_without_a_gap_and_no_type_is_ignored() -> None:
+    with sharing(sharing_datacenter("a", "b")) as shared:
+        shared.reserve(ReservationType.WRITE_EXCLUSIVE_REGISTERED)
+        with pytest.raises(grpc.aio.AioRpcError, match="only preempting the holder sets one"):
+            shared.send("b", "preempt", ReservationType.EXCLUSIVE, victim="a")
+        assert shared.registered() == ["a", "b"]
+        shared.send("b", "register", key=MAX_KEY)
+        entry = shared.send("b", "preempt", ReservationType.EXCLUSIVE, key=0)
+        assert (entry.holder, [each.key for each in entry.members]) == ("b", [0, MAX_KEY])
+        restart_array(shared)
+        shared.send("a", "register")
+        assert shared.send("a", "preempt").holder == "a"
+        shared.check()

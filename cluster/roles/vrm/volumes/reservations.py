@@ -77,18 +77,25 @@ class ReservationService(ReservationsServicer):
         action, key, wanted = command_from_message(request.command)
         if request.victim and (key or action is not Action.PREEMPT):
             raise InvalidInput("victim: name one only to preempt, and in place of its key")
+        if request.all_others and (key or request.victim or action is not Action.PREEMPT):
+            raise InvalidInput("all_others: this only goes with preempt, without a key or victim")
         if action is Action.REGISTER:
             key = key or vm.number
         elif action is Action.RESERVE:
             wanted = wanted or ReservationType.WRITE_EXCLUSIVE
-        elif action is Action.PREEMPT and not key:
-            key = await self._key_of(request.volume, request.victim)
+        elif action is Action.PREEMPT and not request.all_others:
+            state = await self.volumes.reservation(request.volume)
+            key = key or self._key_of(state, request.volume, request.victim)
+            if key != state.holder_key and wanted not in (None, state.type):
+                raise Refused(  # SCSI ignores it, and the operator would rely on it
+                    "type: only preempting the holder sets one, or the key 0 where all registered "
+                    "VMs are holders; leave it out"
+                )
         return ReservationCommand(action, key, wanted)
 
-    async def _key_of(self, volume: str, victim: str) -> int:
+    def _key_of(self, state: Reservation, volume: str, victim: str) -> int:
         """Return the key of a VM, by default that of the holder. Raises ``Refused``."""
         other = self.core.inventory.vm(victim) if victim else None
-        state = await self.volumes.reservation(volume)
         if other is None and not state.holder:
             raise Refused(f"no single VM holds a reservation of {volume}; name the VM to preempt")
         if other is not None and other.number not in state.keys:
