@@ -295,6 +295,13 @@ ALARMS.register(
     cleared_by=("guest-cluster.no-active",),
 )
 ALARMS.register(
+    "guest-cluster.no-writes",
+    ERROR,
+    "a guest cluster takes no entries, since its volume has no room or does not answer",
+    level=Level.CRITICAL,
+    cleared_by=("guest-cluster.no-writes",),
+)
+ALARMS.register(
     "guest-cluster.no-standby",
     WARNING,
     "a guest cluster has no member that could take over",
@@ -377,6 +384,13 @@ ALARMS.register(
     cleared_by=("vm.protected", "vm.unprotect", "vm.stop"),
 )
 ALARMS.register("vrm.alone", WARNING, "the VRM has no standby for now", cleared_by=("vrm.standby",))
+ALARMS.register(
+    "witness.away",
+    WARNING,
+    "a node of the VRM or of an array does not reach the witness, so that roles cannot change",
+    level=Level.MAJOR,
+    cleared_by=("witness.away",),
+)
 ALARMS.register(
     "site.copy-late",
     WARNING,

@@ -137,6 +137,7 @@ class PairNode:
         self._replication: Replication | None = None  # while the role runs
         self._waits = Waits(clock.now)
         self._disk_error = ""
+        self._witness: WitnessClient | None = None
         #: Copy of the other node's database, as it was before this one became active.
         self.replica: Replica | None = None
         #: Gate of the last run of the role here.
@@ -166,6 +167,7 @@ class PairNode:
             since_s=self.since_s,
             last_switchover=pb.Switchover(**self.last_switchover._asdict()),
             disk_error=self._disk_error,
+            witness_away=self._witness is not None and self._witness.away,
             serves=replication is not None and replication.serves,
             waits=node_state.role in ACTIVE
             and not active_standby.may_act(node_state, 0, self._clock.now()),
@@ -199,6 +201,7 @@ class PairNode:
             waited_s=self._waits.total_s,
             waiting=replication.gate.waiting if replication is not None else 0,
             disk_failed=bool(role.disk_error),
+            witness_away=role.witness_away,
         )
 
     def release(self) -> bool:
@@ -222,7 +225,7 @@ class PairNode:
         node_states.set(
             active_standby.restart(node_states.node_state, now_s, lease_s, has_store=has_store)
         )
-        witness = WitnessClient(
+        witness = self._witness = WitnessClient(
             self._names.pair,
             self._names.node,
             node_states,
@@ -237,6 +240,7 @@ class PairNode:
         server = await self._network.serve(
             self._names.node, lambda it: add_services(it, replica, service)
         )
+        asking = asyncio.ensure_future(witness.keep_asking(lease_s))
         try:
             serving()
             while True:
@@ -248,6 +252,7 @@ class PairNode:
                         raise
                 await self._stand_aside(node_states)
         finally:
+            asking.cancel()
             await server.stop()
             node_states.close()
 

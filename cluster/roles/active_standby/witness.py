@@ -16,6 +16,9 @@ from cluster.runtime.parties import ARBITER
 from fusion.policy import active_standby
 from fusion.policy.active_standby import Change, Term
 
+#: Questions in a row without an answer after which the witness counts as away.
+MISSES = 2
+
 
 class WitnessService(replicas_pb2_grpc.WitnessServicer):
     """Grants terms. ``store`` saves each, after the name of its pair, before the node gets it.
@@ -68,15 +71,33 @@ class WitnessClient:
         self._stubs = Stubs(network, replicas_pb2_grpc.WitnessStub)
         self._clock = clock
         self._interval_s = interval_s
+        self._misses = 0
+
+    @property
+    def away(self) -> bool:
+        """Whether the witness has not answered the last questions of ``keep_asking``."""
+        return self._misses >= MISSES
+
+    async def keep_asking(self, every_s: float) -> None:
+        """Find out whether the witness answers, until cancelled. The node state does not follow.
+
+        A healthy pair needs no witness, and would miss it only at the next failure.
+        """
+        while True:
+            await self._clock.sleep(every_s)
+            self._misses = self._misses + 1 if await self._ask() is None else 0
+
+    async def _ask(self) -> replicas_pb2.Term | None:
+        request = replicas_pb2.ReadTermRequest(pair=self._pair)
+        try:
+            return await self._stubs[ARBITER].Read(request, timeout=self._interval_s)
+        except grpc.aio.AioRpcError:
+            return None
 
     async def read(self) -> Term | None:
         """Return the record, which the node state has followed; ``None`` without an answer."""
-        request = replicas_pb2.ReadTermRequest(pair=self._pair)
-        try:
-            answer = await self._stubs[ARBITER].Read(request, timeout=self._interval_s)
-        except grpc.aio.AioRpcError:
-            return None
-        return self._follow(answer)
+        answer = await self._ask()
+        return None if answer is None else self._follow(answer)
 
     async def resolve(self) -> None:
         """Repeat the request of the node state until it is answered."""

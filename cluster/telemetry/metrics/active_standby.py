@@ -25,6 +25,7 @@ class NodeView:
     waited_s: float = 0.0
     waiting: int = 0
     disk_failed: bool = False
+    witness_away: bool = False
 
 
 _FIGURES: tuple[tuple[str, str, Callable[[NodeView], float]], ...] = (
@@ -58,6 +59,11 @@ _FIGURES: tuple[tuple[str, str, Callable[[NodeView], float]], ...] = (
         "fusion_node_disk_failed",
         "1 if the last write of the node to its disk failed",
         lambda it: it.disk_failed,
+    ),
+    (
+        "fusion_node_witness_away",
+        "1 while the witness does not answer the node",
+        lambda it: it.witness_away,
     ),
 )
 

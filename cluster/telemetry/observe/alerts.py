@@ -174,6 +174,15 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             times.settled,
         ),
         Alert(
+            "FusionWitnessAway",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, pair) (fusion_node_witness_away{{{of}}}) == 1",
+            "{{ $labels.pair }} does not reach the witness",
+            "Roles cannot change: the standby cannot take over, and without it the active node "
+            "stands still. Check the arbiter, and the management network.",
+            times.settled,
+        ),
+        Alert(
             "FusionStandbyLags",
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_lag_seconds{{{of}}}) > {times.late}",
@@ -335,6 +344,15 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f' (fusion_guest_cluster_members{{{of},state=~"active|unknown"}}) == 0',
             "Guest cluster {{ $labels.guest_cluster }} has no active member",
             "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
+            times.settled,
+        ),
+        Alert(
+            "FusionGuestClusterNoWrites",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{{{of}}}) == 1",
+            "Guest cluster {{ $labels.guest_cluster }} takes no entries",
+            "Its volume or its datastore is full, or its array does not answer. 'fusion alarm "
+            "list' has the reason.",
             times.settled,
         ),
     )

@@ -19,11 +19,14 @@ class MemberView(NamedTuple):
     role: Role
     takeovers: int
     alive: tuple[str, ...] = ()
+    full: bool = False  # its last entries found no room
+    unanswered: bool = False  # the array does not confirm its writes
 
 
 class State(StrEnum):
     REDUNDANT = "redundant"
     NO_STANDBY = "no-standby"
+    NO_WRITES = "no-writes"
     NO_ACTIVE = "no-active"
     UNKNOWN = "unknown"
 
@@ -49,6 +52,19 @@ def roles_of(
         else:
             roles[name] = DOWN
     return roles
+
+
+def obstacle_of(roles: Mapping[str, str], views: Mapping[str, MemberView]) -> str:
+    """Return why the active members take no entries, or "".
+
+    All lack the room that one lacks. One whose writes have no answer may be cut off alone.
+    """
+    active = [views.get(name) for name, role in roles.items() if role == Role.ACTIVE]
+    if any(view and view.full for view in active):
+        return "its volume or its datastore is full"
+    if active and all(view and view.unanswered for view in active):
+        return "its array does not answer"
+    return ""
 
 
 def state_of(roles: Mapping[str, str]) -> State:

@@ -2,7 +2,13 @@
 
 import pytest
 
-from fusion.availability.guest_clusters.condition import MemberView, State, roles_of, state_of
+from fusion.availability.guest_clusters.condition import (
+    MemberView,
+    State,
+    obstacle_of,
+    roles_of,
+    state_of,
+)
 from fusion.availability.guest_clusters.roles import Role, Step, Verb, VolumeObservation, next_step
 from fusion.availability.guest_clusters.signs import SIGN_BYTES, Sign, Silences
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
@@ -95,3 +101,16 @@ def test_the_condition_of_a_guest_cluster(views, unreached, roles, state):
     cluster = GuestClusterSpec("orders", ("a", "b"), VolumeSpec("ds", "san", 1))
     found = roles_of(cluster, views, set(unreached))
     assert (" ".join(found.values()), state_of(found)) == (roles, state)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "said"),
+    [
+        (ACTIVE, STANDBY._replace(full=True, unanswered=True), ""),
+        (ACTIVE._replace(full=True), ACTIVE, "its volume or its datastore is full"),
+        (ACTIVE._replace(unanswered=True), ACTIVE, ""),
+        (ACTIVE._replace(unanswered=True), STANDBY, "its array does not answer"),
+    ],
+)
+def test_obstacles_of_active_members(first, second, said):
+    assert obstacle_of({"a": first.role, "b": second.role}, {"a": first, "b": second}) == said

@@ -10,6 +10,7 @@ import grpc
 import pytest
 
 from cluster.roles.storage.array import StorageArray
+from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.rpc.callers import generation_metadata
 from cluster.rpc.v1 import storage_pb2, vrm_pb2
 from cluster.rpc.v1.snapshots_pb2 import SnapshotOrder
@@ -274,3 +275,23 @@ def test_an_array_without_a_standby_has_no_nodes_to_strike() -> None:
     single = replace(PAIRED, arrays=(replace(PAIRED.arrays[0], standby=False),))
     with site(single) as there, pytest.raises(NotFound, match=A):
         strike(there, FaultKind.ARRAY_NODE_CRASH, A)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "pairs"), [((B,), ["san-1"]), ((A, B, "vrm-1", "vrm-2"), ["san-1", "vrm"])]
+)
+def test_an_alarm_lasts_while_the_witness_is_away(nodes: tuple[str, ...], pairs: list[str]) -> None:
+    with paired(replace(PAIRED, standby_vrm=True, clients=())) as there:
+        strike(there, FaultKind.PARTITION, "arbiter", LinkCut(peers=nodes), lasts_s=25.0)
+        there.wait(24.0)
+        assert warnings(there) == ["witness.away"] * len(pairs)
+        [away] = (
+            family.samples
+            for family in pair_of(there).nodes[B].collector("a").collect()
+            if family.name == "fusion_node_witness_away"
+        )
+        assert away[0].value == 1
+        there.wait(15.0)
+        ends = [event.message for event in there.events() if event.kind == "witness.away"]
+        assert ends[len(pairs) :] == [f"the witness answers {pair} again" for pair in pairs]
+        assert not there.world.vrm_facts.part(AlarmLog).active("witness.away")

@@ -48,7 +48,8 @@ def cut(there, lasts_s, vm, *peers):
 
 def alarms(there):
     log = there.world.vrm_facts.part(AlarmLog)
-    return [kind for kind in ("no-active", "no-standby") if log.active(f"guest-cluster.{kind}")]
+    kinds = "no-active", "no-writes", "no-standby"
+    return [kind for kind in kinds if log.active(f"guest-cluster.{kind}")]
 
 
 def test_members_start_apart_with_the_first_one_active():
@@ -397,6 +398,17 @@ def test_nobody_takes_over_because_the_datastore_is_full(mode):
         assert there.waited_s() == pytest.approx(10.0, abs=1.0)
         there.check_recovered()
         assert there.clusters()[0].takeovers == 0
+
+
+@pytest.mark.parametrize("mode", MODES)
+def test_state_and_alarm_tell_that_no_entries_are_taken(mode):
+    with formed(clustered(mode)) as there:
+        there.strike(FaultKind.FULL_DATASTORE, 12.0, "ds-1", parameters=DatastoreFill())
+        there.site.wait(10.0)
+        assert (there.clusters()[0].state, alarms(there)) == ("no-writes", ["no-writes"])
+        assert "datastore is full" in there.events("guest-cluster.no-writes")[0]
+        there.site.wait(8.0)
+        assert (there.clusters()[0].state, alarms(there)) == ("redundant", [])
 
 
 def test_an_alarm_lasts_until_a_member_is_active_again():

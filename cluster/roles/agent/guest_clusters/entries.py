@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from itertools import islice
 
 from cluster.roles.agent.vms.ledgers.writer import BATCH
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
 from fusion.vms.guest.ledger import Ledger, LedgerBlock, LedgerEntry
 
 
 class WaitingEntries:
-    """Entries with their callers; one whose caller has given up is dropped."""
+    """Entries with their callers; one whose caller has given up is dropped.
 
-    def __init__(self) -> None:
+    ``no_room`` is called when an entry does not fit into the volume.
+    """
+
+    def __init__(self, no_room: Callable[[], None]) -> None:
+        self._no_room = no_room
         self._waiting: dict[asyncio.Future[FusionError | None], LedgerEntry] = {}
 
     def __bool__(self) -> bool:
@@ -39,6 +43,8 @@ class WaitingEntries:
                 if not log.knows(entry.client, entry.number):
                     batch.append(entry)
             except FusionError as refusal:
+                if isinstance(refusal, Refused):
+                    self._no_room()
                 self._end(future, refusal)
         return batch.next_blocks(BATCH)
 

@@ -44,6 +44,8 @@ FOLLOW_S = 10.0
 HEAD_START_S = 2.0
 #: Time between two checks of a planned takeover.
 CHECK_S = 0.01
+#: Time for which a lack of room counts as lasting, if no client sends further entries.
+FULL_S = 30.0
 #: Share of a time by which the sum of rounded intervals may fall short of it.
 ROUNDING = 1e-6
 
@@ -65,13 +67,15 @@ class Member:
         self._cluster, self._vm, self._clock = guest.cluster, guest.copy.vm, guest.context.clock
         self._disk = ClusterDisk(guest)
         self._turns = Turns(guest, self.changed.set)
-        self._waiting = WaitingEntries()
+        self._waiting = WaitingEntries(self._note_no_room)
         self._silences = Silences(grace_s=guest.context.time_limit_s)
         self._others: Others = {}  # that write signs
         self._complete = False  # the log was read after this member became its only writer
         self._writing = asyncio.Lock()
         self._served = False  # it has reported that it is active, maybe on another host
         self._unused_s = math.inf  # first look at a volume that nobody has used
+        self._full_s = -math.inf  # last refusal for lack of room, unless entries were written since
+        self._written_s = math.inf  # last confirmed write
         self._switches: list[int] = []  # requests to take over, by the takeovers before them
         self._look_s = self._sign_s = self._follow_s = -math.inf  # when each is due
 
@@ -127,6 +131,16 @@ class Member:
         signs = filter(None, self._others.values())
         return [sign.name for sign in signs if 0 <= self._silences.of(sign.vm) < OVERDUE_S]
 
+    @property
+    def full(self) -> bool:
+        """Whether its last entries found no room on the volume or its datastore."""
+        return self._clock.now() < self._full_s + FULL_S
+
+    @property
+    def unanswered(self) -> bool:
+        """Whether the array has confirmed no write for as long as a takeover takes."""
+        return self._clock.now() > self._written_s + self._cluster.silence_s
+
     # Memory, which goes with the VM
 
     def packed(self) -> bytes:
@@ -153,6 +167,7 @@ class Member:
             except ReservationConflict as conflict:
                 self._step_down(conflict)
             except DatastoreFull as refusal:
+                self._note_no_room()
                 self._waiting.refuse(refusal)
                 await self._pause()
             except GuestSilent:
@@ -334,9 +349,14 @@ class Member:
             self._complete = False  # an unanswered write may have taken effect
         sent_s = self._clock.now()
         await self._disk.write(self.takeovers, blocks)
-        self._sign_s = sent_s + SIGN_S
+        self._sign_s, self._written_s = sent_s + SIGN_S, self._clock.now()
+        if blocks:
+            self._full_s = -math.inf
         for offset, size_bytes, _, data in blocks:
             self.log.restore(offset, size_bytes, data)
+
+    def _note_no_room(self) -> None:
+        self._full_s = self._clock.now()
 
     def _note_interruption(self) -> None:
         """Suspect nobody for a time in which the array may have been away for all."""

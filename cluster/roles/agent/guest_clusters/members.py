@@ -93,6 +93,8 @@ class Members(ClusterMembersServicer):
                     role=member.role,
                     takeovers=member.takeovers,
                     alive=member.alive(),
+                    full=member.full,
+                    unanswered=member.unanswered,
                 )
         return reply
 

@@ -10,6 +10,7 @@ from cluster.roles.vrm.agents.array_pairs import ArrayPairWatch
 from cluster.roles.vrm.agents.client import AgentClient
 from cluster.roles.vrm.agents.datastore_log import DatastoreLog
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
+from cluster.roles.vrm.agents.witness_watch import WitnessWatch, pairs_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.runtime.network import Network
@@ -52,5 +53,8 @@ def build(
         if datacenter.array_nodes
         else None
     )
+    if nodes := pairs_of(datacenter):
+        witness = WitnessWatch(core, nodes, network)
+        core.hooks.serving.follow(lambda: core.spawn(witness.run()))
     datastores = DatastoreLog(core.store, arrays.catalog)
     return Agents(client, arrays, StaleCopies(core, agents=client), datastores, pairs)

@@ -16,6 +16,17 @@ from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
 
 
+async def role_of(node: replicas_pb2_grpc.VrmNodeStub, limit_s: float) -> replicas_pb2.NodeRole:
+    """Return the role of ``node``; an empty one without an answer."""
+    try:
+        role: replicas_pb2.NodeRole = await node.GetRole(
+            replicas_pb2.GetRoleRequest(), timeout=limit_s
+        )
+    except grpc.aio.AioRpcError:
+        return replicas_pb2.NodeRole()
+    return role
+
+
 class ArrayPairWatch:
     """Asks the nodes of ``arrays`` for their roles every ``interval_s``.
 
@@ -44,7 +55,8 @@ class ArrayPairWatch:
 
     async def _look_at(self, array: ArraySpec) -> None:
         """Follow the active node of ``array``; without one, the last answer stands."""
-        roles = await asyncio.gather(*map(self._role, array.nodes))
+        limit_s = self._core.interval_s
+        roles = await asyncio.gather(*(role_of(self._stubs[it], limit_s) for it in array.nodes))
         # A node that was cut off may still believe in an older term.
         term = max(role.term for role in roles)
         for role in roles:
@@ -54,17 +66,6 @@ class ArrayPairWatch:
                     self._alone.discard(array.name)
                 else:
                     self._alone.add(array.name)
-
-    async def _role(self, node: str) -> replicas_pb2.NodeRole:
-        """Return the role of ``node``; an empty one without an answer."""
-        request = replicas_pb2.GetRoleRequest()
-        try:
-            role: replicas_pb2.NodeRole = await self._stubs[node].GetRole(
-                request, timeout=self._core.interval_s
-            )
-        except grpc.aio.AioRpcError:
-            return replicas_pb2.NodeRole()
-        return role
 
     def _note_switchover(self, array: str, last: replicas_pb2.Switchover) -> None:
         """Report switchovers once. Their numbers are stored, for the VRM may have been on the

@@ -1,4 +1,4 @@
-"""Alarms about guest clusters without an active member, or without a standby."""
+"""Alarms about guest clusters that lack an active member or a standby, or take no entries."""
 
 from __future__ import annotations
 
@@ -8,13 +8,22 @@ from cluster.roles.vrm.tasks.events import Severity, active_objects
 from fusion.availability.guest_clusters.condition import State
 
 #: Kinds of events, each with an alarm of its name.
-KINDS = {State.NO_ACTIVE: "guest-cluster.no-active", State.NO_STANDBY: "guest-cluster.no-standby"}
+KINDS = {
+    State.NO_ACTIVE: "guest-cluster.no-active",
+    State.NO_WRITES: "guest-cluster.no-writes",
+    State.NO_STANDBY: "guest-cluster.no-standby",
+}
 
 _ENDS = {
     (State.NO_ACTIVE, State.REDUNDANT): "has an active member again",
     (State.NO_ACTIVE, State.NO_STANDBY): "has an active member again",
     (State.NO_STANDBY, State.REDUNDANT): "has a standby again",
     (State.NO_STANDBY, State.NO_ACTIVE): "lacks more than a standby",
+    (State.NO_STANDBY, State.NO_WRITES): "lacks more than a standby",
+    (State.NO_ACTIVE, State.NO_WRITES): "has an active member again",
+    (State.NO_WRITES, State.REDUNDANT): "takes entries again",
+    (State.NO_WRITES, State.NO_STANDBY): "takes entries again",
+    (State.NO_WRITES, State.NO_ACTIVE): "has lost its active member, too",
 }
 
 #: Heartbeat intervals between two looks at the members.
@@ -56,7 +65,7 @@ class ClusterAlarms:
         if state is State.NO_ACTIVE:
             patience_s = condition.cluster.silence_s + self._every_s
         else:
-            patience_s = self._every_s if state is State.NO_STANDBY else 0.0
+            patience_s = self._every_s if state in KINDS else 0.0
         if before is not State.NO_ACTIVE and (lasted_s < patience_s or (forms and patience_s)):
             return
         roles = ", ".join(f"{vm} is {role}" for vm, role in condition.roles.items())
@@ -66,6 +75,8 @@ class ClusterAlarms:
                 self._emit(Severity.INFO, before, name, f"{_ENDS[before, state]}: {roles}")
             if state is State.NO_ACTIVE:
                 self._emit(Severity.ERROR, state, name, f"has no active member: {roles}")
+            elif state is State.NO_WRITES:
+                self._emit(Severity.ERROR, state, name, f"takes no entries: {condition.obstacle}")
             elif state is State.NO_STANDBY:
                 self._emit(Severity.WARNING, state, name, f"has no standby: {roles}")
         if state in KINDS:

@@ -29,5 +29,7 @@ def build(core: Core, datacenter: Datacenter, network: Network) -> None:
     # Prometheus gives the label "role" to each process.
     text = "Members of a guest cluster by role"
     published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")
+    text = "1 while a guest cluster takes no entries, although a member is active"
+    published.gauge("fusion_guest_cluster_no_writes", text, watch.without_writes, "guest_cluster")
     text = "Takeovers, also planned ones; in mode together, evictions"
     published.counter("fusion_guest_cluster_takeovers", text, watch.takeovers, "guest_cluster")

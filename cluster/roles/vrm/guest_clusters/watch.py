@@ -18,6 +18,7 @@ from fusion.availability.guest_clusters.condition import (
     UNKNOWN,
     MemberView,
     State,
+    obstacle_of,
     roles_of,
     state_of,
 )
@@ -32,10 +33,11 @@ class Condition(NamedTuple):
     roles: Mapping[str, str]
     hosts: Mapping[str, str]  # of those that exist; empty where they are on none
     takeovers: int
+    obstacle: str = ""  # why its active members take no entries
 
     @property
     def state(self) -> State:
-        return state_of(self.roles)
+        return State.NO_WRITES if self.obstacle else state_of(self.roles)
 
     def having(self, role: Role) -> list[str]:
         return [vm for vm, its in self.roles.items() if its == role]
@@ -63,7 +65,9 @@ class ClusterWatch:
         found = (one for reply in replies.values() if reply is not None for one in reply.members)
         newest = {one.vm_number: one for one in sorted(found, key=lambda one: one.epoch)}
         views = {
-            vm.name: MemberView(Role(one.role), one.takeovers, tuple(one.alive))
+            vm.name: MemberView(
+                Role(one.role), one.takeovers, tuple(one.alive), one.full, one.unanswered
+            )
             for vm in vms
             if (one := newest.get(vm.number)) is not None
         }
@@ -71,11 +75,13 @@ class ClusterWatch:
         for cluster in clusters:
             ours = {vm: views[vm] for vm in cluster.vms if vm in views}
             before = self.last[cluster.name].takeovers if cluster.name in self.last else 0
+            roles = roles_of(cluster, ours, unreached)
             self.last[cluster.name] = Condition(
                 cluster,
-                roles_of(cluster, ours, unreached),
+                roles,
                 {vm: host_of[vm] for vm in cluster.vms if vm in host_of},
                 max([before, *(view.takeovers for view in ours.values())]),
+                obstacle_of(roles, ours),
             )
         return [self.last[cluster.name] for cluster in clusters]
 
@@ -93,6 +99,9 @@ class ClusterWatch:
             for name, condition in self.last.items()
             for role in (*Role, DOWN, UNKNOWN)
         }
+
+    def without_writes(self) -> dict[tuple[str], int]:
+        return {(name,): int(bool(condition.obstacle)) for name, condition in self.last.items()}
 
     def takeovers(self) -> dict[tuple[str], int]:
         return {(name,): condition.takeovers for name, condition in self.last.items()}

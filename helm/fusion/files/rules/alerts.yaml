@@ -80,6 +80,16 @@ groups:
       summary: '{{ $labels.pair }} has no standby'
       description: Only one node has its records, and must not be lost. The other one is down, cut off
         or too slow; it joins by itself once that is over.
+  - alert: FusionWitnessAway
+    expr: max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1
+    for: '@settled@'
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: '{{ $labels.pair }} does not reach the witness'
+      description: 'Roles cannot change: the standby cannot take over, and without it the active node
+        stands still. Check the arbiter, and the management network.'
   - alert: FusionStandbyLags
     expr: max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@
     for: '@settled@'
@@ -254,6 +264,17 @@ groups:
     annotations:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
+  - alert: FusionGuestClusterNoWrites
+    expr: max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
+      == 1
+    for: '@settled@'
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Guest cluster {{ $labels.guest_cluster }} takes no entries
+      description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
+        has the reason.
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:

@@ -406,6 +406,20 @@ def test_a_guest_cluster_is_down_while_no_member_may_be_active(tmp_path: Path) -
 
 
 @needs_promtool
+@pytest.mark.parametrize(
+    ("name", "metric", "label"),
+    [
+        ("FusionWitnessAway", "fusion_node_witness_away", "pair"),
+        ("FusionGuestClusterNoWrites", "fusion_guest_cluster_no_writes", "guest_cluster"),
+    ],
+)
+def test_a_silent_outage_fires_and_ends(tmp_path: Path, name: str, metric: str, label: str) -> None:
+    series = {f'{metric}{{{OF},{label}="a"}}': "0x5 1x15 0x10"}
+    expected = {f"20s {name}": {}, f"90s {name}": {label: "a"}, f"2m {name}": {}}
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
 def test_a_cluster_is_unbalanced_while_no_move_helps(tmp_path: Path) -> None:
     series = {f'fusion_vrm_balancing_unbalanced{{{OF},cluster="c"}}': "0x5 1x5 0x5"}
     name = "FusionClusterUnbalanced"

@@ -1,0 +1,54 @@
+"""Alarms about pairs of which a node does not reach the witness."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+
+from cluster.roles.vrm.agents.array_pairs import role_of
+from cluster.roles.vrm.agents.storage_alarms import ObjectAlarm
+from cluster.roles.vrm.core import Core
+from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
+from cluster.runtime.network import Network, Stubs
+from cluster.runtime.parties import VRM, VRM_NODES
+from fusion.spec import Datacenter
+
+#: Heartbeat intervals between two looks at the nodes.
+EVERY = 6.0
+
+
+def pairs_of(datacenter: Datacenter) -> dict[str, Sequence[str]]:
+    """Return the nodes of the VRM and of each array that has a standby."""
+    pairs: dict[str, Sequence[str]] = {VRM: VRM_NODES} if datacenter.standby_vrm else {}
+    return pairs | {array.name: array.nodes for array in datacenter.arrays if array.standby}
+
+
+class WitnessWatch:
+    """Asks the nodes of ``pairs``: the VRM may well reach a witness that they do not."""
+
+    def __init__(self, core: Core, pairs: Mapping[str, Sequence[str]], network: Network) -> None:
+        self._core = core
+        self._pairs = pairs
+        self._stubs = Stubs(network, VrmNodeStub)
+        self._alarm = ObjectAlarm(core, "witness.away")
+
+    async def run(self) -> None:
+        while True:
+            await self._core.clock.sleep(EVERY * self._core.interval_s)
+            found = await asyncio.gather(*map(self._lacks_witness, self._pairs))
+            self._alarm.update(
+                (pair for pair, lacks in zip(self._pairs, found, strict=True) if lacks),
+                "the witness does not answer {}, which cannot go on if it loses a node",
+                "the witness answers {} again",
+            )
+
+    async def _lacks_witness(self, pair: str) -> bool:
+        """Return whether a node of the present term lacks it. Without answers, the last stands."""
+        limit_s = self._core.interval_s
+        roles = await asyncio.gather(
+            *(role_of(self._stubs[it], limit_s) for it in self._pairs[pair])
+        )
+        if not any(role.role for role in roles):
+            return pair in self._alarm.raised
+        term = max(role.term for role in roles)
+        return any(role.witness_away and role.term == term for role in roles)
