@@ -22,6 +22,9 @@ from tests.fusion_gym.varied import faults, varied
 KINDS = ("Placement", "Consolidation", "PowerManagement")
 HOUR_S = 3600.0
 
+#: For tests with datacenters whose energy is unknown.
+without_power = pytest.mark.filterwarnings("ignore:.*have no power curve:UserWarning")
+
 
 def made(kind, file="nights", **settings):
     """Return an environment without wrappers."""
@@ -42,14 +45,17 @@ def masked(environment, draw):
 
 @pytest.mark.parametrize("file", ["nights", "thousand"])
 @pytest.mark.parametrize("kind", KINDS)
+@without_power
 def test_gymnasium_has_no_complaint(kind, file):
+    environment = made(kind, file, until_s=HOUR_S)
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        check_env(made(kind, file, until_s=HOUR_S))
+        check_env(environment)
 
 
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("kind", KINDS)
+@without_power
 def test_what_masks_allow_is_possible_and_breaks_nothing(kind, seed, tmp_path):
     environment, draw = (
         made(kind, varied(tmp_path), until_s=2 * HOUR_S),
