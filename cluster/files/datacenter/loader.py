@@ -24,6 +24,7 @@ from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
 from cluster.files.datacenter.reading.text import read_text
+from cluster.files.datacenter.reading.totals import excesses
 from cluster.files.datacenter.resolved import is_resolved, read_resolved
 from cluster.files.datacenter.schema.mistakes import (
     DatacenterFileError,
@@ -152,6 +153,8 @@ def _validate(text: str, source: str, replaced: Mapping[str, Any]) -> Datacenter
     if isinstance(tree, dict):
         tree = {"datacenter": Path(source).stem, **tree, **replaced}
         written = _with_first_names(tree)
+        if too_large := excesses(tree):
+            raise DatacenterFileError(too_large)
     try:
         file = DatacenterFile.read(tree)
     except Unreadable as error:

@@ -8,7 +8,8 @@ from dataclasses import dataclass
 
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, sizes_of
 from cluster.files.datacenter.expansion.traces import TraceFinder
-from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.reading.totals import MOST, too_many
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.files.datacenter.schema.schema import (
     DatacenterFile,
     Flavour,
@@ -89,7 +90,7 @@ def host_plans(file: DatacenterFile, mistakes: Mistakes) -> list[HostPlan]:
 
 def vm_plans(file: DatacenterFile, finder: TraceFinder, mistakes: Mistakes) -> list[VmPlan]:
     """Return the plans of valid VM groups; the others are added to ``mistakes``."""
-    plans = []
+    plans, total = [], 0
     for index, group in enumerate(file.vms):
         place = f"vms[{index}]"
         cluster = _cluster(group.cluster, place, file, mistakes)
@@ -98,6 +99,9 @@ def vm_plans(file: DatacenterFile, finder: TraceFinder, mistakes: Mistakes) -> l
         if cluster is None or not sizes or traces is None:
             continue
         count = len(traces.workloads) if isinstance(group.workload, TracesLoad) else group.count
+        total += count or 1
+        if total > MOST["VMs"]:  # only now are the VMs of traces known
+            raise DatacenterFileError([f"{place}: {too_many('VMs', total)}"])
         names = _names(group.name, count or 1, group.first, place, mistakes)
         if names:
             lifetimes = _lifetimes(group, place, traces, mistakes)

@@ -8,7 +8,7 @@ from functools import lru_cache
 
 import yaml
 
-from cluster.files.datacenter.reading.tree import TooDeep, Tree
+from cluster.files.datacenter.reading.tree import TooDeep, TooLarge, Tree
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 
@@ -24,6 +24,8 @@ def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
         found = tree.read()
     except TooDeep:
         raise DatacenterFileError([f"{source} is nested too deeply"]) from None
+    except TooLarge as excess:
+        raise DatacenterFileError([f"{source}, {excess}"]) from None
     except yaml.MarkedYAMLError as error:
         raise DatacenterFileError([_sentence(error, text, source)]) from error
     except yaml.YAMLError as error:

@@ -6,6 +6,7 @@ people mean. PyYAML's own way, over nodes, takes four times as long.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
@@ -24,16 +25,34 @@ _Loader: type[yaml.SafeLoader] | type[yaml.CSafeLoader] = getattr(
 #: Limit of nesting; datacenter files need seven levels.
 MAX_DEPTH = 50
 
+#: Limit of the values that all aliases stand for: each is checked as if it were written out.
+MAX_ALIASED = 2_000_000
+
+#: Limit of the length of a number. Longer ones take quadratic time, and no message can show them.
+MAX_DIGITS = 1000
+_MORE_DIGITS = re.compile(rf"(?<!\d)\d{{{MAX_DIGITS + 1},}}")
+
+#: Characters of a text that count as one value.
+_VALUE_CHARACTERS = 100
+
 #: Keys whose values are lists with commas.
 _LISTS = ("vlan", "vlans", "trunk")
 
 _TEXT = "tag:yaml.org,2002:str"
 _MERGE = "tag:yaml.org,2002:merge"
+_NUMBERS = ("tag:yaml.org,2002:int", "tag:yaml.org,2002:float")
 _COLLECTIONS = ("tag:yaml.org,2002:map", "tag:yaml.org,2002:seq")
 
 
 class TooDeep(Exception):
     """The document has more than ``MAX_DEPTH`` levels."""
+
+
+class TooLarge(Exception):
+    """The document is past a limit at ``event``."""
+
+    def __init__(self, event: Any, sentence: str) -> None:
+        super().__init__(f"line {event.start_mark.line + 1}: {sentence}")
 
 
 class _Pair(NamedTuple):
@@ -53,6 +72,8 @@ class Tree:
         self._next: Callable[[], Any] = self._loader.get_event  # events differ between loaders
         self._path: list[Any] = []
         self._anchors: dict[str, Any] = {}
+        self._values = self._aliased = 0  # so far: all, and those that aliases stand for
+        self._sizes: dict[str, int] = {}  # values of each complete anchor
         self._plain: dict[str, Any] = {}  # values by their text without quotes
         self._commas: list[tuple[int, str]] = []
         self._twice: list[tuple[int, str]] = []
@@ -66,7 +87,7 @@ class Tree:
         """Return the only document of the text, or ``None`` if it has none.
 
         Raises ``yaml.YAMLError``, ``ValueError`` or ``OverflowError`` if it is not YAML, and
-        ``TooDeep``.
+        ``TooDeep`` or ``TooLarge``.
         """
         try:
             self._next()  # start of the stream
@@ -88,17 +109,35 @@ class Tree:
             self._loader.dispose()
 
     def _value(self, event: Any) -> Any:
-        kind = type(event)
+        kind, before = type(event), self._values
         if kind is yaml.AliasEvent:
-            if event.anchor not in self._anchors:
-                problem = f"found undefined alias {event.anchor!r}"
-                raise ComposerError(None, None, problem, event.start_mark)
-            return self._anchors[event.anchor]
+            return self._alias(event)
         if kind is yaml.ScalarEvent:
+            self._values += 1 + len(event.value) // _VALUE_CHARACTERS
             value = self._scalar(event)
-            if event.anchor is not None:
-                self._anchors[event.anchor] = value
-            return value
+        else:
+            self._values += 1
+            value = self._collection(event)
+        if event.anchor is not None:
+            self._sizes[event.anchor] = self._values - before
+            self._anchors[event.anchor] = value
+        return value
+
+    def _alias(self, event: Any) -> Any:
+        if event.anchor not in self._anchors:
+            problem = f"found undefined alias {event.anchor!r}"
+            raise ComposerError(None, None, problem, event.start_mark)
+        size = self._sizes.get(event.anchor, 1)
+        self._values += size
+        self._aliased += size
+        if self._aliased > MAX_ALIASED:
+            raise TooLarge(
+                event, f"aliases stand for more than {MAX_ALIASED:,} values; use count instead"
+            )
+        return self._anchors[event.anchor]
+
+    def _collection(self, event: Any) -> Any:
+        kind = type(event)
         if len(self._path) >= MAX_DEPTH:
             raise TooDeep
         if event.tag not in (None, "!", *_COLLECTIONS):
@@ -122,6 +161,8 @@ class Tree:
 
     def _scalar(self, event: Any) -> Any:
         text, (plain, _) = event.value, event.implicit
+        if len(text) > MAX_DIGITS and (digits := _MORE_DIGITS.search(text)):
+            raise _too_long(event, digits[0])  # also in quotes, or before a unit
         if event.tag not in (None, "!"):
             return self._constructed(event.tag, event)
         if not plain or (":" in text and self._is_time_of_day()):
@@ -134,6 +175,8 @@ class Tree:
     def _constructed(self, tag: str, event: Any) -> Any:
         if tag == _MERGE:
             return event.value
+        if tag in _NUMBERS and len(event.value) > MAX_DIGITS:
+            raise _too_long(event, event.value)  # also in other bases than ten
         node = yaml.ScalarNode(tag, event.value, event.start_mark, event.end_mark)
         return self._loader.construct_object(node, deep=True)
 
@@ -202,6 +245,11 @@ class Tree:
             where = f"in line {line}" if line == first else f"in lines {first} and {line}"
             place = place_of((*self._path, name))
             self._twice.append((mark.index, f"{place}: written twice, {where}; keep one"))
+
+
+def _too_long(event: Any, number: str) -> TooLarge:
+    sentence = f"a number of {len(number):,} digits is too long; at most {MAX_DIGITS:,}"
+    return TooLarge(event, sentence)
 
 
 def _text_of(pair: _Pair) -> str:

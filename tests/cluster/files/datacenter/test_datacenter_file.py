@@ -497,9 +497,9 @@ def test_keys_written_twice(write: Write) -> None:
 
 def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
     text = "a0: &a0 [x, x, x, x, x, x, x, x]\n"
-    for level in range(1, 12):
+    for level in range(1, 6):  # within the limit of aliases
         text += f"a{level}: &a{level} [{', '.join([f'*a{level - 1}'] * 8)}]\n"
-    text += "tick: *a11\nspeed: *a11\nself: &self [*self]\n"
+    text += "tick: *a5\nspeed: *a5\nself: &self [*self]\n"
     found = write.mistakes(text)
     assert any(each.startswith("tick: a list is not a duration") for each in found)
     assert max(map(len, found)) < 400

@@ -1,0 +1,78 @@
+"""Limits of what a datacenter file describes in all.
+
+A few lines can stand for billions of VMs. So the sums are taken from the tree, before anything is
+validated or expanded. Values of a wrong type count as little here, and are refused later.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import suppress
+from typing import Any
+
+from cluster.files.datacenter.schema.values import MAX_COUNT, listed, number
+from fusion.errors import InvalidInput
+
+#: Most of each kind in one file.
+MOST = {
+    "hosts": 200_000,
+    "network cards of hosts": 2_000_000,
+    "VMs": 1_000_000,
+    "volumes": 2_000_000,
+    "network cards of VMs": 2_000_000,
+    "clients": 1_000_000,
+    "pairs of VMs": 1_000_000,
+}
+
+Entry = dict[Any, Any]
+
+
+def excesses(tree: Entry) -> list[str]:
+    """Return a sentence for each kind of which ``tree`` has too many."""
+    hosts, vms = _entries(tree, "hosts"), _entries(tree, "vms")
+    sizes = Counter[str]()  # VMs by what other entries call them
+    for group in vms:
+        sizes[_text(group.get("name"))] += _count(group)
+    sizes["all"] = sizes.total()
+
+    def named(entry: Entry, key: str) -> int:
+        names = set(map(_text, listed(entry.get(key))))
+        return min(sizes["all"], sum(sizes.get(name, 1) for name in names))
+
+    clients = (named(each, "vms") for each in _entries(tree, "clients"))
+    pairs = (named(each, "from") for each in _entries(tree, "traffic"))
+    totals = (
+        ("hosts", "hosts", sum(map(_count, hosts))),
+        ("hosts", "network cards of hosts", _parts(hosts, "nics")),
+        ("vms", "VMs", sizes["all"]),
+        ("vms", "volumes", _parts(vms, "volumes")),
+        ("vms", "network cards of VMs", _parts(vms, "nics")),
+        ("clients", "clients", sum(clients)),
+        ("traffic", "pairs of VMs", sum(pairs)),
+    )
+    return [f"{key}: {too_many(kind, total)}" for key, kind, total in totals if total > MOST[kind]]
+
+
+def too_many(kind: str, total: int) -> str:
+    return f"{total:,} {kind} in all are too many; a file has at most {MOST[kind]:,}"
+
+
+def _entries(tree: Entry, key: str) -> list[Entry]:
+    return [each for each in listed(tree.get(key)) if isinstance(each, dict)]
+
+
+def _text(value: object) -> str:
+    return value if isinstance(value, str) else ""
+
+
+def _count(group: Entry) -> int:
+    with suppress(InvalidInput):
+        count = number(group.get("count"))
+        if isinstance(count, int | float) and 1 <= count <= MAX_COUNT:
+            return int(count)
+    return 1
+
+
+def _parts(groups: list[Entry], key: str) -> int:
+    """Return the number of entries below ``key`` that all members of ``groups`` have."""
+    return sum(_count(each) * len(listed(each[key])) for each in groups if key in each)

@@ -1,0 +1,48 @@
+"""Small files that stand for more than the limits allow."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cluster.files.datacenter.loader import load
+from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+
+HOST = "hosts: [{name: h, cores: 8, mhz: 2600, memory: 64GiB}]\n"
+GROUP = "name: 'v{}', count: 100000, vcpus: 1, mhz: 2000, memory: 1GiB"
+
+
+def many(entry: str, count: int) -> str:
+    return f"[{', '.join([entry] * count)}]"
+
+
+FILES = {
+    "300,000 hosts": f"hosts: {many('{count: 100000}', 3)}",
+    "2,100,000 network cards of hosts": f"hosts: [{{count: '100000', nics: {many('{}', 21)}}}]",
+    "1,100,000 VMs": f"{HOST}vms: {many('{count: 100000.0}', 11)}",
+    "2,100,000 volumes": f"{HOST}vms: [{{{GROUP}, volumes: {many('{size: 1GiB}', 21)}}}]",
+    "2,100,000 network cards of VMs": f"{HOST}vms: [{{{GROUP}, nics: {many('{}', 21)}}}]",
+    "1,100,000 clients": f"{HOST}vms: [{{{GROUP}}}]\nclients: {many('{vms: all}', 11)}",
+    "1,100,000 pairs": f"{HOST}vms: [{{{GROUP}}}]\ntraffic: {many('{from: all, to: v1}', 11)}",
+    "line 3: aliases stand": f"a: &a {{}}\nb: &b {many('*a', 2000)}\nc: {many('*b', 2000)}",
+    "line 2: aliases stand for more": f"a: &a {'x' * 200_000}\nb: {many('*a', 2000)}",
+    "line 1: a number of 5,000 digits": f"seed: {'9' * 5000}",
+    "a number of 5,003 digits": f"clients: [{{volume: '{'9' * 5003}'}}]",
+    "a number of 5,002 digits": f"seed: 0x{'f' * 5000}",
+    "a number of 5,001 digits": f"seed: 1{':1' * 2500}",
+}
+
+
+@pytest.mark.parametrize("said", FILES)
+def test_a_file_past_a_limit_is_refused(said: str, tmp_path: Path) -> None:
+    file = tmp_path / "large.yaml"
+    file.write_text(FILES[said])
+    with pytest.raises(DatacenterFileError, match=said):
+        load(str(file))
+
+
+def test_aliases_within_the_limit_are_read() -> None:
+    tree, _ = document.parse(f"a: &a {many('1', 999)}\nb: {many('*a', 2000)}", "file")
+    assert len(tree["b"]) == 2000
