@@ -114,4 +114,6 @@ def _repeat(folder: Path, *, json: bool) -> int:
         print(f"digest {outcome.digest}")
         if not repeated.identical:
             print(f"recorded {expected}")
+            if changes:
+                print(f"likely reason: {changes[0]}")
     return ExitCode.DONE if repeated.identical else ExitCode.FAILED

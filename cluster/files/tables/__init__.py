@@ -1,4 +1,4 @@
-"""Reader of text tables, as programs and spreadsheets save them.
+"""Reader of text tables, as programs and spreadsheets save them, and their ``writer``.
 
 Traces, inventories, loads, tariffs and the tables of recorded runs all come as CSV files from other
 programs. They are all read here, so that one set of rules for encodings, gzip and separators

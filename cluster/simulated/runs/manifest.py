@@ -112,6 +112,7 @@ def read_manifest(folder: Path) -> Manifest:
             clean=tree["clean"],
             versions=dict(tree["versions"]),
             inputs=tuple(tree["inputs"]),
+            code=tree.get("code"),
         )
         request = RunRequest(
             from_json(tree["configuration"]),

@@ -11,11 +11,15 @@ from importlib import metadata, resources
 from pathlib import Path
 from typing import Any
 
+import cluster
+import fusion
 from cluster.runtime.policies.loading import all_sources
 from fusion.spec import Datacenter, Trace
 
 #: Libraries that could affect arithmetic, messages or the order of events.
 LIBRARIES = ("fusion-datacenter", "grpcio", "numpy", "protobuf", "structlog")
+
+_SUFFIXES = (".py", ".yaml")
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,18 +27,20 @@ class Provenance:
     """Part of a manifest that describes the origin of the run.
 
     ``commit`` is None where the code is not from a working copy of git; ``clean`` is true where
-    that had no changes.
+    that had no changes. ``code`` is a hash of its files, which records of earlier versions lack.
     """
 
     commit: str | None
     clean: bool | None
     versions: dict[str, str]
     inputs: tuple[dict[str, str], ...] = ()
+    code: str | None = None
 
     def to_json(self) -> dict[str, Any]:
         return {
             "commit": self.commit,
             "clean": self.clean,
+            "code": self.code,
             "versions": self.versions,
             "inputs": list(self.inputs),
         }
@@ -43,7 +49,18 @@ class Provenance:
 def current_origin(inputs: Sequence[dict[str, str]] = ()) -> Provenance:
     """Return the origin of a run by this process, with its ``inputs``."""
     commit, clean = _commit()
-    return Provenance(commit, clean, library_versions(), tuple(inputs))
+    return Provenance(commit, clean, library_versions(), tuple(inputs), code_hash())
+
+
+def code_hash() -> str:
+    """Return the SHA-256 of the code that this process imports, wherever that is installed."""
+    digest = hashlib.sha256()
+    for package in (fusion, cluster):
+        folder = Path(str(package.__file__)).parent
+        for file in sorted(each for each in folder.rglob("*") if each.suffix in _SUFFIXES):
+            content = hashlib.sha256(file.read_bytes()).hexdigest()
+            digest.update(f"{package.__name__}/{file.relative_to(folder)} {content}\n".encode())
+    return digest.hexdigest()
 
 
 def library_versions() -> dict[str, str]:

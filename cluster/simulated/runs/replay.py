@@ -43,6 +43,13 @@ def repeat(
 def differences(then: Provenance, now: Provenance) -> list[str]:
     """Return a sentence for each difference in the code and its libraries."""
     sentences = []
+    if then.code != now.code:
+        code = (
+            f"whose code has the hash {then.code!s:.12}"
+            if then.code
+            else "which noted no hash of its code"
+        )
+        sentences.append(f"recorded by another version, {code}; this one has {now.code!s:.12}")
     if then.commit != now.commit:
         sentences.append(f"recorded {_code(then.commit)}, repeated {_code(now.commit)}")
     elif not (then.clean and now.clean) and then.commit is not None:

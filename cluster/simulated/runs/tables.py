@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import csv
 import json
 import math
 import shutil
@@ -14,6 +13,7 @@ from types import TracebackType
 from typing import Any
 
 from cluster.files.output_files import Unwritten, reported
+from cluster.files.tables.writer import TableWriter
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.runs.journal import JournalEntry
 from cluster.simulated.runs.run import RunRequest
@@ -78,7 +78,7 @@ class Tables:
         self._end_s = request.for_s
         self._written_tasks: dict[str, tuple[str, str]] = {}
         self._files = ExitStack()
-        self._writers: dict[str, Any] = {}
+        self._writers: dict[str, TableWriter] = {}
         #: Set once a table cannot be written; from then on, none is.
         self.problem: Unwritten | None = None
 
@@ -91,7 +91,7 @@ class Tables:
 
     def _open(self, table: str) -> None:
         file = self._path(table).open("a", encoding="utf-8", newline="")
-        self._writers[table] = csv.writer(self._files.enter_context(file), lineterminator="\n")
+        self._writers[table] = TableWriter(self._files.enter_context(file))
 
     def close(self) -> None:
         """Write what is buffered, and nothing more until ``go_on``."""
@@ -122,7 +122,7 @@ class Tables:
     def _write(self, table: str, rows: Iterable[Sequence[Any]]) -> None:
         """Write ``rows``. The run must not notice a failure, for example of a full disk."""
         if self.problem is None:
-            self._try(self._path(table), lambda: self._writers[table].writerows(rows))
+            self._try(self._path(table), lambda: self._writers[table].write_rows(rows))
 
     def _try(self, path: Path, write: Callable[[], object]) -> None:
         try:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import csv
 import io
 from collections.abc import Iterable, Iterator, Sequence
 from math import isnan
 from pathlib import Path
 
 from cluster.files.output_files import write_text
+from cluster.files.tables.writer import TableWriter
 from cluster.studies.comparison import Compared
 from fusion.studies.figures import FIGURES
 
@@ -24,7 +24,7 @@ def write_tables(results: Sequence[Compared], folder: Path) -> None:
 def write_table(path: Path, rows: Iterable[Row]) -> None:
     """Write ``rows``, of which the first has the names of the columns."""
     text = io.StringIO()
-    csv.writer(text, lineterminator="\n").writerows(rows)
+    TableWriter(text).write_rows(rows)
     write_text(path, text.getvalue())
 
 

@@ -17,6 +17,7 @@ from typing import Any
 import numpy as np
 
 from cluster.files.tables import TextFile, all_rows
+from cluster.files.tables.writer import original_text
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.history import History
@@ -242,6 +243,14 @@ def _configuration(folder: Path) -> dict[str, Any]:
     return dict(found)
 
 
+def _marks_formulas(folder: Path) -> bool:
+    """Return whether texts have an added apostrophe: not in records without a hash of the code."""
+    try:
+        return "code" in json.loads((folder / "manifest.json").read_bytes())
+    except (OSError, ValueError, TypeError):  # the run goes on
+        return True
+
+
 def _rows(path: Path, needed: tuple[str, ...], *, growing: bool) -> Iterator[Row]:
     """Yield the rows of a table. Raises ``InvalidInput`` if it has no column of ``needed``.
 
@@ -257,7 +266,9 @@ def _rows(path: Path, needed: tuple[str, ...], *, growing: bool) -> Iterator[Row
                     raise InvalidInput(
                         f"{path}: its first line has no column {name!r}; record the run again"
                     )
-            for cells in rows:
+            marked = _marks_formulas(path.parent)
+            for written in rows:
+                cells = [original_text(cell) for cell in written] if marked else written
                 row = dict(zip_longest(columns, cells[: len(columns)], fillvalue=""))
                 if all(row[name] for name in needed[:2]):
                     yield row

@@ -5,15 +5,10 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass
-from pathlib import Path
 
 import numpy as np
 
-import cluster
-import fusion
-from cluster.simulated.runs.provenance import library_versions
-
-_SUFFIXES = (".py", ".yaml")
+from cluster.simulated.runs.provenance import code_hash, library_versions
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,13 +39,7 @@ class CodeVersion:
 
 def code_version() -> CodeVersion:
     """Return the version of the code that this process imports."""
-    digest = hashlib.sha256()
-    for package in (fusion, cluster):
-        folder = Path(str(package.__file__)).parent
-        for file in sorted(each for each in folder.rglob("*") if each.suffix in _SUFFIXES):
-            content = hashlib.sha256(file.read_bytes()).hexdigest()
-            digest.update(f"{package.__name__}/{file.relative_to(folder)} {content}\n".encode())
-    return CodeVersion(digest.hexdigest(), library_versions(), _rounding())
+    return CodeVersion(code_hash(), library_versions(), _rounding())
 
 
 def _rounding() -> str:

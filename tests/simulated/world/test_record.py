@@ -47,6 +47,7 @@ def test_a_manifest_is_enough_to_ask_for_the_same(recorded: Path) -> None:
     manifest = read_manifest(recorded)
     assert manifest.request == small_request()
     assert manifest.simulated_s == 20.0
+    assert manifest.origin.code == ORIGIN.code is not None
     assert {"python", "numpy", "grpcio", "protobuf"} <= set(manifest.origin.versions)
 
 
