@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gc
-import warnings
 import weakref
 from functools import partial
 
@@ -47,10 +46,7 @@ def masked(environment, draw):
 @pytest.mark.parametrize("kind", KINDS)
 @without_power
 def test_gymnasium_has_no_complaint(kind, file):
-    environment = made(kind, file, until_s=HOUR_S)
-    with warnings.catch_warnings():
-        warnings.simplefilter("error")
-        check_env(environment)
+    check_env(made(kind, file, until_s=HOUR_S))  # its warnings are errors
 
 
 @pytest.mark.parametrize("seed", range(4))
