@@ -138,6 +138,15 @@ def discard(seat: GroupSeat) -> GroupSeat:
     return seat._replace(role=SiteRole.FOLLOWING)
 
 
+def end(seat: GroupSeat) -> GroupSeat:
+    """Return the seat of a site that has ended a group which it serves, without the other one.
+
+    It keeps the seat until the other site has removed the group: that one would else go on with its
+    old VMs when it returns. It waits for no answer, also not after a restart.
+    """
+    return seat._replace(sure=True)
+
+
 def accepts_copy(seat: GroupSeat, number: int) -> bool:
     """Return whether the site replaces its disks by a copy that was sent at ``number``."""
     return seat.role in (SiteRole.FOLLOWING, SiteRole.ASKING) and number >= seat.number

@@ -59,10 +59,18 @@ class SwapRoom:
     def take(self, vm: VmSpec) -> str:
         """Take room for the swap file of a VM; return the reason if there is none."""
         cluster = self._clusters.get(vm.cluster)
-        file = swap_file(vm, cluster) if cluster is not None else None
-        if file is None:
-            return ""
-        if file.size_bytes > self._free_bytes[file.datastore]:
-            return why_no_room(file, self._free_bytes[file.datastore])
-        self._free_bytes[file.datastore] -= file.size_bytes
+        return "" if cluster is None else take_swap_room(vm, cluster, self._free_bytes)
+
+
+def take_swap_room(vm: VmSpec, cluster: ClusterSpec, free_bytes: dict[str, int]) -> str:
+    """Take the swap file of a VM from the ``free_bytes`` of datastores, as far as these are known.
+
+    Returns the reason if there is no room for it.
+    """
+    file = swap_file(vm, cluster)
+    if file is None or file.datastore not in free_bytes:
         return ""
+    if file.size_bytes > free_bytes[file.datastore]:
+        return why_no_room(file, free_bytes[file.datastore])
+    free_bytes[file.datastore] -= file.size_bytes
+    return ""

@@ -236,6 +236,45 @@ class Snapshots:
         self._forget(changes)
         return changes
 
+    def erase(self, vm_number: int, index: int) -> Changes:
+        """Make a volume empty; its snapshots keep their content.
+
+        Raises ``NotFound`` and ``DatastoreFull``.
+        """
+        volume, changes = self._volumes.find(vm_number, index), Changes()
+        *_, root = chain(volume)
+        if volume.disk.thin:
+            self._rebase(volume, None, changes)
+        elif isinstance(root, Layer):
+            self._rebase(volume, self._empty_root(root, changes), changes)
+        else:
+            changes.blocks.append(Freed(volume.vm_number, volume.disk.index, volume.place))
+            volume.blocks = Blocks()
+        self._forget(changes)
+        return changes
+
+    def _empty_root(self, root: Layer, changes: Changes) -> Layer:
+        """Return a root without blocks for the tree of a thick volume.
+
+        The root reserves the size of the volume, so a second tree would reserve it twice.
+        """
+        if not len(root.blocks):
+            return root
+        root.datastore.take(root.blocks.total_bytes, waits=False)
+        empty = replace(
+            root,
+            blocks=Blocks(),
+            number=self._next(),
+            place=self._next(),
+            snapshot=0,
+            alone=False,
+            children={},
+        )
+        place_under(root, empty)
+        self._add(empty, 0)
+        changes.write(empty, root)
+        return empty
+
     def clone(
         self,
         vm_numbers: Iterable[int],
@@ -348,7 +387,7 @@ class Snapshots:
         self._forget(changes)
         return changes
 
-    def _rebase(self, volume: Volume, layer: Layer, changes: Changes) -> None:
+    def _rebase(self, volume: Volume, layer: Layer | None, changes: Changes) -> None:
         """Discard the blocks of a volume, and let it read ``layer``."""
         before = volume.parent
         volume.datastore.take(-volume.allocated_bytes)

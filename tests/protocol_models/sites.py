@@ -23,10 +23,14 @@ from tests.protocol_models.engine import Model, Rule, Step, put
 PURE = "fusion/policy/sites.py:"
 NAMES = "paris", "lyon"
 
+#: Answer of a site that does not have the group.
+NO_SEAT = GroupSeat(0, SiteRole.FOLLOWING)
+
 
 class Config(NamedTuple):
     """Most events of each kind: entries of clients, crashes of whole sites, restarts of a VRM,
-    orders to fail over, those by force, and doubts, after which a site gives an order up.
+    orders to fail over, those by force, doubts, after which a site gives an order up, and ends of
+    the group at one site alone.
     """
 
     entries: int = 1
@@ -35,18 +39,21 @@ class Config(NamedTuple):
     orders: int = 1
     forced: int = 0
     doubts: int = 0
+    ends: int = 0
 
 
 class Site(NamedTuple):
     """Site with its seat, the disk, and the number at which its VM runs; 0: it does not run.
 
-    ``stored`` is an earlier seat, to which a site returns that did not store the last one.
+    ``stored`` is an earlier seat, to which a site returns that did not store the last one. A site
+    that has ``ended`` the group sends no copies, and asks the other one to remove it.
     """
 
     seat: GroupSeat
     disk: str = ""
     running: int = 0
     stored: GroupSeat | None = None
+    ended: bool = False
 
 
 class Message(NamedTuple):
@@ -68,7 +75,8 @@ class Copy(NamedTuple):
 class State(NamedTuple):
     """State of both sites, of messages, and of a client with the disk that it ``saw``.
 
-    ``excused`` is set while both sites may serve after the use of force.
+    ``excused`` is set while both sites may serve after the use of force. Nothing happens once
+    the group is ``removed`` at both sites.
     """
 
     sites: tuple[Site, Site]
@@ -78,6 +86,7 @@ class State(NamedTuple):
     followed: int = 1
     saw: str = ""
     excused: bool = False
+    removed: bool = False
 
 
 class Sites(Model):
@@ -119,6 +128,11 @@ class Sites(Model):
             PURE + "accepts_copy",
             "forced",
         ),
+        "keep-seat": Rule(
+            "a site that ends a group alone states its seat until the other one has removed it",
+            PURE + "end",
+            "ended",
+        ),
         "follow-number": Rule(
             "clients drop answers of lower numbers", PURE + "accepts_answer", "forced"
         ),
@@ -132,6 +146,8 @@ class Sites(Model):
         "forced-copies": Config(entries=2, orders=1, forced=1),
         "both-forced": Config(orders=0, forced=2, restarts=1),
         "restarts": Config(forced=1, restarts=1, doubts=1),
+        "ended": Config(orders=0, forced=1, crashes=1, ends=1),
+        "ended-twice": Config(entries=0, orders=1, forced=1, restarts=1, ends=2),
         "everything": Config(entries=2, orders=2, forced=1, crashes=1, doubts=1),
     }
 
@@ -173,7 +189,8 @@ class Sites(Model):
     def sit(self, site: Site, seat: GroupSeat) -> Site:
         """Return a site with another seat."""
         stored = None if self.has["store-first"] else site.seat
-        return site._replace(seat=seat, stored=stored)
+        ended = site.ended and seat.role is SiteRole.SERVING
+        return site._replace(seat=seat, stored=stored, ended=ended)
 
     # --- promises
 
@@ -184,6 +201,8 @@ class Sites(Model):
 
     def rests(self, s: State) -> bool:
         """Return whether one site serves for good, and the other one has accepted that."""
+        if s.removed:
+            return True
         for site, other in (s.sites, s.sites[::-1]):
             waits = other.seat.role in (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
             if self.may_start(site.seat) and waits and not other.running:
@@ -193,7 +212,7 @@ class Sites(Model):
     # --- steps
 
     def steps(self, s: State) -> Iterator[Step]:
-        for index in (0, 1):
+        for index in () if s.removed else (0, 1):
             yield from self.work(s, index)
             yield from self.talk(s, index)
             yield from self.orders(s, index)
@@ -209,7 +228,10 @@ class Sites(Model):
             yield Step(f"{name} stops the VM", with_site(s, index, site._replace(running=0)), True)
         if site.running and s.left.entries:
             yield Step(f"a client appends to the VM in {name}", self.appended(s, index), False)
-        if site.seat.role in (SiteRole.SERVING, SiteRole.RELEASING) and site.disk != other.disk:
+        if site.ended and rules.accepts_copy(other.seat, site.seat.number) and not other.running:
+            yield Step(f"{NAMES[1 - index]} removes the group", s._replace(removed=True), True)
+        sends = site.seat.role in (SiteRole.SERVING, SiteRole.RELEASING) and not site.ended
+        if sends and site.disk != other.disk:
             copy = Copy(1 - index, site.seat.number, site.disk)
             older = {each for each in s.copies if each[:2] == copy[:2]}
             sent = s._replace(copies=s.copies - older | {copy})
@@ -246,10 +268,13 @@ class Sites(Model):
     def talk(self, s: State, index: int) -> Iterator[Step]:
         """A site states its seat, and learns that of the other one."""
         name, site = NAMES[index], s.sites[index]
-        message = Message(1 - index, site.seat._replace(sure=True), True)
+        has_forgotten = site.ended and not self.has["keep-seat"]
+        message = Message(
+            1 - index, NO_SEAT if has_forgotten else site.seat._replace(sure=True), True
+        )
         if message not in s.messages:
             after = s._replace(messages=s.messages | {message})
-            yield Step(f"{name} answers that it is {described(site.seat)}", after, True)
+            yield Step(f"{name} answers that it is {described(message.seat)}", after, True)
         for message in s.messages:
             if message.to == index:
                 seat = self.learnt(index, site.seat, message)
@@ -296,6 +321,13 @@ class Sites(Model):
                 ),
                 False,
             )
+        if left.ends and role is SiteRole.SERVING and not site.ended:
+            by_force = not site.seat.sure and self.entitled(s, 1 - index)
+            after = with_site(s, index, site._replace(seat=rules.end(site.seat), ended=True))
+            after = after._replace(
+                left=left._replace(ends=left.ends - 1), excused=s.excused or by_force
+            )
+            yield Step(f"{name} ends the group alone", after, False)
         if role is SiteRole.OVERTAKEN and not site.running:
             after = with_site(s, index, self.sit(site, rules.discard(site.seat)))
             yield Step(f"{name} discards its changes", after, False)
@@ -313,7 +345,8 @@ class Sites(Model):
     def failures(self, s: State, index: int) -> Iterator[Step]:
         """A whole site crashes, or its VRM restarts."""
         name, site, left = NAMES[index], s.sites[index], s.left
-        back = site._replace(seat=rules.restart(site.stored or site.seat), stored=None)
+        seat = rules.restart(site.stored or site.seat)
+        back = site._replace(seat=rules.end(seat) if site.ended else seat, stored=None)
         old = frozenset(
             each._replace(answer=False) if each.to == index else each for each in s.messages
         )
@@ -330,7 +363,9 @@ class Sites(Model):
 
     def merged(self, s: State) -> State:
         """Return the state without messages that have no effect any more."""
-        messages = frozenset(e for e in s.messages if e.seat.number >= s.sites[e.to].seat.number)
+        messages = frozenset(
+            e for e in s.messages if e.seat == NO_SEAT or e.seat.number >= s.sites[e.to].seat.number
+        )
         copies = s.copies
         if self.has["no-old-copies"]:
             copies = frozenset(e for e in copies if e.number >= s.sites[e.to].seat.number)

@@ -77,6 +77,8 @@ CONFIGS = {
         "forced",
         "forced-copies",
         "both-forced",
+        "ended",
+        "ended-twice",
         "restarts",
     ),
 }

@@ -204,10 +204,10 @@ async def _protect(datacenter: str | None, request: pb.ProtectGroupRequest, *, w
 
 
 async def _first_copy(site: str, name: str, *, wait: bool) -> GroupAt:
-    """Return a group once it has a copy. Raises ``FusionError`` if the first attempt fails."""
+    """Return a group once all its VMs have a copy. Raises ``FusionError`` if an attempt fails."""
     while True:
         (at,) = Sites([await site_status(site)], {}).group(name)
-        if not wait or at.group.age_s >= 0:
+        if not wait or (at.group.age_s >= 0 and not at.group.uncopied):
             return at
         if at.group.reason:
             raise FusionError(

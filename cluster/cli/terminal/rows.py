@@ -121,6 +121,7 @@ def vm_row(vm: vrm.Vm) -> Row:
         "disk_wanted_iops": vm.disk_wanted_iops if has_disk_load(vm) else None,
         "disk_served_iops": vm.disk_served_iops if has_disk_load(vm) else None,
         "group": vm.group or None,
+        "copy": vm.copy,
     }
 
 

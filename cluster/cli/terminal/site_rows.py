@@ -11,6 +11,7 @@ from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.policy.sites import SiteRole, owns
 from fusion.units import format_duration, format_size
+from fusion.vms.clones import some_of
 
 #: VMs of one step that a line names; the rest are counted.
 VMS_NAMED = 6
@@ -50,6 +51,7 @@ def group_row(places: Sequence[GroupAt]) -> Row:
         "number": seat.number,
         "roles": dict(sorted(roles.items())),
         "vms": list(group.vms),
+        "uncopied": list(group.uncopied),
         "order": list(group.order),
         "port_groups": [{"here": pair.here, "there": pair.there} for pair in group.port_groups],
         "interval_s": group.interval_s,
@@ -58,6 +60,7 @@ def group_row(places: Sequence[GroupAt]) -> Row:
         "size_bytes": max(at.group.bytes for at in places),
         "copied_bytes": group.copied_bytes,
         "late": late,
+        "ended": any(at.group.other_ended for at in places),
         "reason": next((at.group.reason for at in places if at.group.reason), None),
     }
 
@@ -69,7 +72,7 @@ def _state(group: pb.SiteGroup, roles: set[str | None], *, late: bool) -> str:
         return "overtaken"
     if late:
         return "late"
-    return PROTECTED if group.age_s >= 0 else "first copy"
+    return PROTECTED if group.age_s >= 0 and not group.uncopied else "first copy"
 
 
 def group_columns(rows: Sequence[Row]) -> list[Column]:
@@ -112,13 +115,23 @@ def pair_lines(sites: Sites) -> Iterator[str]:
         if other is not None and other.other == site.site:
             seen.add(site.other)
         yield f"{site.site} and {site.other}: {state}"
+    for site in sites.paired:
+        if site.ended:
+            yield f"{site.site} has ended {some_of(site.ended)}, which {site.other} may still have"
 
 
 def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
     """Yield what an operator has to know about a group beyond its row."""
     name = row["name"]
     serving = sites.named(row["served_by"])
-    if serving is not None and all(group.name != name for group in serving.groups):
+    if row["ended"]:
+        old = row["copied_to"]
+        yield (
+            f"{row['served_by']} has ended {name}, and runs its VMs; 'fusion site discard {name}' "
+            f"deletes the old ones at {old}, and 'fusion site unprotect {name} --force' keeps them "
+            "there under other names"
+        )
+    elif serving is not None and all(group.name != name for group in serving.groups):
         yield (
             f"nobody serves {name}, which {serving.site} has lost; 'fusion site fail-over {name} "
             f"--force' starts its last copy, and 'fusion site unprotect {name} --force' deletes it"
@@ -130,6 +143,8 @@ def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
         )
     elif row["reason"]:
         yield f"{name}: {row['reason']}"
+    if row["uncopied"] and row["age_s"] is not None:
+        yield f"{name} has no copy of {some_of(row['uncopied'])} yet"
 
 
 def recovery_row(recovery: Recovery) -> Row:
@@ -151,6 +166,7 @@ def recovery_row(recovery: Recovery) -> Row:
             }
             for step in recovery.steps
         ],
+        "uncopied": list(recovery.uncopied),
         "problem": recovery.problem or None,
     }
 
@@ -171,3 +187,5 @@ def recovery_lines(row: Row, title: str) -> Iterator[str]:
         when = "no answer" if at_s is None else f"answered after {format_duration(at_s)}"
         yield f"  {number}. {names}: {when}"
     yield f"  {loss}"
+    if row["uncopied"]:
+        yield f"  without {some_of(row['uncopied'])}, which had no copy, and left the group"

@@ -144,7 +144,7 @@ def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:
     return [
         Column("ID", [row["id"] for row in rows], dispensable=2),
         Column("NAME", [row["name"] for row in rows]),
-        Column("STATE", [row["state"] for row in rows], coloured=True),
+        Column("STATE", ["copy" if row["copy"] else row["state"] for row in rows], coloured=True),
         Column("CLUSTER", [row["cluster"] for row in rows], dispensable=3),
         Column("HOST", [row["host"] or "-" for row in rows]),
         Column("VCPUS", [str(row["vcpus"]) for row in rows], right=True, dispensable=1),

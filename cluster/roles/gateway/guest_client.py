@@ -261,7 +261,8 @@ class GuestClient:
             reply = await stub.ListRestores(ListRestoresRequest(vm=vm), timeout=time_limit_s)
         except grpc.aio.AioRpcError:
             return []
-        return list(map(Restore, reply.since_s, reply.epoch))
+        pairs = zip(reply.since_s, reply.epoch, strict=True)
+        return [Restore(since_s, epoch, self.elsewhere) for since_s, epoch in pairs]
 
     def _abandon(self, vm: str, before: VmLocation | None) -> None:
         """Cancel the calls to the former host of ``vm``: their answers would not count."""

@@ -88,6 +88,11 @@ class FollowedSites:
         """Return the way to ``vm`` at the site that serves it."""
         return self._site_of(vm).guests
 
+    def guests_at_both(self) -> list[GuestClient]:
+        """Return the ways to both sites, or to this one while clients have never left it."""
+        has_left = any(each.elsewhere or each.number > 1 for each in self._groups.values())
+        return [site.guests for site in self._sites[: 1 + has_left]]
+
     def add(self, clients: Sequence[LedgerClient]) -> None:
         """Have ``clients`` call their VMs, wherever these are served."""
         for client in clients:
@@ -163,7 +168,9 @@ class FollowedSites:
         """Find out whether a VM answers on the port of its first client, which may send seldom."""
         for client in self._clients.get(vm, ())[:1]:
             spec = client.spec
-            request = service_pb2.ReadLedgerRequest(vm=vm, client=spec.name, port=port_of(spec))
+            request = service_pb2.ReadLedgerRequest(
+                vm=vm, client=spec.name, port=port_of(spec), volume=spec.volume
+            )
             try:
                 await site.guests.read_ledger(request, PROBE * self._interval_s)
             except GuestUnavailable:

@@ -110,6 +110,13 @@ class SnapshotController:
             if memory is not None:
                 self._images.assign(MemoryImageKey(vm_number, image_epoch), memory)
 
+    def erase(self, vm_number: int, epoch: int, index: int) -> None:
+        """Make a volume empty. Raises ``NotFound``, ``Refused`` and ``DatastoreFull``."""
+        self._locks.check(vm_number, epoch)
+        changes = self.snapshots.erase(vm_number, index)
+        with self._transaction():
+            self._store.apply(changes)
+
     def _memory(self, vm_number: int, snapshot: int, epoch: int, image_epoch: int) -> MemoryImage:
         if image_epoch <= epoch:
             raise InvalidInput(f"image_epoch: {image_epoch} is not above epoch {epoch}")

@@ -68,6 +68,12 @@ class SnapshotService(images_pb2_grpc.SnapshotsServicer):
         return pb.RevertVolumesReply()
 
     @unary
+    async def EraseVolume(self, request: pb.EraseVolumeRequest) -> pb.EraseVolumeReply:
+        self._counts.count(Operation.SNAPSHOT)
+        self._history.erase(request.vm_number, request.epoch, request.index)
+        return pb.EraseVolumeReply()
+
+    @unary
     async def CloneVolumes(self, request: pb.CloneVolumesRequest) -> pb.CloneVolumesReply:
         vm_numbers, epochs = request.vm_number[:], request.epoch[:]
         image_epochs = request.image_epoch[:] or [0] * len(vm_numbers)

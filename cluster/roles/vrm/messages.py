@@ -109,6 +109,7 @@ class ShownVm(NamedTuple):
     held: registry_pb2.HoldCause.ValueType
     guest_fault: common_pb2.GuestFault.ValueType
     last_host: str
+    is_copy: bool
 
 
 #: Returns the fields of ``ShownVm``, as a plain tuple because lists are compared often.
@@ -124,7 +125,7 @@ def add_vms(answer: vrm_pb2.Status | vrm_pb2.ListVmsAnswer, vms: Iterable[tuple[
         if vm.host is not None:
             message.host = vm.host.name
         else:
-            message.last_host = vm.last_host
+            message.last_host, message.copy = vm.last_host, vm.is_copy
         message.epoch = vm.epoch
         message.failing_over = vm.failing_over
         if vm.at_restart is not None:

@@ -224,6 +224,11 @@ class SnapshotsStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesReply.FromString,
                 _registered_method=True)
+        self.EraseVolume = channel.unary_unary(
+                '/fusion.v1.Snapshots/EraseVolume',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeReply.FromString,
+                _registered_method=True)
         self.CloneVolumes = channel.unary_unary(
                 '/fusion.v1.Snapshots/CloneVolumes',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.CloneVolumesRequest.SerializeToString,
@@ -269,6 +274,13 @@ class SnapshotsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def EraseVolume(self, request, context):
+        """Makes a volume of a VM empty; its snapshots keep their content. RESOURCE_EXHAUSTED: the datastore is full.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def CloneVolumes(self, request, context):
         """Makes volumes of new VMs from a snapshot, for all VMs or none. To undo it, or to delete clones,
         bar the epoch of the request with Fence, and then call DeleteVolumes: a late request is refused.
@@ -307,6 +319,11 @@ def add_SnapshotsServicer_to_server(servicer, server):
                     servicer.RevertVolumes,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesReply.SerializeToString,
+            ),
+            'EraseVolume': grpc.unary_unary_rpc_method_handler(
+                    servicer.EraseVolume,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeReply.SerializeToString,
             ),
             'CloneVolumes': grpc.unary_unary_rpc_method_handler(
                     servicer.CloneVolumes,
@@ -429,6 +446,33 @@ class Snapshots(object):
             '/fusion.v1.Snapshots/RevertVolumes',
             cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_images__pb2.RevertVolumesReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def EraseVolume(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Snapshots/EraseVolume',
+            cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_images__pb2.EraseVolumeReply.FromString,
             options,
             channel_credentials,
             insecure,

@@ -69,10 +69,14 @@ class Gaps:
 
 
 class Restore(NamedTuple):
-    """Return of a VM to a snapshot that was taken after ``since_s``; ``epoch`` began with it."""
+    """Return of a VM to a snapshot that was taken after ``since_s``; ``epoch`` began with it.
+
+    It happened ``elsewhere`` if that was at the other site, whose epochs are its own.
+    """
 
     since_s: float
     epoch: int
+    elsewhere: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,6 +195,12 @@ def lost(
 def _undone(answered: Attempts, restores: Sequence[Restore]) -> Bools:
     """Return which acknowledgements came after a snapshot, and before a return to it."""
     undone = np.zeros(len(answered), dtype=np.bool_)
-    for since_s, epoch in restores:
-        undone |= (answered["ended_s"] >= since_s) & (answered["epoch"] < epoch)
+    for since_s, epoch, elsewhere in restores:
+        there = (answered["vm_number"] < 0) == elsewhere
+        earlier = there & (answered["epoch"] < epoch)
+        # Answers of the other site came before the return if a later one here did.
+        last_s = answered["ended_s"][earlier].max(initial=-np.inf)
+        undone |= (answered["ended_s"] >= since_s) & (
+            earlier | (~there & (answered["ended_s"] < last_s))
+        )
     return undone

@@ -52,7 +52,7 @@ def build(
         vms=compute.vms,
         snapshots=vm_snapshots,
     )
-    volumes.build(
+    volume_parts = volumes.build(
         core,
         compute.agents,
         datacenter,
@@ -75,12 +75,14 @@ def build(
         vms=compute.vms,
         snapshots=vm_snapshots,
         clones=vm_clones.clones,
+        volumes=volume_parts,
     )
     sites.build(
         core,
         datacenter,
         network,
         copies=group_copies,
+        arrays=compute.agents.arrays,
         hibernation=compute.hibernation.service,
         speed=speed,
         vms=compute.vms,

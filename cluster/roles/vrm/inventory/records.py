@@ -246,6 +246,11 @@ class Vm:
         return self.state in (VmState.RUNNING, VmState.MIGRATING)
 
     @property
+    def is_copy(self) -> bool:
+        """Return whether it holds a complete copy of a VM that another datacenter serves."""
+        return self.state is VmState.CREATING and bool(self.holds.barred)
+
+    @property
     def frozen(self) -> bool:
         """Return whether its host froze it because a lease ended."""
         return self.state is VmState.PAUSED and self.held == registry_pb2.HOLD_CAUSE_LEASE

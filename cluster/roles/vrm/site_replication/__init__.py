@@ -13,7 +13,9 @@ makes and keeps such copies. It does not decide when to copy, or which site serv
 - ``take_over`` makes stopped VMs of the newest complete copy. The peer then refuses further copies.
 - ``give_up`` does the opposite with stopped VMs, after which the peer can send copies back.
 - ``clone`` makes temporary VMs of the newest complete copy, for tests of a recovery.
+- ``release`` deletes the snapshots of a group that has ended here, until the peer has learnt that.
 - ``drop`` deletes everything of a group, except for VMs that are served here.
 
-The VMs of copies are in the inventory, in state *creating*: no order of an operator changes them.
+The VMs of copies are in the inventory, in state *creating*: operators can only move their volumes
+within an array.
 """

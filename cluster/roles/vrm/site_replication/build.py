@@ -16,9 +16,10 @@ from cluster.roles.vrm.site_replication.instants import JointSnapshots
 from cluster.roles.vrm.site_replication.outgoing import OutgoingCopies
 from cluster.roles.vrm.site_replication.records import CopyLog
 from cluster.roles.vrm.site_replication.service import GroupCopiesService
+from cluster.roles.vrm.site_replication.volumes import CopyVolumes
 from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.vms.build import VmParts
-from cluster.roles.vrm.volumes.clients import VolumeArrays
+from cluster.roles.vrm.volumes.parts import VolumeParts
 from cluster.runtime.network import Network
 from fusion.spec import Datacenter
 
@@ -33,6 +34,7 @@ def build(
     vms: VmParts,
     snapshots: VmSnapshots,
     clones: Clones,
+    volumes: VolumeParts,
 ) -> GroupCopies:
     """Return the part that copies groups of VMs to another datacenter, and receives such copies."""
     contents = TransferArrays(
@@ -57,8 +59,8 @@ def build(
         instants=instants,
         arrays=agents.arrays,
         snapshot_arrays=snapshots.arrays,
-        volume_arrays=VolumeArrays(
-            network, limit_s=datacenter.renewal_s, transfer_s=datacenter.lease_s
+        volumes=CopyVolumes(
+            core, log=log, volumes=volumes, snapshot_arrays=snapshots.arrays, contents=contents
         ),
         contents=contents,
         array_turns=array_turns,

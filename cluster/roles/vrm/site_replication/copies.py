@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 from typing import NamedTuple
 
@@ -17,7 +18,7 @@ from cluster.roles.vrm.snapshots.restoring import check_at_rest
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.runtime.interruption import Interruption
-from fusion.errors import NotFound, Refused
+from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.clones import CloneSettings
 from fusion.vms.states import VmState
 
@@ -115,7 +116,7 @@ class GroupCopies:
             vms = self.incoming.vms_of(newest(record))
             if record.served:
                 return tuple(vms)
-            await self.incoming.restore(record)
+            await self.incoming.restore(group)
             with self.core.store.transaction():
                 self.incoming.discard_incoming(record)
                 vms = [vm for vm in vms if names is None or vm.name in names]
@@ -146,12 +147,37 @@ class GroupCopies:
         self.interrupt(group, "all copies of the group are deleted")
         async with self.log.turns[group]:
             record = self.log.group(group)
+            if record.added_volumes:
+                with suppress(FusionError):  # they are deleted with their VMs then, or stay free
+                    await self.incoming.volumes.return_to(group, ())
             with self.core.store.transaction():
                 self.incoming.discard_incoming(record)
                 if not record.served:
                     numbers = {vm.vm_number for copy in record.copies for vm in copy.vms}
                     self.incoming.delete(record, numbers)
                 self.log.forget(group)
+
+    async def release(self, group: str) -> None:
+        """Delete the snapshots of a group that is served here, and no longer copied.
+
+        The record keeps its VMs, which may become copies again if the peer has taken them over.
+        """
+        self.interrupt(group, "the group was ended")
+        async with self.log.turns[group]:
+            record = self.log.group(group)
+            if record.served:
+                keys = {vm.vm_number: vm.key for copy in record.copies for vm in copy.vms}
+                del record.copies[:]
+                record.copies.add(
+                    vms=[pb.StoredCopyVm(key=k, vm_number=n) for n, k in keys.items()]
+                )
+                self.log.put(group)
+
+    def set_aside(self, group: str) -> None:
+        """Give other names to the VMs that ran here until the peer took them over."""
+        copies = self.log.group(group).copies
+        for vm in dict.fromkeys(vm for copy in copies for vm in self.incoming.vms_of(copy)):
+            self.incoming.set_aside(vm, f"of group {group} runs at the other site")
 
     def _keep_only(self, group: str, numbers: Collection[int]) -> None:
         """Take all VMs without one of the ``numbers`` out of the copies of a group."""

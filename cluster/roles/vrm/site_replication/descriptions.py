@@ -16,7 +16,11 @@ from fusion.networks.gateway import GATEWAY
 from fusion.networks.vm_cards import cards_of, group_of
 from fusion.policy.site_addresses import mapped_address
 from fusion.spec import VmSpec, Vnic, VolumeSpec
+from fusion.storage.attached_volumes import PRESENT, volumes_in, with_volume
 from fusion.vms.validation import complete_spec
+
+#: Fields of a volume that each datacenter has for itself. No volume shrinks.
+_PLACE = ("datastore", "array", "attachment", "id", "size_bytes")
 
 
 @dataclass(eq=False)
@@ -45,46 +49,48 @@ class Descriptions:
                 vnics=self._cards(spec, (), places, taken),
                 pinned_to="",
             )
-            spec = self.volumes.with_volumes(complete_spec(spec, hosts))
+            spec = self._with_arrays(complete_spec(spec, hosts))
             self.networks.check_cards(spec, None)
         except InvalidInput as problem:
             raise InvalidInput(f"VM {spec.name}: {problem}") from None
         return spec
 
     def update(
-        self, vm: pb.CopiedVm, here: VmSpec, places: pb.CopyPlaces, taken: set[str]
+        self,
+        vm: pb.CopiedVm,
+        here: VmSpec,
+        snapshot: int,
+        places: pb.CopyPlaces,
+        taken: set[str],
     ) -> VmSpec | None:
-        """Return the present specification of a VM that is ``here``.
+        """Return the present specification of a VM that is ``here``, with a copy in ``snapshot``.
 
-        Its volumes may have grown. ``None`` if it has other ones, so that it has to be made anew.
+        Volumes are matched by their indexes. ``None`` if that copy has one which the VM lacks now,
+        so that it has to be made anew.
         """
-        spec = vm_from_message(vm.spec)
-        if len(spec.volumes) != len(here.volumes):
-            return None
-        pairs = list(zip(here.volumes, spec.volumes, strict=True))
-        if any(volume.size_bytes > wanted.size_bytes for volume, wanted in pairs):
+        spec, kept = vm_from_message(vm.spec), volumes_in(here, snapshot or PRESENT)
+        wanted = dict(spec.indexed_volumes())
+        if any(at not in wanted or wanted[at].thin != own.thin for at, own in kept.items()):
             return None
         try:
+            for index in [index for index in wanted if index not in kept]:
+                alone = replace(spec, volumes=(self._volume(wanted[index]),))
+                spec = with_volume(spec, index, self._with_arrays(alone).volumes[0])
             cards = self._cards(spec, here.vnics, places, taken)
         except InvalidInput as problem:
             raise InvalidInput(f"VM {spec.name}: {problem}") from None
-        return replace(
-            spec,
-            cluster=here.cluster,
-            volumes=tuple(
-                replace(volume, size_bytes=wanted.size_bytes) for volume, wanted in pairs
-            ),
-            vnics=cards,
-            pinned_to=here.pinned_to,
-        )
+        return replace(spec, cluster=here.cluster, vnics=cards, pinned_to=here.pinned_to)
 
     def _volume(self, volume: VolumeSpec) -> VolumeSpec:
         catalog = self.volumes.arrays.catalog
         admitted = volume.datastore in catalog.admitting()
-        datastore = volume.datastore if admitted else catalog.default()
-        return VolumeSpec(
-            datastore, "", volume.size_bytes, volume.thin, volume.qos, disk=volume.disk
-        )
+        return replace(volume, datastore=volume.datastore if admitted else catalog.default())
+
+    def _with_arrays(self, spec: VmSpec) -> VmSpec:
+        """Return ``spec`` with the array of each volume, which keeps its index and its name."""
+        pairs = zip(self.volumes.with_volumes(spec).volumes, spec.volumes, strict=True)
+        volumes = (replace(own, index=it.index, name=it.name) for own, it in pairs)
+        return replace(spec, volumes=tuple(volumes))
 
     def _cards(
         self, spec: VmSpec, before: Sequence[Vnic], places: pb.CopyPlaces, taken: set[str]
@@ -125,3 +131,13 @@ class Descriptions:
             if wanted not in taken and not switch.ports.addresses.why_not(group, wanted):
                 taken.add(address := wanted)
         return replace(card, port_group=group, address=address)
+
+
+def with_places(wanted: VmSpec, here: VmSpec) -> VmSpec:
+    """Return ``wanted`` on the volumes of ``here``, which may have moved, or be larger.
+
+    Everything about a volume but its place follows the other datacenter.
+    """
+    pairs = zip(wanted.volumes, here.volumes, strict=True)
+    volumes = (replace(it, **{name: getattr(own, name) for name in _PLACE}) for it, own in pairs)
+    return replace(wanted, volumes=tuple(volumes))

@@ -7,24 +7,40 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
+from typing import NamedTuple
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.export_import.clients import TransferArrays
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.site_replication.array_turns import ArrayTurns
-from cluster.roles.vrm.site_replication.descriptions import Descriptions
+from cluster.roles.vrm.site_replication.descriptions import Descriptions, with_places
 from cluster.roles.vrm.site_replication.instants import JointSnapshots
 from cluster.roles.vrm.site_replication.records import CopyLog, newest, user_of
+from cluster.roles.vrm.site_replication.volumes import KEPT, CopyVolumes
 from cluster.roles.vrm.snapshots.clients import SnapshotArrays
-from cluster.roles.vrm.volumes.clients import VolumeArrays
+from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.convert import vm_from_message, vm_to_message
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import VmSpec
-from fusion.storage.attached_volumes import id_of
+from fusion.storage.attached_volumes import volumes_in
 from fusion.vms.states import VmState
+
+#: Most characters in the name of a VM.
+_LONGEST_NAME = 63
+
+
+class _Planned(NamedTuple):
+    """VM of a copy that begins. If it is here already, an earlier copy has it as ``before``.
+
+    The volumes at the indexes ``based`` have the content of the common copy.
+    """
+
+    spec: VmSpec
+    before: pb.StoredCopyVm | None = None
+    based: Sequence[int] = ()
 
 
 @dataclass(eq=False)
@@ -41,73 +57,96 @@ class IncomingCopies:
     instants: JointSnapshots
     arrays: ArrayClient
     snapshot_arrays: SnapshotArrays
-    volume_arrays: VolumeArrays
+    volumes: CopyVolumes
     contents: TransferArrays
     array_turns: ArrayTurns
 
     async def begin(self, request: pb.BeginCopyRequest) -> pb.BeginCopyReply:
-        """Prepare the volumes of all VMs; return which of them have the content of a common copy.
+        """Prepare the volumes of all VMs; return those that have the content of a common copy.
 
         Raises ``Refused`` if the group is served here, and ``InvalidInput``.
         """
-        record = self.log.group(request.group)
+        group, record = request.group, self.log.group(request.group)
         if record.served:
-            raise Refused(f"group {request.group} is served here")
-        common = [copy for copy in record.copies if copy.id in request.bases]
+            raise Refused(f"group {group} is served here")
+        common = [e for e in record.copies if e.HasField("id") and e.id in request.bases]
         base = common[-1] if common else pb.StoredCopy()
         # With several copies, the volumes may have the content of another one than the base.
         changed = record.changed or len(record.copies) > 1
         with self.core.store.transaction():
             self.discard_incoming(record)
-            self.log.put(request.group)
+            self.log.put(group)
         planned = self._plan(request, base)  # an error within a transaction would end the VRM
-        kept = [vm is not None for vm, _ in planned]
+        await self.volumes.return_to(group, [e.before for e in planned if e.before is not None])
         with self.core.store.transaction():
             incoming = pb.StoredCopy(id=request.copy, begun=self.core.store.raise_counter("copy"))
-            for wanted, (old, spec) in zip(request.vms, planned, strict=True):
-                vm = old or self._create(spec)
-                self.core.inventory.epochs.raise_epoch(vm)
-                incoming.vms.add(key=wanted.key, vm_number=vm.number, spec=vm_to_message(spec))
+            for wanted, (spec, before, _) in zip(request.vms, planned, strict=True):
+                number = self._create(spec).number if before is None else before.vm_number
+                incoming.vms.add(key=wanted.key, vm_number=number, spec=vm_to_message(spec))
             record.incoming.CopyFrom(incoming)
             record.changed = True
-            self.log.put(request.group)
-        vms = self.vms_of(incoming)
-        await self._create_volumes([vm for vm, old in zip(vms, kept, strict=True) if not old])
-        await self.instants.bar_older_epochs(vms)
-        if changed:
-            await self.revert(base)
-        await self._enlarge(incoming)
+            self.log.put(group)
+        await self._prepare(group, self.vms_of(incoming), planned, base if changed else None)
         return pb.BeginCopyReply(
             base=base.id if base.vms else None,
-            changes_only=kept,
+            based=[pb.BasedVolumes(indexes=each.based) for each in planned],
             now_s=self.core.clock.now(),
             begun=incoming.begun,
         )
+
+    async def _prepare(
+        self, group: str, vms: Sequence[Vm], planned: Sequence[_Planned], base: pb.StoredCopy | None
+    ) -> None:
+        """Give each volume the content of the ``base``, unless it has that, or else none."""
+        pairs = list(zip(vms, planned, strict=True))
+        await self._create_volumes([vm for vm, each in pairs if each.before is None])
+        await self._begin_epochs(vms)
+        if base is not None:
+            await self.revert(base)
+        was_reset = base is not None
+        for vm, (spec, before, based) in pairs:
+            if before is not None:
+                erased = [index for index, _ in vm.spec.indexed_volumes() if index not in based]
+                await self.volumes.prepare(group, vm, spec, erased)
+                was_reset |= bool(erased)
+        if was_reset:  # a late repetition of these requests would undo what arrives
+            await self._begin_epochs(vms)
+
+    async def _begin_epochs(self, vms: Sequence[Vm]) -> None:
+        """Have the arrays refuse all earlier requests about ``vms``."""
+        with self.core.store.transaction():
+            for vm in vms:
+                self.core.inventory.epochs.raise_epoch(vm)
+        await self.instants.bar_older_epochs(vms)
 
     def check(self, request: pb.BeginCopyRequest) -> None:
         """Raise ``InvalidInput`` if the VMs of a copy cannot be here."""
         self._plan(request, pb.StoredCopy())
 
-    def _plan(
-        self, request: pb.BeginCopyRequest, base: pb.StoredCopy
-    ) -> list[tuple[Vm | None, VmSpec]]:
-        """Return the specification of each VM, after the one here that it has in ``base``."""
+    def _plan(self, request: pb.BeginCopyRequest, base: pb.StoredCopy) -> list[_Planned]:
+        """Return the plan for each VM; one that is here already is kept wherever possible."""
         record = self.log.group(request.group)
         own = {each.vm_number for copy in (*record.copies, record.incoming) for each in copy.vms}
-        known = {each.key: each.vm_number for each in base.vms}
-        planned, taken = list[tuple[Vm | None, VmSpec]](), set[str]()
+        known = {each.key: each for copy in (*record.copies, base) for each in copy.vms}
+        in_base = {each.key for each in base.vms}
+        planned, taken = list[_Planned](), set[str]()
         for wanted in request.vms:
             there = self.core.inventory.vm_named(wanted.spec.name)
             if there is not None and there.number not in own:
                 raise InvalidInput(
                     f"there is a VM {there.title} already; delete one of them, or leave it out"
                 )
-            vm, spec = self.core.inventory.vms.get(known.get(wanted.key, 0)), None
-            if vm is not None and not wanted.whole:
-                spec = self.descriptions.update(wanted, vm.spec, request.places, taken)
-            if spec is None:
-                vm, spec = None, self.descriptions.new(wanted, request.places, taken)
-            planned.append((vm, spec))
+            before, spec = known.get(wanted.key), None
+            vm = None if before is None else self.core.inventory.vms.get(before.vm_number)
+            if before is not None and vm is not None:
+                snapshot = before.snapshot
+                spec = self.descriptions.update(wanted, vm.spec, snapshot, request.places, taken)
+            if spec is None or vm is None:
+                planned.append(_Planned(self.descriptions.new(wanted, request.places, taken)))
+                continue
+            indexes = volumes_in(vm.spec, snapshot) if wanted.key in in_base else ()
+            planned.append(_Planned(spec, before, [e for e in indexes if e not in wanted.whole]))
+        self.volumes.check_names((each.spec for each in planned), own, record.added_volumes)
         return planned
 
     async def write(self, request: pb.WriteCopyRequest) -> None:
@@ -135,18 +174,16 @@ class IncomingCopies:
                 self.discard_incoming(record)
                 self.log.put(group)
             with suppress(FusionError):  # the next copy does it otherwise
-                await self.restore(record)
+                await self.restore(group)
                 self.log.put(group)
 
-    async def restore(self, record: pb.StoredGroup) -> None:
+    async def restore(self, group: str) -> None:
         """Return the volumes of a group to its newest complete copy, if they may differ."""
+        record = self.log.group(group)
         if record.changed and record.copies:
             copy = newest(record)
-            vms = self.vms_of(copy)
-            with self.core.store.transaction():
-                for vm in vms:
-                    self.core.inventory.epochs.raise_epoch(vm)
-            await self.instants.bar_older_epochs(vms)
+            await self.volumes.return_to(group, copy.vms)
+            await self._begin_epochs(self.vms_of(copy))
             await self.revert(copy)
         record.changed = False
 
@@ -167,11 +204,13 @@ class IncomingCopies:
             del record.copies[:]
             record.copies.append(copy)
             record.ClearField("incoming")
+            record.ClearField("added_volumes")
             record.changed = False
             self.delete(record, before - {vm.number for vm in vms})
             for vm, spec in zip(vms, specs, strict=True):
-                if vm.spec != spec:
-                    self.core.inventory.catalog.configure(vm, spec, unsure=False)
+                placed = with_places(spec, vm.spec)
+                if vm.spec != placed:
+                    self.core.inventory.catalog.configure(vm, placed, unsure=False)
             self.log.put(group)
             self.core.hooks.copy_arrived(group)
 
@@ -190,11 +229,18 @@ class IncomingCopies:
         await asyncio.gather(*calls)
 
     def delete(self, record: pb.StoredGroup, numbers: set[int]) -> None:
-        """Delete VMs of copies, or later if clones read them; within a transaction."""
+        """Delete VMs of copies, or later if clones read them; within a transaction.
+
+        One with snapshots that operators took here is kept as a VM of its own.
+        """
         numbers = numbers | set(record.unused)
         del record.unused[:]
         for vm in map(self.core.inventory.vms.get, sorted(numbers)):
             if vm is None or vm.state is not VmState.CREATING:
+                continue
+            if self.instants.log.shown(vm) or self.volumes.has_snapshots(vm):
+                self.core.inventory.catalog.created([vm])
+                self.set_aside(vm, "holds no copy any longer, and has snapshots")
                 continue
             try:
                 self.core.hooks.check_deletable(vm)
@@ -206,6 +252,13 @@ class IncomingCopies:
                 continue
             self.descriptions.volumes.delete(vm)
             self.core.hooks.vm_deleted(vm)
+
+    def set_aside(self, vm: Vm, why: str) -> None:
+        """Keep a VM under another name, since the other datacenter has the VM of its name."""
+        title = vm.title
+        self.core.inventory.catalog.configure(vm, self._with_free_name(vm.spec), unsure=False)
+        text = f"VM {title} {why}; it is kept as the stopped VM {vm.name}"
+        self.core.events.emit_about(vm, Severity.WARNING, KEPT, text)
 
     # Steps
 
@@ -234,23 +287,13 @@ class IncomingCopies:
         return vm
 
     def _with_free_name(self, spec: VmSpec) -> VmSpec:
-        """Return ``spec`` with a name for as long as another VM has or gets its own."""
-        return replace(spec, name=f"{spec.name}-{self.core.store.raise_counter('copy')}")
-
-    async def _enlarge(self, incoming: pb.StoredCopy) -> None:
-        """Enlarge the volumes that have grown at the other datacenter."""
-        for vm, stored in zip(self.vms_of(incoming), incoming.vms, strict=True):
-            volumes = vm_from_message(stored.spec).volumes
-            if volumes == vm.spec.volumes:
-                continue
-            for (index, here), wanted in zip(vm.spec.indexed_volumes(), volumes, strict=True):
-                identity = id_of(vm.number, index, here)
-                await self.contents.insist(
-                    partial(self.volume_arrays.resize, identity, here, wanted.size_bytes)
-                )
-            self.core.inventory.catalog.configure(
-                vm, replace(vm.spec, volumes=volumes), unsure=False
-            )
+        """Return ``spec`` with names for as long as another VM has or gets its own."""
+        while True:
+            end = f"-{self.core.store.raise_counter('copy')}"
+            name = spec.name[: _LONGEST_NAME - len(end)] + end
+            if self.core.inventory.vm_named(name) is None:
+                volumes = (replace(each, name="") for each in spec.volumes)
+                return replace(spec, name=name, volumes=tuple(volumes))
 
     async def _create_volumes(self, vms: Sequence[Vm]) -> None:
         for array in dict.fromkeys(array for vm in vms for array in vm.spec.arrays):

@@ -75,7 +75,7 @@ class JointSnapshots:
         try:
             with ExitStack() as busy:
                 for vm in vms:
-                    busy.enter_context(self.orders.hidden(vm))
+                    busy.enter_context(self.orders.instant(vm))
                 instant_s = await self._freeze(snapshots, hosts, pause_s)
         except FusionError:
             with self.core.store.transaction():
@@ -98,6 +98,8 @@ class JointSnapshots:
             raise Refused(f"VM {vm.title} was deleted")
         if not ours:
             self.orders.check_free(vm)
+            if vm.moving_arrays:  # the snapshot might lack a volume that it counts as having
+                raise Refused(f"a volume of VM {vm.title} is being attached or detached")
         with vm.holds.unbarred():  # its last changes are copied while it may not start here
             check_not_migrating(vm, self.core.migrations)
         if vm.state is VmState.RUNNING and vm.host is not None:

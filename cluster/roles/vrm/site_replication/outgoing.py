@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 
 from cluster.roles.vrm.core import Core
@@ -23,7 +23,7 @@ from fusion.errors import FusionError, NotFound, Refused
 from fusion.networks.card_numbers import by_number
 from fusion.networks.switching.config import Binding
 from fusion.spec import Vnic
-from fusion.storage.attached_volumes import copied_volumes, volumes_in
+from fusion.storage.attached_volumes import volumes_in, without_volume
 from fusion.vms.states import VmState
 
 #: Volumes of a group that are sent at the same time.
@@ -33,14 +33,14 @@ AT_ONCE = 16
 class _Unrelated(Exception):
     """A volume has other content than changes since the last copy, which is all sent then."""
 
-    def __init__(self, key: str) -> None:
-        super().__init__(key)
-        self.key = key
+    def __init__(self, key: str, index: int) -> None:
+        super().__init__(key, index)
+        self.volume = key, index
 
 
 @dataclass(slots=True)
 class _Order:
-    """Copy to be sent. The VMs with the keys in ``whole`` are sent with all of their content.
+    """Copy to be sent. ``whole`` has the keys and indexes of volumes that are sent as a whole.
 
     The clock of the peer is at least ``ahead_s``, so that no delay makes a copy seem newer there.
     """
@@ -50,7 +50,7 @@ class _Order:
     copy: pb.StoredCopy
     peer: Peer
     turn: int
-    whole: set[str] = field(default_factory=set)
+    whole: list[tuple[str, int]] = field(default_factory=list)
     ahead_s: float = 0.0
     begun: int = 0
 
@@ -132,7 +132,7 @@ class OutgoingCopies:
     async def _send_content(self, order: _Order) -> bool:
         """Send all blocks that the peer lacks.
 
-        Returns False if that has to begin again, with one more VM that is sent as a whole.
+        Returns False if that has to begin again, with one more volume that is sent as a whole.
         """
         reply = await ask(
             order.peer, self.core.clock, lambda stub: stub.BeginCopy, self._begin(order)
@@ -148,14 +148,14 @@ class OutgoingCopies:
         at_once = asyncio.Semaphore(AT_ONCE)
         try:
             async with asyncio.TaskGroup() as sending:
-                for place, changes_only in enumerate(reply.changes_only):
-                    since = base[order.copy.vms[place].key] if changes_only else 0
+                for place, based in enumerate(reply.based):
+                    since = dict.fromkeys(based.indexes, base.get(order.copy.vms[place].key, 0))
                     sending.create_task(self._send_vm(order, place, since, at_once))
         except ExceptionGroup as failures:
             failure = failures.exceptions[0]
             if not isinstance(failure, _Unrelated):
                 raise failure from None
-            order.whole.add(failure.key)
+            order.whole.append(failure.volume)
             return False
         return True
 
@@ -164,17 +164,17 @@ class OutgoingCopies:
         request = pb.BeginCopyRequest(
             group=order.group,
             copy=order.copy.id,
-            bases=[each.id for each in copies if each.id != order.copy.id],
+            bases=[each.id for each in copies if each.HasField("id") and each.id != order.copy.id],
             places=order.peer.places,
             turn=order.turn,
         )
         for vm, stored in zip(order.vms, order.copy.vms, strict=True):
-            volumes = copied_volumes(vm.spec, stored.snapshot)
-            volumes = tuple(replace(each, index=0) for each in volumes)
-            spec = replace(vm.spec, volumes=volumes, vnics=self._cards(vm))
-            request.vms.add(
-                key=stored.key, spec=vm_to_message(spec), whole=stored.key in order.whole
-            )
+            spec = replace(vm.spec, vnics=self._cards(vm))
+            for index, volume in spec.indexed_volumes():
+                if volume.attachment > stored.snapshot:
+                    spec = without_volume(spec, index)
+            whole = [index for key, index in order.whole if key == stored.key]
+            request.vms.add(key=stored.key, spec=vm_to_message(spec), whole=whole)
         return request
 
     def _cards(self, vm: Vm) -> tuple[Vnic, ...]:
@@ -192,13 +192,19 @@ class OutgoingCopies:
         return tuple(replace(card, address=addresses.get(k, card.address)) for k, card in cards)
 
     async def _send_vm(
-        self, order: _Order, place: int, since: int, at_once: asyncio.Semaphore
+        self, order: _Order, place: int, since: Mapping[int, int], at_once: asyncio.Semaphore
     ) -> None:
-        """Send what was written to the volumes of a VM after snapshot ``since``; 0: everything."""
+        """Send what was written to the volumes of a VM.
+
+        ``since`` has the snapshot after which that was for some indexes; of others, all is sent.
+        """
         vm, stored, peer = order.vms[place], order.copy.vms[place], order.peer
         for volume, (index, spec) in enumerate(volumes_in(vm.spec, stored.snapshot).items()):
             wanted = transfers_pb2.ReadBlocksRequest(
-                vm_number=vm.number, index=index, snapshot=stored.snapshot, since=since
+                vm_number=vm.number,
+                index=index,
+                snapshot=stored.snapshot,
+                since=since.get(index, 0),
             )
             async with at_once:
                 async for blocks in self._blocks(spec.array, wanted, stored.key):
@@ -224,7 +230,7 @@ class OutgoingCopies:
                     reply = await self.contents.read_blocks(array, request)
             except (Refused, NotFound):
                 if request.since:
-                    raise _Unrelated(key) from None
+                    raise _Unrelated(key, request.index) from None
                 raise
             if reply.blocks:
                 yield reply.blocks

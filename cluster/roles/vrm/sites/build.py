@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.core import Core
@@ -9,6 +10,7 @@ from cluster.roles.vrm.hibernation.orders import Hibernation
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.answers import ClientAnswers, RecoveriesService
 from cluster.roles.vrm.sites.copy_ages import CopyAges
+from cluster.roles.vrm.sites.ends import GroupEnds
 from cluster.roles.vrm.sites.failovers import SiteFailovers
 from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.roles.vrm.sites.isolation import IsolatedNetworks
@@ -40,6 +42,7 @@ def build(
     network: Network,
     *,
     copies: GroupCopies,
+    arrays: ArrayClient,
     vms: VmParts,
     resolver: VmStateResolver,
     resync: HostResync,
@@ -54,7 +57,7 @@ def build(
     replication = Replication(
         core, log=log, copies=copies, partner=partner, exchange=exchange, network=network
     )
-    room = GroupRoom(vms.starter)
+    room = GroupRoom(vms.starter, arrays)
     stopping = GroupStop(core, lifecycle=vms.lifecycle, hibernation=hibernation)
     starting = OrderedStart(
         core,
@@ -73,8 +76,9 @@ def build(
         networks=IsolatedNetworks(copies.outgoing.networks.switch),
     )
     protection = GroupProtection(
-        core, log=log, partner=partner, copies=copies, replication=replication, tests=tests
+        core, log=log, partner=partner, copies=copies, replication=replication
     )
+    ends = GroupEnds(core, log=log, partner=partner, copies=copies, tests=tests)
     failovers = SiteFailovers(
         core,
         log=log,
@@ -108,7 +112,7 @@ def build(
     def begin() -> None:
         core.spawn(exchange.run())
         core.spawn(roles.run())
-        core.spawn(protection.drop_leftovers())
+        core.spawn(ends.finish())
         if datacenter.second_site is not None:
             launch = SiteLaunch(core, datacenter, log=log, partner=partner, protection=protection)
             core.spawn(launch.run(datacenter.second_site))
@@ -120,11 +124,12 @@ def build(
             log=log,
             partner=partner,
             protection=protection,
+            ends=ends,
             failovers=failovers,
             replication=replication,
             tests=tests,
         ),
-        SitePeerService(core, log=log, exchange=exchange, protection=protection),
+        SitePeerService(core, log=log, exchange=exchange, protection=protection, ends=ends),
         RecoveriesService(core, log=log, recoveries=recoveries, answers=answers),
     )
     core.published.show(log, recoveries)

@@ -7,6 +7,7 @@ from enum import Flag, auto
 
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup, next_change
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog, described
@@ -20,6 +21,7 @@ from fusion.availability.sites import RecoveryKind
 from fusion.errors import Refused
 from fusion.policy import sites as rules
 from fusion.policy.sites import SiteRole
+from fusion.vms.clones import some_of
 
 #: Kind of the tasks.
 FAIL_OVER = "site.fail-over"
@@ -52,6 +54,7 @@ class SiteFailovers:
     resync: HostResync
 
     def __post_init__(self) -> None:
+        self._free_bytes: dict[str, int] = {}  # of datastores, before the last planned failover
         self.core.kinds.register(FAIL_OVER, self._resume, self.cancel)
 
     def begin(self, group: SiteGroup, request_id: str, *, force: bool, discard: bool) -> Task:
@@ -108,6 +111,11 @@ class SiteFailovers:
             raise Refused(
                 f"{site} is taking over group {group.name}; cancel that there, or use --force"
             )
+        if group.other_ended and not force:
+            raise Refused(
+                f"{site} has ended group {group.name}, and runs its VMs; discard the changes here, "
+                "and protect the VMs there again"
+            )
         if role is SiteRole.OVERTAKEN and not (force or discard):
             raise Refused(
                 f"this site has changes of group {group.name} that {site} lacks, since that took "
@@ -138,6 +146,7 @@ class SiteFailovers:
         if _Mode.FORCE not in _Mode.of(task):  # the room for the VMs has to be known
             await self.tests.make_way(group)
             await self.resync.wait()
+            self._free_bytes = await self.room.free_bytes()
         why = ""
         while not (task.ended or why or rules.may_start(group.seat)):
             seat = group.seat
@@ -171,6 +180,8 @@ class SiteFailovers:
             age_s = recovery.served_s - recovery.copy_s
             lost = f"by force, without the changes at {self.log.partner().name} of the last "
             lost += f"{age_s:.0f} s"
+        if recovery.uncopied:
+            lost += f", and without {some_of(recovery.uncopied)}, which had no copy"
         text = f"group {group.name} is served here, {lost}: {described(recovery)}"
         self.core.outcomes.succeed(task, text)
 
@@ -197,6 +208,10 @@ class SiteFailovers:
                 f"{stuck}. If it no longer serves the group, give --force: what came after the "
                 "last complete copy is lost then"
             )
+        elif (
+            seat.role is SiteRole.ASKING and _Mode.FORCE not in mode
+        ):  # the last copies may bring more VMs, or larger ones
+            return self._lack_of_room(group)
         return ""
 
     def _takes_back(self, group: SiteGroup, mode: _Mode) -> bool:
@@ -213,13 +228,8 @@ class SiteFailovers:
         mode = _Mode.of(task)
         if _Mode.ASKED in mode:
             return f"{self.log.partner().name} has kept group {group.name}"
-        if _Mode.FORCE not in mode:
-            stopped = group.settings.stopped
-            vms = [vm for vm in self.log.vms(group) if vm.name not in stopped]
-            lacking = self.room.lacking(vms)
-            if lacking:
-                reasons = summary(lacking, len(vms)).replace("did not", "could not", 1)
-                return f"the group stays where it is, since here {reasons}"
+        if _Mode.FORCE not in mode and (lack := self._lack_of_room(group)):
+            return lack
         with self.core.store.transaction():
             self._add_mode(task, _Mode.ASKED)
             self.core.tasks.set_wait_reason(
@@ -227,6 +237,25 @@ class SiteFailovers:
             )
             self.exchange.move(group, rules.ask(group.seat, first=group.first))
         return ""
+
+    def _lack_of_room(self, group: SiteGroup) -> str:
+        """Return why VMs of a group could not start after those of groups that are on their way."""
+        coming = [
+            vm
+            for other in self.log
+            if other is not group and (other.starts or other.seat.role is SiteRole.ASKING)
+            for vm in self._to_start(other)
+        ]
+        vms = self._to_start(group)
+        lacking = self.room.lacking(vms, after=coming, free_bytes=self._free_bytes)
+        if not lacking:
+            return ""
+        reasons = summary(lacking, len(vms)).replace("did not", "could not", 1)
+        return f"the group stays where it is, since here {reasons}"
+
+    def _to_start(self, group: SiteGroup) -> list[Vm]:
+        stopped = group.settings.stopped
+        return [vm for vm in self.log.vms(group) if vm.host is None and vm.name not in stopped]
 
     def _obstacle(self, group: SiteGroup) -> str:
         """Return why the other site does not release a group; empty while it may."""

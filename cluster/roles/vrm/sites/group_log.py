@@ -16,7 +16,7 @@ from cluster.runtime.parties import VRM, at_site
 from fusion.availability.sites import LineSpec
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
-from fusion.policy.sites import GroupSeat, SiteRole, may_start, restart
+from fusion.policy.sites import GroupSeat, SiteRole, end, may_start, restart
 
 #: Fields that are stored; the others are of one run of the VRM.
 _STORED = (
@@ -75,8 +75,14 @@ class SiteGroup:
     ordered_s: float = 0.0
     other: GroupSeat | None = None
     other_problem: str = ""
+    other_ended: bool = False
     reason: str = ""
     changed: Broadcast = field(default_factory=Broadcast)
+
+    @property
+    def ended(self) -> bool:
+        """Whether it was ended here alone. Only the other site still gets to see it then."""
+        return bool(self.members.ended_with)
 
 
 class GroupLog:
@@ -92,6 +98,8 @@ class GroupLog:
         self.changed = Broadcast()
         self._barred: dict[SiteGroup, list[Vm]] = {}
         for group in self._groups.values():
+            if group.ended:
+                group.seat = end(group.seat)
             self._bar(group)
 
     def __iter__(self) -> Iterator[SiteGroup]:
@@ -100,20 +108,26 @@ class GroupLog:
     def __contains__(self, group: SiteGroup) -> bool:
         return self._groups.get(group.name) is group
 
+    def replicated(self) -> list[SiteGroup]:
+        """Return the groups that were not ended."""
+        return [group for group in self._groups.values() if not group.ended]
+
     def find(self, name: str) -> SiteGroup | None:
         return self._groups.get(name)
 
     def group(self, name: str) -> SiteGroup:
         """Return a group. Raises ``NotFound``."""
         group = self._groups.get(name)
-        if group is None:
-            hint = suggestion(name, self._groups, "'fusion site status' shows all")
+        if group is None or group.ended:
+            hint = suggestion(
+                name, [each.name for each in self.replicated()], "'fusion site status' shows all"
+            )
             raise NotFound(f"there is no group {name!r} here; {hint}")
         return group
 
     def group_of(self, vm: Vm) -> SiteGroup | None:
         """Return the group that has ``vm``."""
-        has = (group for group in self if vm.id in group.members.ids)
+        has = (group for group in self.replicated() if vm.id in group.members.ids)
         return next(has, None)
 
     def vms(self, group: SiteGroup) -> list[Vm]:
@@ -126,6 +140,16 @@ class GroupLog:
         if self.other is None:
             raise Refused("this datacenter has no other site; pair two with 'fusion site pair'")
         return self.other
+
+    def check_served(self, group: SiteGroup, hint: str) -> None:
+        """Raise ``Refused`` unless a group is served here, and its start has ended."""
+        site, name = self.partner().name, group.name
+        if group.seat.role is not SiteRole.SERVING:
+            raise Refused(f"group {name} is served by {site}; {hint}")
+        if not group.seat.sure:
+            raise Refused(f"{site} may serve group {name} by now, and has not answered yet")
+        if group.starts:
+            raise Refused(f"the VMs of group {name} are being started; wait, or cancel that task")
 
     # Changes, each stored before anything follows from it
 
@@ -154,7 +178,7 @@ class GroupLog:
         """Give a group another seat."""
         if group.seat != seat:
             if group.seat.role is not seat.role:
-                group.reason = ""
+                group.reason = group.members.ended_with = ""  # the other site has need of it
             group.seat = seat
             self.put(group)
 

@@ -12,14 +12,11 @@ from cluster.roles.vrm.site_replication.outgoing import check_copyable
 from cluster.roles.vrm.site_replication.peers import PeerSilent
 from cluster.roles.vrm.sites.group_log import GroupLog, OtherSite, SiteGroup, is_stopped
 from cluster.roles.vrm.sites.partner import Partner, SiteSilent
-from cluster.roles.vrm.sites.recovery_tests import RecoveryTests
 from cluster.roles.vrm.sites.replication import Replication
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.roles.vrm.tasks.kinds import RESTARTED
-from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import sites_pb2 as pb
 from fusion.availability.sites import LineSpec
-from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.errors import InvalidInput, Refused
 from fusion.networks.vm_cards import cards_of, group_of
 from fusion.policy import sites as rules
 from fusion.policy.site_groups import check_interval, members, start_steps
@@ -27,13 +24,13 @@ from fusion.policy.sites import GroupSeat, SiteRole, first_seat
 from fusion.vms.rules import name_violations
 from fusion.vms.states import VmState
 
-#: Kinds of events and tasks.
-PAIR, PROTECT, UNPROTECT = "site.pair", "site.protect", "site.unprotect"
+#: Kinds of events.
+PAIR, PROTECT = "site.pair", "site.protect"
 
 
 @dataclass(eq=False)
 class GroupProtection:
-    """Pairs this site with another one, and adds, changes and removes groups."""
+    """Pairs this site with another one, and adds and changes groups."""
 
     core: Core
     _: KW_ONLY
@@ -41,10 +38,8 @@ class GroupProtection:
     partner: Partner
     copies: GroupCopies
     replication: Replication
-    tests: RecoveryTests
 
     def __post_init__(self) -> None:
-        self.core.kinds.register(UNPROTECT, self._resume)
         self._protecting = set[str]()  # names of groups for which the other site is asked
         hooks = self.core.hooks
         hooks.check_copy.follow(self._check_copy)
@@ -62,17 +57,20 @@ class GroupProtection:
         if not 0.0 <= bandwidth_bps < math.inf:
             raise InvalidInput("bandwidth: give a rate such as 1Gbit/s")
         other = self.log.other
-        if other is not None and other.name != site and any(self.log):
+        if other is not None and other.name != site and self.log.replicated():
             raise Refused(
                 f"{self.partner.here} replicates groups with {other.name}; unprotect them first"
             )
+        for group in self.log:
+            if group.members.ended_with not in ("", site):
+                self.log.remove(group)
         self.log.pair(OtherSite(site, address, bandwidth_bps or LineSpec().bandwidth_bps))
         self.core.events.emit(Severity.INFO, PAIR, f"{site} is the other site from now on")
 
     def unpair(self) -> None:
         """Forget the other site. Raises ``Refused`` while groups are replicated."""
         site = self.log.partner().name
-        groups = ", ".join(group.name for group in self.log)
+        groups = ", ".join(group.name for group in self.log.replicated())
         if groups:
             raise Refused(
                 f"{site} and {self.partner.here} replicate {groups}; unprotect them first"
@@ -126,7 +124,10 @@ class GroupProtection:
                 group = SiteGroup(name, True, seat, settings, ids, copied_s=self.core.clock.now())
                 self.log.add(group)
             else:
-                group.settings, group.members, group.urgent = settings, ids, True
+                if group.ended:
+                    group.copied_s = self.core.clock.now()
+                group.settings, group.members = settings, ids
+                group.urgent, group.reason = True, ""
                 self.log.put(group)
             text = f"{len(vms)} VMs of group {name} are copied to {self.log.partner().name}"
             self.core.events.emit(Severity.INFO, PROTECT, text, about=name)
@@ -136,7 +137,7 @@ class GroupProtection:
         """Return the group if it exists, and its VMs in the order of their start."""
         site, group = self.log.partner().name, self.log.find(request.group)
         if group is not None:
-            self._check_served(group, "protect its VMs there")
+            self.log.check_served(group, "protect its VMs there")
         if not request.vms:
             raise InvalidInput("vms: name the VMs, or give patterns such as 'web-*'")
         inventory = self.core.inventory
@@ -159,16 +160,6 @@ class GroupProtection:
             if mapped.count(name) > 1:
                 raise InvalidInput(f"port-group: give one port group of {site} for {name}")
         return group, vms
-
-    def _check_served(self, group: SiteGroup, hint: str) -> None:
-        """Raise ``Refused`` unless a group is served here, and its start has ended."""
-        site, name = self.log.partner().name, group.name
-        if group.seat.role is not SiteRole.SERVING:
-            raise Refused(f"group {name} is served by {site}; {hint}")
-        if not group.seat.sure:
-            raise Refused(f"{site} may serve group {name} by now, and has not answered yet")
-        if group.starts:
-            raise Refused(f"the VMs of group {name} are being started; wait, or cancel that task")
 
     def store(self, request: pb.StoreGroupRequest) -> SiteGroup:
         """Store a group that the other site serves. Raises ``Refused``."""
@@ -237,70 +228,6 @@ class GroupProtection:
             raise Refused(f"there is no group {name}")
         if group is not None and not rules.accepts_copy(group.seat, number):
             raise Refused(f"copies of group {name} are not taken now")
-
-    # Ends
-
-    def unprotect(self, group: SiteGroup, request_id: str, *, force: bool) -> Task:
-        """End the replication of a group, whose VMs stay where they are served."""
-        if not force or group.starts:
-            self._check_served(
-                group, "unprotect it there, or give --force to delete the copies here"
-            )
-        if group.seat.role in (SiteRole.ASKING, SiteRole.RELEASING):
-            raise Refused(f"group {group.name} is changing its site; wait, or cancel the failover")
-        task = self.core.tasks.open(UNPROTECT, group.name, group.name, request_id)
-        self.core.spawn(self._unprotect(task, group, force=force))
-        return task
-
-    async def _unprotect(self, task: Task, group: SiteGroup, *, force: bool) -> None:
-        request = pb.RemoveGroupRequest(
-            site=self.partner.here, group=group.name, number=group.seat.number
-        )
-        try:
-            if rules.may_start(group.seat):
-                await self.partner.remove(request)
-        except FusionError as failure:
-            if not force:
-                hint = "give --force to end it here alone"
-                self.core.outcomes.fail(task, f"{failure}; {hint}")
-                return
-        await self._forget(group)
-        self.core.tasks.succeed(task)
-
-    async def remove(self, request: pb.RemoveGroupRequest) -> None:
-        """Delete a group with its copies, as the site that serves it wants. Raises ``Refused``."""
-        group = self.log.find(request.group)
-        if group is None:
-            return
-        if not rules.accepts_copy(group.seat, request.number):
-            raise Refused(f"{self.partner.here} does not follow in group {group.name}")
-        self._remove(group)
-        self.core.spawn(self._forget(group))  # it outlasts the request
-
-    async def _forget(self, group: SiteGroup) -> None:
-        """Remove a group with its copies, which a test may read."""
-        self._remove(group)
-        await self.tests.make_way(group, patient=True)
-        await self.copies.drop(group.name)
-
-    def _remove(self, group: SiteGroup) -> None:
-        if group in self.log:
-            with self.core.store.transaction():
-                self.log.remove(group)
-                text = f"group {group.name} is not replicated from now on"
-                self.core.events.emit(Severity.INFO, UNPROTECT, text, about=group.name)
-
-    async def drop_leftovers(self) -> None:
-        """Delete copies whose group was removed just before a restart of the VRM."""
-        for name in self.copies.log if self.log.other is not None else ():
-            if self.log.find(name) is None:
-                await self.copies.drop(name)
-
-    def _resume(self, task: Task) -> None:
-        if self.log.find(task.entity) is None:
-            self.core.tasks.succeed(task)
-        else:
-            self.core.tasks.fail(task, f"{RESTARTED}; repeat the request")
 
 
 def _seen_from_here(settings: pb.GroupSettings) -> pb.GroupSettings:

@@ -50,7 +50,7 @@ class Replication:
         """Copy a group at its interval for as long as it exists and is served here."""
         while group in self.log:
             due_s, now_s = self.next_s(group), self.core.clock.now()
-            if may_start(group.seat) and not group.starts:
+            if may_start(group.seat) and not (group.starts or group.ended):
                 group.reason = self._obstacle(group) or group.reason
             if due_s is None or now_s < due_s:
                 await next_change(self.core, group, None if due_s is None else due_s - now_s)
@@ -61,7 +61,9 @@ class Replication:
 
     def next_s(self, group: SiteGroup) -> float | None:
         """Return when the next copy is to begin; ``None`` if none is sent from here."""
-        if not may_start(group.seat) or (group.starts and not self._has_started(group)):
+        if group.ended or not may_start(group.seat):
+            return None
+        if group.starts and not self._has_started(group):
             return None
         if group.urgent or not group.lasted_s or _lacks(group):
             return self.core.clock.now()
@@ -73,6 +75,12 @@ class Replication:
         if self.copies.newest(group.name) is None:
             return None
         return self.core.clock.now() - group.copied_s
+
+    def uncopied(self, group: SiteGroup) -> list[str]:
+        """Return the names of the VMs of a group that its newest complete copy lacks."""
+        copy = self.copies.newest(group.name)
+        copied = {vm.name for vm in copy.vms} if copy is not None else set()
+        return [name for name in group.settings.vms if name not in copied]
 
     async def send(self, group: SiteGroup) -> None:
         """Send a copy of a group as it is now. Raises ``FusionError``; the one before remains."""
@@ -94,7 +102,8 @@ class Replication:
         if not group.starts:
             group.reason = ""
         self.log.put(group)
-        await self.describe(group)
+        if group in self.log.replicated():  # else the other site would get it back
+            await self.describe(group)
 
     async def describe(self, group: SiteGroup) -> None:
         """Have the other site store how the group is started."""

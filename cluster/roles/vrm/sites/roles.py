@@ -110,6 +110,7 @@ class SiteRoles:
                 # This leaves little for later, and finds any problem while the VMs still run.
                 with suppress(NoInstant):  # stopped VMs need no pause
                     await self.replication.send(group)
+                    await self.exchange.exchange()  # the other site may have no room for that copy
             await self.stopping.shut_down(vms, holds)
             if holds():
                 await self.replication.send(group)

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
+from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.vms.starter import StartFailure, VmStarter
+from fusion.errors import FusionError
 from fusion.policy.placement import POLICIES, place_all
+from fusion.policy.swap_room import take_swap_room
 
 
 @dataclass(eq=False)
@@ -15,23 +19,41 @@ class GroupRoom:
     """Places VMs without starting them."""
 
     starter: VmStarter
+    arrays: ArrayClient
 
-    def lacking(self, vms: Sequence[Vm]) -> list[StartFailure]:
-        """Return those of ``vms`` that could not start now, after the ones before them.
+    async def free_bytes(self) -> dict[str, int]:
+        """Return the space that datastores have for swap files; silent arrays are left out."""
+        free_bytes: dict[str, int] = {}
+        clusters = self.starter.core.inventory.clusters.values()
+        for array in self.arrays.specs if any(each.memory_overcommit for each in clusters) else ():
+            with suppress(FusionError):
+                for each in (await self.arrays.datastores(array)).datastores:
+                    free_bytes[each.name] = each.capacity_bytes - each.allocated_bytes
+        return free_bytes
 
-        While there are hosts on standby, only a start finds that out.
+    def lacking(
+        self, vms: Sequence[Vm], *, after: Sequence[Vm] = (), free_bytes: Mapping[str, int] = {}
+    ) -> list[StartFailure]:
+        """Return those of ``vms`` that could not start, each after the ones before it.
+
+        The VMs ``after`` are about to start, and come first. The steps are those of a start:
+        admission, the hosts in use, those on standby, and then the swap files.
         """
-        core, placer = self.starter.core, self.starter.placer
-        standby = core.hooks.standby_hosts()
-        if standby is not None and standby.available().any():
-            return []
-        why = self.starter.admission.refuse(vms)
-        hosts = placer.snapshot(placer.kept_back())
+        core, placer, wanted = self.starter.core, self.starter.placer, [*after, *vms]
+        why = self.starter.admission.refuse(wanted, with_standby=True)
+        hosts, without_host = placer.snapshot(placer.kept_back()), dict[Vm, str]()
         for cluster in core.inventory.clusters.values():
-            ours = [vm for vm in vms if vm.spec.cluster == cluster.name and vm.number not in why]
+            ours = [vm for vm in wanted if vm.spec.cluster == cluster.name and vm.number not in why]
             requests = [placer.request_of(vm.spec) for vm in ours]
             decisions = place_all(requests, hosts, POLICIES[cluster.placement]) if ours else ()
             for vm, decision in zip(ours, decisions, strict=True):
                 if decision.host is None:
-                    why[vm.number] = decision.why
+                    without_host[vm] = decision.why
+        standby = core.hooks.standby_hosts()
+        woken = standby.choose([*without_host], {}) if standby and without_host else {}
+        why |= {vm.number: text for vm, text in without_host.items() if vm.number not in woken}
+        left_bytes = dict(free_bytes)
+        for vm in [vm for vm in wanted if vm.number not in why]:
+            if text := take_swap_room(vm.spec, core.inventory.cluster(vm.spec.cluster), left_bytes):
+                why[vm.number] = text
         return [StartFailure(vm, why[vm.number]) for vm in vms if vm.number in why]

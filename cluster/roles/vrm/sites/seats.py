@@ -114,6 +114,7 @@ class SeatExchange:
             seat = rules.confirm(seat, other)
         if other.number >= before.number or answer:
             is_new, group.other, group.other_problem = group.other != other, other, stated.problem
+            group.other_ended = stated.ended
             if is_new:
                 group.changed.notify()
         self.move(group, seat)
@@ -175,7 +176,9 @@ def seat_message(group: SiteGroup) -> pb.GroupSeat:
 
 
 def named_seat(group: SiteGroup) -> pb.NamedSeat:
-    return pb.NamedSeat(group=group.name, seat=seat_message(group), problem=group.reason)
+    return pb.NamedSeat(
+        group=group.name, seat=seat_message(group), problem=group.reason, ended=group.ended
+    )
 
 
 def seat_of(message: pb.GroupSeat) -> GroupSeat:

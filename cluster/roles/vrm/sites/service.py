@@ -7,10 +7,11 @@ from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.sites.ends import UNPROTECT, GroupEnds
 from cluster.roles.vrm.sites.failovers import FAIL_OVER, SiteFailovers
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.roles.vrm.sites.partner import Partner
-from cluster.roles.vrm.sites.protection import UNPROTECT, GroupProtection
+from cluster.roles.vrm.sites.protection import GroupProtection
 from cluster.roles.vrm.sites.recovery_tests import TEST, RecoveryTests
 from cluster.roles.vrm.sites.replication import Replication
 from cluster.roles.vrm.sites.seats import SeatExchange, named_seat, seat_message
@@ -32,6 +33,7 @@ class SitesService(SitesServicer):
     log: GroupLog
     partner: Partner
     protection: GroupProtection
+    ends: GroupEnds
     failovers: SiteFailovers
     replication: Replication
     tests: RecoveryTests
@@ -64,7 +66,8 @@ class SitesService(SitesServicer):
             silent_s = self.core.clock.now() - self.partner.answered_s
             status.answers = silent_s <= SILENT_HEARTBEATS * self.core.interval_s
             status.silent_s = silent_s if math.isfinite(silent_s) else -1.0
-        status.groups.extend(map(self._message, self.log))
+        status.groups.extend(map(self._message, self.log.replicated()))
+        status.ended.extend(group.name for group in self.log if group.ended)
         return status
 
     @unary
@@ -75,7 +78,7 @@ class SitesService(SitesServicer):
     async def UnprotectGroup(self, request: pb.UnprotectGroupRequest) -> vrm_pb2.Task:
         def start() -> Task:
             group = self.log.group(request.group)
-            return self.protection.unprotect(group, request.request_id, force=request.force)
+            return self.ends.unprotect(group, request.request_id, force=request.force)
 
         tasks = self.core.tasks
         return messages.task_once(tasks, request.request_id, UNPROTECT, request.group, start)
@@ -127,6 +130,8 @@ class SitesService(SitesServicer):
             reason=group.reason,
             port_groups=group.settings.port_groups,
             order=group.settings.order,
+            uncopied=self.replication.uncopied(group),
+            other_ended=group.other_ended,
         )
 
 
@@ -139,6 +144,7 @@ class SitePeerService(SitePeerServicer):
     log: GroupLog
     exchange: SeatExchange
     protection: GroupProtection
+    ends: GroupEnds
 
     @unary
     async def CompareSeats(self, request: pb.CompareSeatsRequest) -> pb.CompareSeatsReply:
@@ -157,5 +163,5 @@ class SitePeerService(SitePeerServicer):
     @unary
     async def RemoveGroup(self, request: pb.RemoveGroupRequest) -> pb.RemoveGroupReply:
         self.protection.check_sender(request.site)
-        await self.protection.remove(request)
+        await self.ends.remove(request)
         return pb.RemoveGroupReply()

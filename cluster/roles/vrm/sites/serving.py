@@ -56,9 +56,12 @@ class GroupServing:
         received = not self.copies.is_served(group.name)
         vms = await self.copies.take_over(group.name, group.settings.vms) if received else ()
         with self.core.store.transaction():
-            self._take_members(group)
+            uncopied = self._take_members(group)
             if recovery is None or recovery.ended_s >= 0 or group not in self.log:
                 return
+            if uncopied:
+                recovery.uncopied.extend(uncopied)
+                self.recoveries.put(recovery)
             copy = self.copies.newest(group.name)
             if vms and copy is not None:  # a further one may have become complete meanwhile
                 recovery.copy_s = copy.instant_s
@@ -75,13 +78,18 @@ class GroupServing:
         tasks = self.core.tasks.under_way()
         return next((e for e in tasks if e.kind == START and e.entity == group.name), None)
 
-    def _take_members(self, group: SiteGroup) -> None:
-        """Have the VMs of the last copy be the group, beside any that have joined it here since."""
+    def _take_members(self, group: SiteGroup) -> list[str]:
+        """Have the VMs of the last copy be the group, beside any that have joined it here since.
+
+        Returns the names of the others, which had no copy yet.
+        """
         copy = self.copies.newest(group.name)
         vms = {vm.name: vm for vm in (*self.log.vms(group), *(copy.vms if copy else ()))}
+        uncopied = [name for name in group.settings.vms if name not in vms]
         group.settings.vms[:] = [name for name in group.settings.vms if name in vms]
         group.members.ids[:] = [vms[name].id for name in group.settings.vms]
         self.log.put(group)
+        return uncopied
 
     async def _start(self, task: Task, group: SiteGroup, recovery: Recovery) -> None:
         def wanted() -> bool:

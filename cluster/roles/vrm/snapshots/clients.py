@@ -7,7 +7,7 @@ from typing import NamedTuple
 import grpc
 
 from cluster.roles.vrm.agents.array_client import ArrayCalls
-from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import (
@@ -58,6 +58,11 @@ class SnapshotArrays(ArrayCalls[images_pb2_grpc.SnapshotsStub]):
             image_epoch=image_epoch,
         )
         await self._call(array, lambda stub: stub.RevertVolumes, request)
+
+    async def erase(self, array: str, vm: Vm, index: int) -> None:
+        """Make a volume of ``vm`` empty, at its present epoch."""
+        request = pb.EraseVolumeRequest(vm_number=vm.number, epoch=vm.epoch, index=index)
+        await self._call(array, lambda stub: stub.EraseVolume, request)
 
     async def uses(self, array: str, vm_number: int) -> dict[int, SnapshotUse]:
         """Return the snapshots of a VM on ``array``, by number."""

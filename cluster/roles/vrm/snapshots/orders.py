@@ -13,6 +13,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.clients import SnapshotArrays
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
+from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.errors import FusionError, Refused
 
@@ -35,6 +36,8 @@ class SnapshotOrders:
     def __post_init__(self) -> None:
         self._last: dict[int, Task] = {}  # by number of the VM
         self._hidden: set[int] = set()  # numbers of VMs of which a hidden snapshot is taken
+        self._instants = set[int]()
+        self._instant_over = Broadcast()
         self.core.hooks.snapshot_in_order.answer_with(
             lambda vm_number: self._under_way(vm_number) is not None
         )
@@ -50,6 +53,22 @@ class SnapshotOrders:
             raise Refused(f"VM {vm.title} is busy with task {task.id} ({task.kind}); wait")
         if vm.number in self._hidden:
             raise Refused(f"VM {vm.title} is being copied by a clone, template or export; wait")
+
+    async def wait_for_instant(self, vm: Vm) -> None:
+        """Return when no snapshot of ``vm`` is being taken for another site, which is brief."""
+        while vm.number in self._instants:
+            await self._instant_over.wait()
+
+    @contextmanager
+    def instant(self, vm: Vm) -> Iterator[None]:
+        """Do the same as ``hidden`` for a copy to another site; operators' orders wait for it."""
+        self._instants.add(vm.number)
+        try:
+            with self.hidden(vm):
+                yield
+        finally:
+            self._instants.discard(vm.number)
+            self._instant_over.notify()
 
     def open(self, kind: str, snapshot: VmSnapshot, request_id: str) -> Task:
         """Open the task of an order, within the transaction that stores the order."""

@@ -30,16 +30,16 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
         create = partial(
             self.snapshots.create, memory=request.memory, consistent=request.consistent
         )
-        return self._once(CREATE, request, create)
+        return await self._once(CREATE, request, create)
 
     @unary
     async def RestoreSnapshot(self, request: pb.SnapshotOrder) -> vrm_pb2.Task:
         restore = partial(self.snapshots.restore, without_memory=request.without_memory)
-        return self._once(RESTORE, request, restore)
+        return await self._once(RESTORE, request, restore)
 
     @unary
     async def DeleteSnapshot(self, request: pb.SnapshotOrder) -> vrm_pb2.Task:
-        return self._once(DELETE, request, self.snapshots.delete)
+        return await self._once(DELETE, request, self.snapshots.delete)
 
     @unary
     async def ListVmSnapshots(self, request: pb.ListVmSnapshotsRequest) -> pb.ListVmSnapshotsReply:
@@ -74,12 +74,15 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
             since_s=[each.since_s for each in restores], epoch=[each.epoch for each in restores]
         )
 
-    def _once(
+    async def _once(
         self, kind: str, request: pb.SnapshotOrder, start: Callable[[Vm, str, str], Task]
     ) -> vrm_pb2.Task:
         def begin() -> Task:
             return start(self.core.inventory.vm(request.vm), request.name, request.request_id)
 
+        vm = self.core.inventory.known_vm(request.vm)
+        if vm is not None:
+            await self.snapshots.orders.wait_for_instant(vm)
         return messages.task_once(self.core.tasks, request.request_id, kind, request.vm, begin)
 
 

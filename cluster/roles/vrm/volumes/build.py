@@ -53,7 +53,7 @@ def build(
     vms: VmParts,
     lost: Callable[[Host, str], None],
     speed: float,
-) -> None:
+) -> VolumeParts:
     """Build the parts; ``lost`` is called with a host that does not answer, and the reason.
 
     From now on, VMs are not deleted while a copy reads one of their volumes.
@@ -151,3 +151,4 @@ def build(
     guests = ReservationHosts(core, network=network, seed=datacenter.seed, lost=lost)
     published.serve(ReservationService(core, volumes=shared, hosts=guests))
     published.show(shared, log, snapshot_log, copies)
+    return parts

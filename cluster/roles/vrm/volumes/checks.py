@@ -61,6 +61,23 @@ class VolumeChecks:
             raise Refused(f"volume {volume.title} is {state}; wait for the end of that")
         self._check_idle(str(volume.id), f"volume {volume.title}")
 
+    def check_copy_movable(self, volume: FoundVolume, vm: Vm) -> None:
+        """Check that a volume of a copy can move to another datastore of its array."""
+        self._check_idle(str(volume.id), f"volume {volume.title}")
+        with vm.holds.unbarred():
+            vm.holds.check(vm.title, Hold.CHANGE)
+
+    def check_not_replicated(self, volume: FoundVolume, vm: Vm, change: str) -> None:
+        """Check that ``volume`` is in no copy for another site, which rules out the ``change``."""
+        for snapshot in self._holders(volume, vm):
+            for user in self.snapshots.references.users(snapshot.number):
+                if user.kind == "copy":
+                    raise Refused(
+                        f"volume {volume.title} of VM {vm.title} is in the copies of group "
+                        f"{user.name}, so it cannot {change}; run 'fusion site protect' without "
+                        "the VM first"
+                    )
+
     def check_without_snapshots(self, volume: FoundVolume) -> None:
         """Check that ``volume`` has no snapshots of its own, and that no copy reads it."""
         there = self.volume_snapshots.of_volume(volume.id)
@@ -162,6 +179,7 @@ class VolumeChecks:
 
     def check_detachable(self, volume: FoundVolume, vm: Vm, *, drop_snapshots: bool) -> None:
         """Check that ``volume`` can leave ``vm``, and the snapshots that have it."""
+        self.check_not_replicated(volume, vm, "be detached")
         first = is_first(vm.spec, volume.index)
         if first and vm.state is not VmState.STOPPED:
             raise Refused(

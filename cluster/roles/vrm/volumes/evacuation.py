@@ -342,6 +342,8 @@ class Evacuations:
 
 def _is_unsettled(vm: Vm) -> bool:
     """Return whether a VM is on its way to another state, or waits for the end of a fault."""
-    changes = vm.state in TRANSIENT or vm.state in (VmState.UNKNOWN, VmState.CREATING)
+    changes = not vm.is_copy and (
+        vm.state in TRANSIENT or vm.state in (VmState.UNKNOWN, VmState.CREATING)
+    )
     claimed = bool(vm.holds.tasks) or vm.operation is not None or vm.failing_over or vm.recovering
     return changes or claimed or vm.frozen or bool(vm.host is not None and vm.host.missed)

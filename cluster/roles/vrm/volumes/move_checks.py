@@ -22,8 +22,13 @@ class MoveChecks:
 
     def check(self, volume: FoundVolume, array: str) -> None:
         """Check that ``volume`` can move to a datastore of ``array`` now."""
-        self.checks.check_settled(volume)
         across = array != volume.spec.array
+        if across and volume.vm is not None:
+            self.checks.check_not_replicated(volume, volume.vm, "move to another array")
+        if volume.vm is not None and volume.vm.is_copy and not across:
+            self.checks.check_copy_movable(volume, volume.vm)
+            return
+        self.checks.check_settled(volume)
         if across and volume.members:
             names = some_of([vm.title for vm in volume.vms])
             raise Refused(

@@ -128,6 +128,8 @@ class VolumeMoves:
             except FusionError as refusal:
                 self._end(found, replace(order, failure=str(refusal)), task)
                 return
+        if found.vm is not None:  # a copy that has arrived meanwhile may have changed it
+            found = next((e for e in self.log.of_vm(found.vm) if e.id == found.id), found)
         with self.core.store.transaction():
             there = replace(found.spec, id=found.id, datastore=order.datastore)
             self.log.configure(found, there)

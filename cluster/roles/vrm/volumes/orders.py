@@ -128,6 +128,19 @@ class VolumeOrders:
             self.checks.check_free(found)
             self.checks.check_attachable(vm, spec.array)
         index = free_index(vm.spec, self.log.leaving(vm), index)
+        return self.begin_attaching(found, spec, vm, index, request_id, details=details)
+
+    def begin_attaching(
+        self,
+        found: FoundVolume,
+        spec: VolumeSpec,
+        vm: Vm,
+        index: int,
+        request_id: str,
+        *,
+        details: str = "",
+    ) -> Task:
+        """Store an attachment that has been checked, and begin it."""
         with self.core.store.transaction():
             # The number is one of snapshots: each has what was attached before it.
             spec = replace(self.copies.numbered(spec), index=index)
@@ -161,6 +174,10 @@ class VolumeOrders:
             raise Refused(f"volume {found.title} is {found.state}, so there is nothing to detach")
         self.checks.check_detachable(found, vm, drop_snapshots=drop_snapshots)
         self.sharing.check_keeps_first(found, vm)
+        return self.begin_detaching(found, vm, request_id)
+
+    def begin_detaching(self, found: FoundVolume, vm: Vm, request_id: str) -> Task:
+        """Store a detachment that has been checked, and begin it."""
         with self.core.store.transaction():
             spec = replace(found.spec, index=found.index)
             volume = self.log.put(found.id, spec, VolumeState.DETACHING, vm.number)

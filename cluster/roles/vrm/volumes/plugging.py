@@ -36,7 +36,8 @@ class VolumePlugging:
         if host is not None:
             await self.hosts.set_volumes(host, vm, epoch, spec.volumes)
         same = vm.host is host and vm.epoch == epoch and not vm.deleted
-        resting = vm.state is VmState.STOPPED and vm.operation is None and not vm.failing_over
+        is_off = vm.state in (VmState.STOPPED, VmState.CREATING)  # a copy is creating
+        resting = is_off and vm.operation is None and not vm.failing_over
         if not same or vm.being_fenced or (host is None and not resting):
             raise Refused(f"VM {vm.title} was started or lost meanwhile; repeat the request")
 
