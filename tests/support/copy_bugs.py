@@ -8,10 +8,11 @@ from typing import Any
 from unittest.mock import patch
 
 from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.site_replication import descriptions
 from cluster.roles.vrm.site_replication.hosts import HoldingHosts
 from cluster.roles.vrm.site_replication.incoming import IncomingCopies
 from cluster.roles.vrm.site_replication.outgoing import OutgoingCopies
-from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.rpc.v1 import copies_pb2 as pb
 
 
@@ -61,6 +62,30 @@ def volumes_left_out() -> Iterator[None]:
             await send(copies, order, place, *others)
 
     with patch.object(OutgoingCopies, "_send_vm", send_some):
+        yield
+
+
+@contextmanager
+def limits_left_behind() -> Iterator[None]:
+    """Keep the limits that volumes had at their first copy."""
+    with patch.object(descriptions, "_PLACE", (*descriptions._PLACE, "qos")):
+        yield
+
+
+@contextmanager
+def vms_made_anew() -> Iterator[None]:
+    """Replace a VM that has got a volume, and delete it with its snapshots."""
+    update = descriptions.Descriptions.update
+
+    def unless_changed(self: Any, vm: pb.CopiedVm, here: Any, *others: Any) -> Any:
+        return (
+            update(self, vm, here, *others) if len(vm.spec.volumes) == len(here.volumes) else None
+        )
+
+    with (
+        patch.object(descriptions.Descriptions, "update", unless_changed),
+        patch.object(SnapshotLog, "shown", lambda *_: []),
+    ):
         yield
 
 

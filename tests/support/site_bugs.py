@@ -8,6 +8,7 @@ from typing import Any
 from unittest.mock import patch
 
 from cluster.roles.vrm.sites import group_log
+from cluster.roles.vrm.sites.ends import GroupEnds
 from cluster.roles.vrm.sites.replication import Replication
 from cluster.roles.vrm.sites.starting import OrderedStart
 from cluster.roles.vrm.sites.stopping import GroupStop
@@ -55,4 +56,16 @@ def steps_in_reverse() -> Iterator[None]:
         order.recovery.steps.reverse()
 
     with patch.object(OrderedStart, "_plan", plan_backwards):
+        yield
+
+
+@contextmanager
+def ended_groups_are_forgotten() -> Iterator[None]:
+    """Remove a group with its seat although the other site has not answered."""
+
+    async def forget(ends: GroupEnds, task: Any, group: Any) -> None:
+        await ends._forget(group)
+        ends.core.tasks.succeed(task)
+
+    with patch.object(GroupEnds, "_end_alone", forget):
         yield

@@ -63,7 +63,7 @@ def sim(
         typer.Option(
             metavar="images|loads|pairs",
             help="With --orders: mostly hibernation, snapshots, clones, volumes and exports; "
-            "changes of disk loads; or standbys.",
+            "changes of disk loads; or standbys. 'everything': all kinds together, at both sites.",
         ),
     ] = None,
     jobs: SeedJobs = None,

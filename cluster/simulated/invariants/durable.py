@@ -105,7 +105,7 @@ class DurableEntries(Invariant):
         """Report an entry that is missing, unless its VM was deleted or returned to a snapshot."""
         known, vm = scene.known, vm_id(one.vm_number)
         restores = scene.facts.snapshots.restores(one.vm_number) if scene.facts is not None else ()
-        if any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch in restores):
+        if any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch, _ in restores):
             return  # an operator undid it
         spec, _ = scene.facts.configuration(one.vm_number) if scene.facts else (None, "")
         if spec is not None and not has_own_first(spec):

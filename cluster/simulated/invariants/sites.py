@@ -8,6 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -31,7 +32,7 @@ class _Excuse:
 
 
 class OneSiteServes(Invariant):
-    """VMs of a group never run at both sites.
+    """VMs of a group never run at both sites, also after the end of the group.
 
     After a failover by force, the other site may go on until it finds that out, or is lost: once it
     has no VM of the group and another run of its VRM, it has to ask.
@@ -40,7 +41,10 @@ class OneSiteServes(Invariant):
     name = "1 (one site serves)"
 
     def __init__(self) -> None:
-        self._forced = set[tuple[str, int]]()
+        self._forced = set[tuple[bool, int]]()  # by site, and number of the recovery
+        self._ended = set[tuple[str, int]]()  # groups with their numbers
+        #: VMs that have been in a group at each site, by number: the names of VM and group.
+        self._members: tuple[dict[int, tuple[str, str]], ...] = {}, {}
         self._excuses: dict[tuple[str, bool], _Excuse] = {}  # by group, and for the first site
 
     def applies(self, datacenter: Datacenter) -> bool:
@@ -53,22 +57,46 @@ class OneSiteServes(Invariant):
         groups = [groups_at(site) for site in sites]
         for site, ours in zip(sites, groups, strict=True):
             self._excuse(site, ours)
+        here, there = map(self._running, sites, self._members)
+        for vm, name in [(vm, name) for vm, name in here.items() if vm in there]:
+            if not any(key[0] == name for key in self._excuses):
+                report(name, text=f"VM {vm} of group {name} runs at both sites")
         for name in [name for name in groups[0] if name in groups[1]]:
-            here, there = (
+            first, second = (
                 _instances(site, each[name], _ACTIVE)
                 for site, each in zip(sites, groups, strict=True)
             )
-            if here and there and not any(key[0] == name for key in self._excuses):
-                text = f"group {name} runs at both sites: {here[0]} here, and {there[0]} there"
+            if first and second and not any(key[0] == name for key in self._excuses):
+                text = f"group {name} runs at both sites: {first[0]} here, and {second[0]} there"
                 report(name, text=text)
+
+    def _running(self, site: Scene, members: dict[int, tuple[str, str]]) -> dict[str, str]:
+        """Return the group of each present or former member that runs at a site under its name."""
+        if site.facts is None:
+            return {}
+        log = site.facts.part(GroupLog)
+        members |= {vm.number: (vm.name, group.name) for group in log for vm in log.vms(group)}
+        vms = site.facts.part(GroupCopies).core.inventory.vms
+        found = (vms.get(number) for number in _numbers(site, members, _ACTIVE))
+        return dict(members[vm.number] for vm in found if vm and vm.name == members[vm.number][0])
 
     def _excuse(self, site: Scene, groups: dict[str, SiteGroup]) -> None:
         """Update the groups that may run at ``site`` although the other one serves them."""
         assert site.other is not None
         for each in takeovers_at(site.other):
-            if each.kind == RecoveryKind.FORCED and (each.group, each.seat) not in self._forced:
-                self._forced.add((each.group, each.seat))
+            key = site.is_first_site, each.number
+            if each.kind == RecoveryKind.FORCED and key not in self._forced:
+                self._forced.add(key)
                 self._excuses[each.group, site.is_first_site] = _Excuse(each.seat, site.facts)
+        for name, theirs in groups_at(site.other).items():
+            # To end a group by force is to serve it without an answer, as a failover by force does.
+            overruled = name in groups and groups[name].seat.number > theirs.seat.number
+            if theirs.ended and overruled and (name, groups[name].seat.number) not in self._ended:
+                self._ended.add((name, groups[name].seat.number))
+                self._excuses[name, site.is_first_site] = _Excuse(theirs.seat.number, site.facts)
+        for name, is_first in [*self._excuses]:
+            if is_first == site.is_first_site and site.facts is not None and name not in groups:
+                del self._excuses[name, is_first]
         for name, group in groups.items():
             excuse = self._excuses.get((name, site.is_first_site))
             if excuse is None:
@@ -78,7 +106,7 @@ class OneSiteServes(Invariant):
             ours = groups_at(stops).get(name)
             if ours is None or _instances(stops, ours):
                 continue
-            restarted = stops is site and site.facts is not excuse.facts
+            restarted = stops is site and site.facts is not excuse.facts and not ours.ended
             if (ours.seat.role is not SiteRole.SERVING and _is_idle(stops, ours)) or restarted:
                 del self._excuses[name, site.is_first_site]
 
@@ -140,11 +168,16 @@ def _instances(site: Scene, group: SiteGroup, states: Collection[int] = ()) -> l
     """Return the VMs of a group that hosts have; with ``states``, only those that act in one."""
     assert site.facts is not None
     names = {vm.number: vm.name for vm in site.facts.part(GroupLog).vms(group)}
+    return [names[number] for number in _numbers(site, names, states)]
+
+
+def _numbers(site: Scene, numbers: Collection[int], states: Collection[int]) -> list[int]:
+    """Return those of the VMs with ``numbers`` that hosts have, as ``_instances`` does."""
     held = site.instances
-    ours = np.isin(held.number, [*names])
+    ours = np.isin(held.number, [*numbers])
     if states:
         ours &= np.isin(held.state, [*states]) & site.answers[held.host_row] & ~site.stale
-    return [names[number] for number in held.number[ours].tolist()]
+    return [*held.number[ours].tolist()]
 
 
 def _is_idle(site: Scene, group: SiteGroup) -> bool:

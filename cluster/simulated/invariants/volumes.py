@@ -122,7 +122,7 @@ class Volumes(Invariant):
 def _undone(scene: Scene, one: Acknowledged) -> bool:
     """Return whether an operator has returned the VM to an earlier state."""
     restores = scene.facts.snapshots.restores(one.vm_number) if scene.facts is not None else ()
-    return any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch in restores)
+    return any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch, _ in restores)
 
 
 def _differences_of_space(facts: ArrayInspection) -> Iterator[str]:

@@ -34,7 +34,7 @@ class BalancingOrders:
         """Perform an action; ``pick`` chooses the rule, and ``amount`` whether it is to apply."""
         channel = self._network.channel(VRM)
         if kind == ENABLE_RULE:
-            cluster, name = self._rules[int(pick * len(self._rules))]
+            cluster, name = self._rules[int(pick * len(self._rules))] if self._rules else ("", "")
             switched = pb.EnableRuleRequest(cluster=cluster, name=name, enabled=amount < _ENABLED)
             rules = balancing_pb2_grpc.PlacementRulesStub(channel)
             await rules.EnableRule(switched, timeout=limit_s)

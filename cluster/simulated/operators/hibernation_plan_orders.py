@@ -25,7 +25,7 @@ _WAKES = (
 class HibernationPlanOrders:
     """Gives VMs plans whose times come soon, for a datacenter that starts on a Monday, 00:00."""
 
-    KINDS: ClassVar[Mapping[str, int]] = {"plan": 6}
+    KINDS: ClassVar[Mapping[str, int]] = {"plan-hibernation": 6}
 
     def __init__(self, network: Network) -> None:
         self._network = network

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 import grpc
@@ -17,6 +17,7 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from cluster.simulated.operators import balancing_orders, snapshot_orders, vrm_pair_orders
+from cluster.simulated.operators.administration_orders import ADMINISTRATION, AdministrationOrders
 from cluster.simulated.operators.clone_orders import CloneOrders
 from cluster.simulated.operators.datastore_orders import GROWTH, DatastoreOrders
 from cluster.simulated.operators.disk_load_orders import LIMITING, LOADS, DiskLoadOrders
@@ -102,8 +103,7 @@ IMAGES = {
     **{kind: weight for part in PARTS for kind, weight in part.KINDS.items()},
 }
 
-#: Sets of kinds by name, for ``--orders-for``.
-MIXES: Mapping[str, Mapping[str, int]] = {
+_MIXES: Mapping[str, Mapping[str, int]] = {
     "images": IMAGES,
     "loads": LOADS,
     "limits": LOADS | LIMITING,
@@ -111,6 +111,25 @@ MIXES: Mapping[str, Mapping[str, int]] = {
     "sharing": WITH_SHARING,
     "memory": MEMORY,
     "storage": WITH_SHARING | GROWTH | LIMITING | MOVES | SWITCHES,
+}
+
+SWITCH_ARRAY = "switch-array"
+
+#: Every kind of action there is. Weights are evened out, and starts keep most VMs running.
+EVERYTHING = "everything"
+_ALL_KINDS = (
+    *(KINDS, NAMED_STARTS, MIGRATIONS, NETWORKS, ADMINISTRATION, vrm_pair_orders.KINDS),
+    *(balancing_orders.KINDS, [SWITCH_ARRAY], *_MIXES.values()),
+)
+_RARE = dict.fromkeys(("delete", "empty-datastore", "evacuate", "pause", "unprotect"), 1)
+
+#: Sets of kinds by name, for ``--orders-for``.
+MIXES: Mapping[str, Mapping[str, int]] = {
+    **_MIXES,
+    EVERYTHING: {kind: 3 for kinds in _ALL_KINDS for kind in kinds}
+    | ADMINISTRATION
+    | _RARE
+    | {"start": 24, "resume": 6, "wake": 6, "migrate": 9, "attach": 8, "create-volume": 6},
 }
 
 #: Time limit of a call in heartbeat intervals, and retries of a call without a response.
@@ -127,8 +146,10 @@ RECENT = 3
 class Operations:
     """Performs actions at exponentially distributed intervals, without waiting for earlier ones.
 
-    VMs are picked from those of the file and those created here, at times the same one twice in a
-    row. The hosts that are evacuated are always the same few, so that there is room for all VMs
+    VMs are picked from those of the file, ``more_vms`` and those created here, at times the same
+    one twice in a row.
+
+    The hosts that are evacuated are always the same few, so that there is room for all VMs
     whenever the actions end. Refusals are accepted; a call without a response is retried with
     its request id. ``kinds`` are the weights of the kinds of actions; by default all are used.
     ``outcomes`` counts the responses by kind and status.
@@ -143,6 +164,7 @@ class Operations:
         *,
         mean_gap_s: float,
         kinds: Mapping[str, int] | None = None,
+        more_vms: Sequence[str] = (),
     ) -> None:
         self._datacenter = datacenter
         #: Empty unless the VRM has a standby.
@@ -153,13 +175,14 @@ class Operations:
         self._mean_gap_s = mean_gap_s
         self._limit_s = TIMEOUT_INTERVALS * datacenter.heartbeat_interval_s
         self._templates = _templates(datacenter)
-        self._vms = [vm.spec.name for vm in datacenter.vms]
+        self._vms = [vm.spec.name for vm in datacenter.vms] + list(more_vms)
         self._last_picked = ""
         self._kinds = kinds or _kinds(datacenter)
         self._groups = [*(datacenter.network.security_groups if datacenter.network else ())]
         groups = datacenter.network.port_groups if datacenter.network else ()
         self._port_groups = [name for name in groups if name != GATEWAY]
         self._balancing = balancing_orders.BalancingOrders(datacenter, network)
+        self._administration = AdministrationOrders(datacenter, network)
         parts = [part(network) for part in PARTS]
         self._parts = {kind: part for part in parts for kind in part.KINDS}
         self._hosts = [host.name for host in datacenter.hosts]
@@ -198,8 +221,10 @@ class Operations:
                     await self._balancing.perform(
                         action.kind, action.pick, action.amount, self._limit_s
                     )
-                elif action.kind in vrm_pair_orders.KINDS:
-                    await vrm_pair_orders.switch_over(self._network, self._limit_s)
+                elif action.kind in (*vrm_pair_orders.KINDS, SWITCH_ARRAY):
+                    await self._switch_over(action)
+                elif action.kind in ADMINISTRATION:
+                    await self._administration.perform(action, subject, self._limit_s)
                 elif action.kind in self._parts:
                     part = self._parts[action.kind]
                     self._vms += await part.perform(action, subject, self._limit_s)
@@ -214,6 +239,15 @@ class Operations:
                     return
             self.last_order_s = self._clock.now()
             await self._clock.sleep(self._datacenter.heartbeat_interval_s)
+
+    async def _switch_over(self, action: OperatorAction) -> None:
+        """Have the nodes of the VRM or of an array change their roles, if there are two."""
+        if action.kind == SWITCH_ARRAY:
+            paired = [array.nodes for array in self._datacenter.arrays if array.standby]
+            for nodes in paired[int(action.pick * len(paired)) :][:1]:
+                await vrm_pair_orders.switch_over(self._network, self._limit_s, nodes)
+        elif self._datacenter.standby_vrm:
+            await vrm_pair_orders.switch_over(self._network, self._limit_s)
 
     def _pick(self, action: OperatorAction) -> str:
         """Return the host or VM of ``action``."""
@@ -285,9 +319,9 @@ class Operations:
     async def _change_network(self, action: OperatorAction, vm: str) -> None:
         """Change a port, the rules of a security group, or the binding of a port group."""
         stub = network_pb2_grpc.NetworksStub(self._network.channel(VRM))
-        if action.kind == "set-port" or not self._groups:
+        if action.kind == "set-port" or not (self._groups and self._port_groups):
             port = network_pb2.SetPortRequest(name=vm, down=action.amount < 0.5)
-            if action.pick < 0.4:  # the specification of the VM follows
+            if action.pick < 0.4 and self._port_groups:  # the specification of the VM follows
                 port.port_group = _one_of(self._port_groups, action.amount)
                 port.mask.paths.append("port_group")
             await stub.SetPort(port, timeout=self._limit_s)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 import grpc
@@ -22,9 +22,9 @@ KINDS = {"switch-vrm": 4}
 INVARIANT = "4 (accepted orders)"
 
 
-async def switch_over(network: Network, limit_s: float) -> None:
+async def switch_over(network: Network, limit_s: float, nodes: Iterable[str] = VRM_NODES) -> None:
     """Ask the node that is active to release its role. Raises ``AioRpcError``."""
-    for name in VRM_NODES:
+    for name in nodes:
         node = VrmNodeStub(network.channel(name))
         role = await node.GetRole(replicas_pb2.GetRoleRequest(), timeout=limit_s)
         if role.serves:

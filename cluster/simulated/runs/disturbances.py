@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.chaos.aimed_faults import AimedFaults
 from cluster.simulated.invariants import Violation, settling_s
-from cluster.simulated.operators.operations import MIXES, Operations
-from cluster.simulated.operators.site_orders import SiteOrders
+from cluster.simulated.operators.operations import EVERYTHING, MIXES, Operations
+from cluster.simulated.operators.site_orders import KINDS, REGROUPING, SiteOrders
 from cluster.simulated.runs.changes import (
     AddedFault,
     Change,
@@ -39,7 +40,7 @@ class Disturbances:
     def __init__(self, world: SimulatedWorld, request: RunRequest) -> None:
         self._world = world
         self._chaos: FaultRunner | None = None
-        self._operator: Operations | None = None
+        self._operators: list[tuple[SimulatedWorld, Operations]] = []
         self._site_orders: SiteOrders | None = None
         self._aimed: AimedFaults | None = None
         self._requests = SentRequests(world, request.for_s)
@@ -54,22 +55,36 @@ class Disturbances:
             generator = seeds.generator(request.seed, "aimed faults")
             self._aimed = AimedFaults(world, self._chaos, generator, orders_until_s(request))
         if request.orders_every_s is not None:
-            self._operator = Operations(
-                request.datacenter,
-                world.network("operator"),
-                world.clock,
-                seeds.generator(request.seed, "operator"),
-                mean_gap_s=request.orders_every_s,
-                kinds=MIXES.get(request.orders_for),
-            )
-            world.spawn(self._operator.run(orders_until_s(request)))
-            if request.datacenter.site_groups and not request.orders_for:
-                self._order_at_sites(request, request.orders_every_s)
+            self._order(request, request.orders_every_s)
 
-    def _order_at_sites(self, request: RunRequest, mean_gap_s: float) -> None:
+    def _order(self, request: RunRequest, mean_gap_s: float) -> None:
+        """Start an operator; with all kinds of orders, the second site has one too."""
+        everything = request.orders_for == EVERYTHING
+        vms = [vm.spec.name for vm in request.datacenter.vms]
+        for site in self._world.sites if everything else [self._world]:
+            is_first = site is self._world
+            operator = Operations(
+                site.datacenter,
+                site.network("operator"),
+                site.clock,
+                seeds.generator(request.seed, "operator" if is_first else "second operator"),
+                mean_gap_s=mean_gap_s,
+                kinds=MIXES.get(request.orders_for),
+                more_vms=() if is_first else vms,
+            )
+            self._operators.append((site, operator))
+            site.spawn(operator.run(orders_until_s(request)))
+        if request.datacenter.site_groups:
+            self._order_at_sites(request, mean_gap_s, KINDS | REGROUPING if everything else KINDS)
+
+    def _order_at_sites(
+        self, request: RunRequest, mean_gap_s: float, kinds: Mapping[str, int]
+    ) -> None:
         first, second = (site.network("operator") for site in self._world.sites)
         generator = seeds.generator(request.seed, "operators of sites")
-        orders = SiteOrders(request.datacenter, (first, second), self._world.clock, generator)
+        orders = SiteOrders(
+            request.datacenter, (first, second), self._world.clock, generator, kinds
+        )
         self._site_orders = orders
         self._world.spawn(orders.run(mean_gap_s, orders_until_s(request)))
 
@@ -97,16 +112,16 @@ class Disturbances:
 
     def lost_orders(self) -> list[Violation]:
         """Return a violation for each order that a VRM with a standby accepted, and has lost."""
-        if self._operator is None:
-            return []
-        return self._operator.accepted.lost(self._world.vrm_facts, self._world.loop.now_s)
+        now_s = self._world.loop.now_s
+        lost = (each.accepted.lost(site.vrm_facts, now_s) for site, each in self._operators)
+        return [violation for of_site in lost for violation in of_site]
 
     @property
     def calm_since_s(self) -> float:
         """Instant since which there was no disturbance; the current one while there are any."""
         now_s = self._world.loop.now_s
         last_s = max(_last_change_s(self._world.datacenter, now_s), self._requests.last_s)
-        for operator in (self._operator, self._site_orders):
+        for operator in (*(each for _, each in self._operators), self._site_orders):
             if operator is not None:
                 last_s = max(last_s, operator.last_order_s)
         if self._chaos is None:

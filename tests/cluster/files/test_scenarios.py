@@ -31,7 +31,7 @@ def percents(datacenter: Datacenter) -> np.ndarray:
 def test_every_scenario_starts_with_what_it_is_for() -> None:
     assert scenarios() == [
         *("balancing", "boot-storm", "clustered-database"),
-        *("consolidation", "demo", "desktops", "evacuation", "growth"),
+        *("consolidation", "demo", "desktops", "evacuation", "everything", "growth"),
         *("ha", "hosting"),
         *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
         *("seeds", "storage-seeds", "thousand", "two-sites", "two-vrms"),

@@ -43,7 +43,7 @@ class Copies:
 
 steps = st.lists(
     st.tuples(
-        st.sampled_from("wwwtttddrrclx"),
+        st.sampled_from("wwwtttddrrclxe"),
         st.integers(0, 3),  # one of the VMs
         st.integers(0, 5),  # one of its snapshots
         st.dictionaries(st.integers(0, 3), st.integers(1, 4), min_size=1, max_size=3),
@@ -106,6 +106,10 @@ def carry_out(
         snapshots.revert(vm, number)
         snapshots.revert(vm, number)
         copies.live[vm] = dict(copies.kept[key])
+    elif step == "e":
+        snapshots.erase(vm, 0)
+        snapshots.erase(vm, 0)
+        copies.live[vm] = {}
     elif step in "cl":
         new = max(copies.live) % 4 + 1
         fresh = new not in volumes
@@ -127,6 +131,21 @@ def carry_out(
 def array(capacity: int = 10 * GIB) -> tuple[Volumes, Snapshots]:
     volumes = Volumes("san-1", [DatastoreSpec("ds-1", capacity), DatastoreSpec("ds-2", GIB)])
     return volumes, Snapshots(volumes)
+
+
+def test_a_thick_volume_that_is_erased_still_reserves_its_size_once() -> None:
+    volumes, snapshots = array(GIB + 100)
+    volumes.create(1, [Disk(0, "ds-1", GIB, thin=False)])
+    volume, datastore = volumes.find(1, 0), volumes.datastores[0]
+    volume.write({0: 40})
+    snapshots.take(1, 1)
+    for _ in range(2):
+        snapshots.erase(1, 0)
+        volume.write({512: 7})
+    assert (visible(volume), datastore.allocated_bytes) == ({512: 7}, GIB + 47)
+    assert visible(snapshots.find(1, 1)[0]) == {0: 40}
+    snapshots.drop(1, 1)
+    assert (visible(volume), datastore.allocated_bytes) == ({512: 7}, GIB)
 
 
 def test_a_thick_volume_reserves_its_size_once_and_grows_by_what_is_written_later() -> None:
