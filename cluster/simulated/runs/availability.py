@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 import grpc
@@ -129,12 +129,26 @@ async def read_back(world: SimulatedWorld, but: Collection[str] = ()) -> ReadBac
         )
     except grpc.aio.AioRpcError:
         return ReadBack(unread=len(world.datacenter.clients))
-    facts = world.vrm_facts
-    vms = facts.vms() if facts is not None else ()
-    without = {vm.spec.name for vm in vms if vm.spec.volumes and not has_own_first(vm.spec)}
-    clients = [client for client in reply.clients if client.vm not in {*without, *but}]
+    left_out = {*_with_other_volumes(world), *but}
+    clients = [client for client in reply.clients if client.vm not in left_out]
     return ReadBack(
         lost=sum(client.lost for client in clients),
         lost_durable=sum(client.lost_durable for client in clients),
         unread=sum(not client.verified for client in clients),
     )
+
+
+def _with_other_volumes(world: SimulatedWorld) -> Iterator[str]:
+    """Yield the VMs whose first volume, or a volume of the file with a client, was exchanged."""
+    planned = {vm.spec.name: len(vm.spec.volumes) for vm in world.datacenter.vms}
+    used = {
+        (client.vm, client.volume)
+        for client in world.datacenter.clients
+        if client.volume in map(str, range(planned.get(client.vm, 0)))
+    }
+    for site in world.sites:
+        for vm in site.vrm_facts.vms() if site.vrm_facts is not None else ():
+            spec = vm.spec
+            attached = ((spec.name, str(at)) for at, it in spec.indexed_volumes() if it.attachment)
+            if (spec.volumes and not has_own_first(spec)) or not used.isdisjoint(attached):
+                yield spec.name
