@@ -32,10 +32,12 @@ def isolated(it: PairSite) -> None:
     it.wait(2 * LEASE_S)
 
 
-def isolated_far_from_the_witness(it: PairSite) -> None:
-    """The same; a node that keeps asking the witness does so a few times a second only."""
+def isolated_and_settled(it: PairSite) -> None:
+    """The same; on a slower line, a node that keeps sending copies costs little processor time."""
     isolated(it)
-    it.slow(FIRST, ARBITER, SLOW)
+    it.mend()
+    it.slow(FIRST, SECOND, Quality(latency_s=0.05))
+    it.there.finish(settled=True)
 
 
 def lost_after_order(it: PairSite) -> None:
@@ -190,7 +192,7 @@ CASES: dict[str, tuple[Schedule, str]] = {
     "alone-after-grant": (isolated, TWO_ACTIVE),
     "note-request": (restart_before_grant, STUCK),
     "repeat-grant": (grant_is_held, STUCK),
-    "refused-rejoins": (isolated_far_from_the_witness, STUCK),
+    "refused-rejoins": (isolated_and_settled, STUCK),
     "hold-while-arming": (cut_before_pair_is_granted, TWO_ACTIVE),
     "arm-complete": (cut_while_joining, SHOWN),
     "snapshot": (isolated, "4 (equal databases)"),
