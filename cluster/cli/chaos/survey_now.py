@@ -23,17 +23,13 @@ def file_of_now(name: str, folder: Path | None) -> Iterator[str]:
     """Read the present state of the datacenter ``name`` once, and yield a file that has it.
 
     It stays in ``folder``, if given: the experiments of a report begin with it. Raises ``Refused``
-    if there are no services.
+    if no VM runs.
     """
     datacenter, notes = survey_start(asyncio.run(read_running(running(name))))
     for note in notes:
         output.note(f"note: {note}")
-    datacenter = services_of(datacenter)
-    if not datacenter.services:
-        raise Refused(
-            f"datacenter {name} has no service that runs, and no VMs with clients; give its file "
-            "services"
-        )
+    if not services_of(datacenter).services:
+        raise Refused(f"datacenter {name} has no VM that runs")
     text = resolved_text(datacenter)
     with TemporaryDirectory() as temporary:
         file = (folder or Path(temporary)) / f"{name}-now.json"

@@ -21,7 +21,7 @@ from cluster.simulated.runs.campaign import Nodes
 from cluster.tools.survey import files
 from cluster.tools.survey.answers import check_answers
 from cluster.tools.survey.result import Surveyed, SurveyResult, Verdict, nothing_tried, surveyed
-from cluster.tools.survey.services import services_of
+from cluster.tools.survey.services import Basis, basis_of, services_of
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
 from cluster.tools.survey.weak_spots import weak_spots
@@ -45,6 +45,7 @@ class Design:
     source: str
     datacenter: Datacenter
     origin: files.Origin
+    basis: Basis = Basis.FILE
 
     @property
     def title(self) -> str:
@@ -56,14 +57,11 @@ class Design:
         loaded = datacenter_file.load(source, datasets=datasets)
         datacenter = services_of(loaded)
         if not datacenter.services:
-            raise InvalidInput(
-                f"{source}: no services; add for example services: [{{name: shop, needs: "
-                "[{any: web-*}]}]"
-            )
+            raise InvalidInput(f"{source}: no services, and no VM that runs; add VMs")
         if homeless := sentences(vms_without_room(datacenter), "will not start"):
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets)
-        return Design(source, datacenter, origin)
+        return Design(source, datacenter, origin, basis_of(loaded))
 
 
 def survey_designs(
@@ -118,9 +116,9 @@ def _surveyed(
             if findings is None:
                 findings = weak_spots(survey, lambda: True)
             with without_interrupts(limit):
-                return surveyed(survey, findings)
+                return surveyed(survey, findings, design.basis)
     except KeyboardInterrupt:
-        return nothing_tried(design.datacenter)
+        return nothing_tried(design.datacenter, design.basis)
     except Refused as problem:
         raise Refused(f"{design.title}: {problem}") from None
     finally:

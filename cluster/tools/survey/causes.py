@@ -7,7 +7,7 @@ fail together. Independent failures hardly ever meet.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 from functools import cache
 from itertools import product
@@ -15,13 +15,13 @@ from itertools import product
 import numpy as np
 from numpy.typing import NDArray
 
-from cluster.tools.survey.failures import Failure, Part
+from cluster.tools.survey.failures import Failure
 from cluster.tools.survey.harm import FIRST_S, Harm
 from cluster.tools.survey.moves import NO_SHIFT, NO_SHIFTS, Shift, Shifts
+from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.rates import YEAR_S, Rate, drawn_s, rates_of
 from cluster.tools.survey.survey import Measured
 from fusion.base.seeds import generator
-from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 
@@ -60,12 +60,12 @@ def causes_of(
 ) -> list[Cause]:
     """Return what costs services time. ``shifts`` are the effects of VMs that have moved."""
     found: list[Cause] = []
+    used = Outlook(datacenter).usable_hosts()
     for each in measured:
         if len(each.failures) == 1:
             found += _single(datacenter, each, shifts.get(each.failures[0], {}))
         else:
-            found += _pair(datacenter, each)
-    found += _only_rack(datacenter)
+            found += _pair(datacenter, each, used)
     return [cause for cause in found if cause.seconds]
 
 
@@ -79,6 +79,8 @@ def _single(
         for service, harm in measured.harms.items():
             often = rate.a_year * measured.equal
             shift = shifts.get(service, NO_SHIFT)
+            if shift is NO_SHIFT and not (harm.lost_s or harm.stuck):
+                continue
             if rate.kind == FaultKind.GUEST_CRASH and not harm.stuck:
                 # It is detected at once, unlike a guest that hangs.
                 boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
@@ -86,20 +88,6 @@ def _single(
             else:
                 each_s = _costs(harm, repair_s, heals_within_s, shift)
             yield Cause(service, str(failure), often, each_s, (rate,), harm.reason)
-
-
-def _only_rack(datacenter: Datacenter) -> Iterator[Cause]:
-    """Yield what it costs if the only rack loses power. No survey tries it, since all VMs wait for
-    the repair. Without it, a design would seem to get worse by a second rack.
-    """
-    [rack, *others] = dict.fromkeys(host.rack for host in datacenter.hosts)
-    if others:
-        return
-    failure = Failure(Part("rack", rack), "loses power", FaultKind.HOST_CRASH, Selector(rack=rack))
-    boots_s = {planned.spec.name: planned.spec.boot_s for planned in datacenter.vms}
-    for service, rate in product(datacenter.services, rates_of(datacenter, failure)):
-        each_s = _repairs(rate) + max((boots_s[vm] for vm in service.vms), default=0.0)
-        yield Cause(service.name, str(failure), rate.a_year, each_s, (rate,), "all hosts")
 
 
 def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) -> Floats:
@@ -137,18 +125,23 @@ def _boot_s(datacenter: Datacenter, vm: str) -> float:
     return next(each.spec.boot_s for each in datacenter.vms if each.spec.name == vm)
 
 
-def _pair(datacenter: Datacenter, measured: Measured) -> Iterator[Cause]:
-    """Yield the cost of failures that meet by chance, and of hosts that fail together."""
+def _pair(datacenter: Datacenter, measured: Measured, used: Set[str]) -> Iterator[Cause]:
+    """Yield the cost of failures that meet by chance, and of hosts that fail together.
+
+    A host takes along one of those that VMs can use: else a host without a purpose would make the
+    others safer.
+    """
     first, second = measured.failures
-    hosts, text = len(datacenter.hosts), f"{first}, then {second}"
+    text = f"{first}, then {second}"
+    hosts = {each.part.name for each in measured.failures if each.part.role == "host"}
     for one, other in product(rates_of(datacenter, first), rates_of(datacenter, second)):
         a, b = _repairs(one), _repairs(other, "second")
         # The second one begins at any instant while the first lasts.
         meet = one.a_year * other.a_year / YEAR_S * float(a.mean()) * measured.equal
         both_s = np.where(b < a, a * b - b * b / 2, a * a / 2) / a.mean()
         together = 0.0
-        if first.part.role == second.part.role == "host" and one == other:
-            together = one.a_year * one.together / (hosts - 1) * measured.equal
+        if len(hosts & used) == 2 and one == other:
+            together = one.a_year * one.together / (len(used) - 1) * measured.equal
         for service, harm in measured.harms.items():
             chance_s = harm.lost_s * a / a.mean() + harm.stuck * both_s
             yield Cause(service, text, meet, chance_s, (one, other), harm.reason)

@@ -31,7 +31,7 @@ class Comparison:
     Each weak spot has the services for which it is ``gone``, ``remaining`` or ``new``. Those that
     are gone have the numbers of the first design, and the others those of the changed one.
     ``unsure`` ones may be in both designs, since not everything was tried: those of the first
-    design, and those of the changed one.
+    design, and those of the changed one. ``assumptions`` are those of the changed design alone.
     """
 
     name: str
@@ -41,6 +41,7 @@ class Comparison:
     remaining: tuple[WeakSpot, ...]
     new: tuple[WeakSpot, ...]
     unsure: tuple[tuple[WeakSpot, ...], tuple[WeakSpot, ...]]
+    assumptions: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the comparison, with the whole result of the changed design."""
@@ -70,6 +71,9 @@ def compared(before: Surveyed, after: Surveyed, name: str) -> Comparison:
         unsure=(
             tuple(spot for spot in gone if not _examined(after.result, spot)),
             tuple(spot for spot in added if not _examined(before.result, spot)),
+        ),
+        assumptions=tuple(
+            each for each in after.result.assumptions if each not in before.result.assumptions
         ),
     )
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from cluster.tools.survey.comparison import Comparison, ServiceChange
 from cluster.tools.survey.result import WeakSpot
 from cluster.tools.survey.text import MOST_NAMES, Line
-from cluster.tools.survey.words import span
+from cluster.tools.survey.words import downtime, span
 from cluster.tools.survey.year import Difference
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
@@ -32,6 +32,8 @@ def comparison_lines(comparison: Comparison) -> Iterator[Line]:
         yield "  ", f"{change.name}: {describe(change)}"
     if (more := len(comparison.services) - _MOST_SERVICES) > 0:
         yield "  ", f"and {format_count(more, 'other service')}"
+    for sentence in comparison.assumptions:
+        yield "  assumed there: ", sentence
     for title, spots in titled(comparison):
         yield "", ""
         yield "", title
@@ -60,16 +62,17 @@ def describe(change: ServiceChange) -> str:
     if after is None:
         return "does not exist there"
     if before is None:
-        return f"new, {span(after.expected_s)} a year"
-    times = f"{span(before.expected_s)} a year becomes {span(after.expected_s)}"
-    if change.difference and _is_nothing(change.difference):
-        times = f"{span(before.expected_s)} a year"
+        return f"new, {downtime(after)} a year"
+    times = f"{downtime(before)} a year becomes {downtime(after)}"
+    if change.difference and _is_nothing(change.difference) and before.at_least == after.at_least:
+        times = f"{downtime(before)} a year"
     if change.difference is None:
         return f"{times} so far; not every failure was tried"
     verdicts = ""
     if before.verdict is not after.verdict:
         verdicts = f"; objective {after.verdict}, not {before.verdict}"
-    return f"{times}: {saved(change.difference)}{verdicts}"
+    counted = " in what is counted" if before.at_least or after.at_least else ""
+    return f"{times}: {saved(change.difference)}{counted}{verdicts}"
 
 
 def saved(more: Difference) -> str:

@@ -2,27 +2,34 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
+from hashlib import sha256
 
 from cluster.tools.survey.failures import Failure, Part
 from cluster.tools.survey.outlook import Outlook, Room
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, vms_of
 from fusion.policy.balancing.settings import Rule, RuleKind
-from fusion.spec import Constant, Datacenter
+from fusion.spec import Constant, Datacenter, VmSpec, Vnic
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Signs of the VMs that a part has of each service, by the name of the service.
 _Content = Mapping[str, list[str]]
+
+#: Host, rack and arrays of a VM.
+_Place = tuple[str | None, str | None, tuple[str, ...]]
 
 
 class Equality:
     """Signs of parts. Parts with one sign carry VMs of the same specification, services and rules.
 
     Names, loads, and VMs of no service do not count, unless they leave no room after a failure.
-    Services of one form are equal too, except those that others need, and those that ``apart``
-    names: a first failure has hit them. ``placement`` has the host of each VM; VMs in ``down`` do
-    not run just now.
+    Services of one form with equal VMs are equal too, except those that others need, and those that
+    ``apart`` names: a first failure has hit them. With ``spread``, their VMs also have to share
+    hosts, racks and arrays alike, which matters for a second failure. ``placement`` has the host of
+    each VM; VMs in ``down`` and hosts in ``dead`` do not run just now.
     """
 
     def __init__(
@@ -32,30 +39,54 @@ class Equality:
         *,
         down: Collection[str] = (),
         apart: Collection[str] = (),
+        dead: Collection[str] = (),
+        spread: bool = False,
     ) -> None:
         datacenter = outlook.datacenter
         self._room = Room(outlook, placement)
-        self._placement = placement
+        self._outlook, self._placement, self._dead = outlook, placement, dead
+        self._pinned = {spec.pinned_to for spec in outlook.specs.values()}
         self._rules = [rule for cluster in datacenter.clusters for rule in cluster.rules]
-        needed = {group.service for service in datacenter.services for group in service.groups}
+        served = set(vms_of(datacenter.services))
+        specs = {name: spec for name, spec in outlook.specs.items() if name in served}
+        own = {name: self._of_vm(spec, name in down) for name, spec in specs.items()}
+        racks = {host.name: host.rack for host in datacenter.hosts}
+        places = {
+            name: (placement.get(name), racks.get(placement.get(name, "")), spec.arrays)
+            for name, spec in specs.items()
+            if spread
+        }
+        unique = {*apart, *(group.service for one in datacenter.services for group in one.groups)}
         self.forms = {
-            service.name: service.name if service.name in {*needed, *apart} else _form(service)
+            service.name: service.name if service.name in unique else _form(service, own, places)
             for service in datacenter.services
         }
         self._roles = _roles(datacenter.services, self.forms)
-        self._vms: dict[str, str] = {}
-        for planned in datacenter.vms:
-            vm = planned.spec
-            if vm.name in self._roles:
-                cards = tuple(replace(card, address="", mac="", number=0) for card in vm.vnics)
-                bare = replace(vm, name="", volumes=(), workload=Constant(0.0), vnics=cards)
-                bound = [_bound(rule) for rule in self._rules if _named(vm.name, rule.vms)]
-                roles = sorted(self._roles[vm.name].values())
-                self._vms[vm.name] = repr((bare, roles, bound, vm.name in down))
+        self._vms = {name: _short((own[name], sorted(self._roles[name].values()))) for name in own}
         self._content: dict[Part, _Content] = {
             Part("VM", vm): self._content_of([vm]) for vm in self._vms
         }
         self._signs: dict[Part, str] = dict(self._of_parts(datacenter))
+        for service in datacenter.services:
+            if service.name not in unique and len(service.groups) == len(service.vms) == 1:
+                self._merge_guest(specs[service.vms[0]], service)
+
+    def _merge_guest(self, vm: VmSpec, service: ServiceSpec) -> None:
+        """Sign the only VM of ``service`` without its size, pin and rules, if no other service has
+        it: a guest that fails stays on its host. An import has hundreds of such VMs.
+        """
+        [group] = service.groups
+        if len(self._roles[vm.name]) == 1 and vm.on_guest_fault is not GuestFaultResponse.FAILOVER:
+            guest = vm.boot_s, vm.on_guest_fault, vm.guest_system, vm.ha, vm.fault_tolerance
+            asked = bool(service.needs), group.takeover_s, group.over, service.objective
+            self._signs[Part("VM", vm.name)] = _short((guest, vm.cluster, _cards(vm), asked))
+
+    def _of_vm(self, vm: VmSpec, down: bool) -> str:
+        """Return the sign of a VM apart from its services."""
+        bare = replace(vm, name="", volumes=(), workload=Constant(0.0), vnics=_cards(vm))
+        return _short(
+            (bare, [_bound(rule) for rule in self._rules if _named(vm.name, rule.vms)], down)
+        )
 
     def _of_parts(self, datacenter: Datacenter) -> Iterable[tuple[Part, str]]:
         """Yield each part with its sign."""
@@ -66,7 +97,7 @@ class Equality:
         for host in datacenter.hosts:
             plain = replace(host, name="", rack="")
             bound = [rule.name for rule in self._rules if _named(host.name, rule.hosts)]
-            bare[host.name] = repr((plain, bound))
+            bare[host.name] = repr((plain, bound, host.name in self._pinned))
             racks.setdefault(host.rack, []).append(host.name)
             yield self._sign(Part("host", host.name), [host.name], bare)
         for rack, hosts in racks.items():
@@ -89,9 +120,12 @@ class Equality:
     def _sign(self, part: Part, hosts: Sequence[str], bare: Mapping[str, str]) -> tuple[Part, str]:
         """Return ``part``, which has ``hosts``, and its sign."""
         vms = [vm for vm in self._vms if self._placement.get(vm) in hosts]
-        homeless = self._room.homeless(hosts)
-        without = sorted(self._vms[vm] for vm in homeless if vm in self._vms)
-        return part, repr((sorted(bare[host] for host in hosts), self._add(part, vms), without))
+        homeless = self._homeless({*hosts, *self._dead})
+        return part, repr((sorted(bare[host] for host in hosts), self._add(part, vms), homeless))
+
+    def _homeless(self, dead: Collection[str]) -> list[str]:
+        """Return the signs of the VMs of services that find no room without the hosts ``dead``."""
+        return sorted(self._vms[vm] for vm in self._room.homeless(dead) if vm in self._vms)
 
     def _add(self, part: Part, vms: Iterable[str]) -> list[list[str]]:
         """Remember the VMs of ``part``; return their signs by service, without names."""
@@ -113,22 +147,55 @@ class Equality:
             found.setdefault((each.words, sign), []).append(each)
         return list(found.values())
 
+    def with_others(
+        self, equal: Sequence[Failure], deaths: Sequence[Failure]
+    ) -> list[list[Failure]]:
+        """Return ``equal`` failures in groups that are also equal together with one of ``deaths``.
+
+        Hosts without VMs of services differ then: by their rack, and by the room that they have.
+        """
+        racks = {host.name: host.rack for host in self._outlook.datacenter.hosts}
+        others = [hosts for each in deaths if (hosts := self._outlook.hosts_of(each))]
+        found: dict[str, list[Failure]] = {}
+        for each in equal:
+            ours = self._outlook.hosts_of(each)
+            around = {self._signs[Part("rack", racks[host])] for host in ours}
+            homeless = sorted(self._homeless(ours | hosts) for hosts in others if not ours & hosts)
+            found.setdefault(repr((around, homeless)), []).append(each)
+        return list(found.values())
+
     def swapped(self, one: Failure, other: Failure) -> dict[str, str]:
         """Return the service that takes the place of each one if ``other`` fails in place of
         ``one``, which is equal.
         """
         ours, theirs = (self._content.get(_carrier(each.part), {}) for each in (one, other))
-        names = [sorted(each, key=lambda name: (each[name], name)) for each in (ours, theirs)]
+        names = [
+            sorted(each, key=lambda name: (self.forms[name], each[name], name))
+            for each in (ours, theirs)
+        ]
         found = dict(zip(*names, strict=True))
-        displaced = [name for name in theirs if name not in ours]
-        found |= dict(zip(displaced, (n for n in ours if n not in theirs), strict=True))
+        replaces = {new: old for old, new in found.items()}
+        for displaced in theirs.keys() - ours.keys():
+            free = displaced
+            while free in replaces:
+                free = replaces[free]
+            found[displaced] = free
         return {name: found.get(name, name) for name in self.forms}
+
+    def serves(self, failure: Failure, service: str) -> bool:
+        """Return whether the part that fails has a VM of ``service``."""
+        return service in self._content.get(_carrier(failure.part), {})
 
     def _of_uplink(self, part: Part) -> str:
         """Return the sign of an uplink: that of its host, with the network card."""
         card = part.name.rpartition(".")[2]
         sign = self._signs.get(_carrier(part)) if part.role == "uplink" else None
         return f"{card} {sign}" if sign else ""
+
+
+def _cards(vm: VmSpec) -> tuple[Vnic, ...]:
+    """Return the network cards of ``vm`` without their addresses."""
+    return tuple(replace(card, address="", mac="", number=0) for card in vm.vnics)
 
 
 def _carrier(part: Part) -> Part:
@@ -149,16 +216,27 @@ def _roles(services: Sequence[ServiceSpec], forms: Mapping[str, str]) -> dict[st
     return found
 
 
-def _form(service: ServiceSpec) -> str:
-    """Return a service without names, except those of services that it needs."""
+def _form(service: ServiceSpec, signs: Mapping[str, str], places: Mapping[str, _Place]) -> str:
+    """Return a service without names, except those of services that it needs.
+
+    It has the ``signs`` of its VMs, each with the number of them that share its ``places``.
+    """
+    shared = {vm: [*enumerate(places.get(vm, ()))] for vm in service.vms}
+    sharing = Counter(each for vm in service.vms for each in shared[vm])
 
     def bare(group: ServiceGroup) -> str:
         if group.kind is GroupKind.SERVICE:
             return f"{group.kind} {group.service}"
-        return f"{group.kind} {len(group.vms)} {group.least} {group.takeover_s} {bool(group.over)}"
+        vms = sorted((signs[vm], [sharing[each] for each in shared[vm]]) for vm in group.vms)
+        return f"{group.kind} {vms} {group.least} {group.takeover_s} {bool(group.over)}"
 
     needs, wants = map(bare, service.needs), map(bare, service.wants)
-    return repr((*needs, "wants", *wants, service.objective))
+    return _short((*needs, "wants", *wants, service.objective))
+
+
+def _short(sign: object) -> str:
+    """Return a digest of ``sign``, since signs contain each other."""
+    return sha256(repr(sign).encode()).hexdigest()[:16]
 
 
 def _bound(rule: Rule) -> str:

@@ -96,8 +96,7 @@ def _deaths(datacenter: Datacenter) -> Iterator[Failure]:
     for host in datacenter.hosts:
         one = Selector(names=(host.name,))
         yield Failure(Part("host", host.name), "dies", Kind.HOST_CRASH, one)
-    racks = dict.fromkeys(host.rack for host in datacenter.hosts)
-    for rack in racks if len(racks) > 1 else ():
+    for rack in dict.fromkeys(host.rack for host in datacenter.hosts):
         yield Failure(Part("rack", rack), "loses power", Kind.HOST_CRASH, Selector(rack=rack))
     for array in datacenter.arrays:
         for node in array.nodes:

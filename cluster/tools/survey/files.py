@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -31,14 +32,16 @@ class Origin:
     named: bool = True
     datasets: Path | None = None
 
-    @property
-    def tree(self) -> dict[str, Any]:
-        """Return the keys of an experiment that give it the same datacenter."""
+    def tree(self, folder: Path) -> dict[str, Any]:
+        """Return the keys that give an experiment in ``folder`` the same datacenter.
+
+        Paths are relative, so that both can be passed on together.
+        """
         is_file = Path(self.source).is_file()
-        place = {"datacenter": str(Path(self.source).absolute())} if is_file else {}
+        place = {"datacenter": _relative(Path(self.source), folder)} if is_file else {}
         tree: dict[str, Any] = place or {"scenario": self.source}
         if self.datasets is not None:
-            tree["datasets"] = str(self.datasets.absolute())
+            tree["datasets"] = _relative(self.datasets, folder)
         if not self.named:
             tree["services"] = [service_entry(service) for service in self.datacenter.services]
         return {**tree, "clients": self._clients(), "seed": self.datacenter.seed}
@@ -57,20 +60,25 @@ class Origin:
         ]
 
 
+def _relative(path: Path, folder: Path) -> str:
+    # A link to the file stays one: traces are looked for beside it.
+    return os.path.relpath(path.absolute().parent.resolve() / path.name, folder.resolve())
+
+
 def write(
     folder: Path, origin: Origin, document: Mapping[str, Any], findings: Sequence[Finding]
 ) -> None:
     """Write the result and the experiments to ``folder``. Raises ``Unwritten``."""
     folder.mkdir(parents=True, exist_ok=True)
     for number, finding in enumerate(findings, 1):
-        text = experiment_file(number, origin, finding)
+        text = experiment_file(number, origin, finding, folder)
         write_text(folder / f"finding-{number}.yaml", text)
     text = json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False)
     write_text(folder / "survey.json", text + "\n")
 
 
-def experiment_file(number: int, origin: Origin, finding: Finding) -> str:
-    """Return an experiment that repeats ``finding`` with `fusion chaos run`.
+def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path) -> str:
+    """Return an experiment for ``folder`` that repeats ``finding`` with `fusion chaos run`.
 
     It fails as long as the service loses more than half of what it lost in the survey.
     """
@@ -81,7 +89,7 @@ def experiment_file(number: int, origin: Origin, finding: Finding) -> str:
     tree: dict[str, Any] = {
         "experiment": f"weak-spot-{number}",
         "question": f"{case}: what does {finding.service} lose? In the survey, {lost_s:.1f} s.",
-        **origin.tree,
+        **origin.tree(folder),
         "settle": f"{SETTLE_S:g}s",
         "duration": f"{case.end_s:g}s",
         "faults": [fault_entry(fault) for fault in case.faults()],

@@ -7,6 +7,7 @@ first placement is measured. For later ones it is calculated, which gives the di
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -26,8 +27,8 @@ from fusion.spec import Datacenter
 
 Floats = NDArray[np.float64]
 
-#: Calculated outages in all, and placements for each failure.
-_OUTAGES, _PLACEMENTS = 2_000, 100
+#: Calculated outages and restarts of VMs in all, and placements for each failure.
+_OUTAGES, _RESTARTS, _PLACEMENTS = 2_000, 8_000, 100
 
 #: Time until a VM runs again, where no trial shows it.
 _RESTART_S = 25.0
@@ -45,7 +46,7 @@ class Shift:
     stuck: Floats
 
 
-#: By failure, the same for equal ones, and by service.
+#: By the first of the failures that cost each service the same, and by service.
 Shifts = Mapping[Failure, Mapping[str, Shift]]
 
 NO_SHIFT, NO_SHIFTS = Shift(np.zeros(1), np.zeros(1)), dict[Failure, Mapping[str, Shift]]()
@@ -61,21 +62,21 @@ def shifts_of(survey: Survey, lasts_s: float = YEAR_S) -> Shifts:
     if not often.sum():
         return {}
     hosts = Hosts(datacenter, survey.run.placement)
-    first = {failure: effects.of(failure, hosts) for failure in deaths}
-    later: dict[Failure, list[Losses]] = {failure: [] for failure in deaths}
-    count = min(max(_OUTAGES // len(deaths), 10), _PLACEMENTS)
+    tried = [each.alike for each in survey.measured if each.alike and effects.known(each.alike[0])]
+    first = {failure: effects.of(failure, hosts) for alike in tried for failure in alike}
+    later: dict[Failure, list[Losses]] = {failure: [] for failure in first}
+    vms = Counter(survey.run.placement.values())
+    restarts = sum(vms[host] for one in deaths for host in outlook.hosts_of(one))
+    count = min(max(min(_OUTAGES // len(deaths), _RESTARTS // max(restarts, 1)), 10), _PLACEMENTS)
     for _ in _placements(
         hosts, [sorted(outlook.hosts_of(one)) for one in deaths], often, lasts_s, count
     ):
-        for failure in deaths:
+        for failure in first:
             later[failure].append(effects.of(failure, hosts))
     found: dict[Failure, Mapping[str, Shift]] = {}
-    for group in groups:
-        shifts = {
-            service.name: _shift(service.name, group, first, later)
-            for service in datacenter.services
-        }
-        found |= dict.fromkeys(group, shifts)
+    for alike in tried:
+        hit = {name for one in alike for losses in (first[one], *later[one]) for name in losses}
+        found[alike[0]] = {name: _shift(name, alike, first, later) for name in hit}
     return found
 
 
@@ -85,12 +86,9 @@ def _shift(
     first: Mapping[Failure, Losses],
     later: Mapping[Failure, Sequence[Losses]],
 ) -> Shift:
-    more = [
-        np.subtract(now.get(service, NOTHING), first[each].get(service, NOTHING))
-        for each in group
-        for now in later[each]
-    ]
-    lost_s, stuck = np.array(more).T
+    before = [first[each].get(service, NOTHING) for each in group for _ in later[each]]
+    after = [now.get(service, NOTHING) for each in group for now in later[each]]
+    lost_s, stuck = np.subtract(after, before).T
     return Shift(lost_s, stuck)
 
 

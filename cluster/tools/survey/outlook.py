@@ -94,6 +94,15 @@ class Outlook:
             return named
         return ~named if rule.strength is Strength.MUST_NOT else np.ones_like(named)
 
+    def usable_hosts(self) -> set[str]:
+        """Return the hosts that some VM may use, and that are large enough for it."""
+        hosts = self.datacenter.hosts
+        sizes = np.array([host.vm_memory_bytes for host in hosts])
+        usable = np.zeros(len(hosts), dtype=bool)
+        for name, spec in self.specs.items():
+            usable |= self.allowed[name] & (sizes >= spec.memory_bytes)
+        return {host.name for host, used in zip(hosts, usable, strict=True) if used}
+
     def hosts_of(self, failure: Failure) -> frozenset[str]:
         """Return the hosts that ``failure`` stops."""
         return self._parts.get((failure.part.role, failure.part.name), frozenset())
@@ -137,11 +146,11 @@ class Outlook:
         hit = {vm for vm in room.placement if self.carries(second, vm, room.placement)}
         stopped = self.pairs_stopped((first, second))
         both = {vm for vm in room.placement if stopped.intersection(self.specs[vm].arrays)}
-        broken = self._broken({*down, *hit, *both}) - self._broken(down) - self._broken(hit)
+        broken = self.broken({*down, *hit, *both}) - self.broken(down) - self.broken(hit)
         homeless = room.homeless(self.hosts_of(first) | self.hosts_of(second)) - {*alone}
-        return len(broken) + 2.0 * len(self._broken(homeless))
+        return len(broken) + 2.0 * len(self.broken(homeless))
 
-    def _broken(self, down: Collection[str]) -> set[str]:
+    def broken(self, down: Collection[str]) -> set[str]:
         """Return the services that have no answer while the VMs in ``down`` give none."""
         found, silent = set[str](), {*down}
         for service in self._services:

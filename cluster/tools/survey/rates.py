@@ -48,7 +48,7 @@ class Rate:
     together: float = 0.0  # share of the failures that take an equal part along
 
 
-_RACK, _STORAGE = "rack", "storage"
+HARDWARE, _RACK, _STORAGE = "hardware", "rack", "storage"
 _BIRKE = "Birke et al., DSN 2014"
 _VISHWANATH = "Vishwanath and Nagappan, SoCC 2010"
 _HALF_AN_HOUR = LogNormal(30 * MINUTE_S, 1.0)
@@ -60,7 +60,7 @@ DEFAULTS: Mapping[str, Sequence[Rate]] = {
     for each in (
         (
             Rate(Kind.HOST_CRASH, 0.18, LogNormal(10 * MINUTE_S, 1.0), 3.0, _BIRKE, _TOGETHER),
-            Rate("hardware", 0.08, LogNormal(8 * HOUR_S, 1.0), 2.0, _VISHWANATH, _TOGETHER),
+            Rate(HARDWARE, 0.08, LogNormal(8 * HOUR_S, 1.0), 2.0, _VISHWANATH, _TOGETHER),
         ),
         (Rate(_RACK, 0.1, LogNormal(50 * MINUTE_S, 1.0), 3.0, "Ford et al., OSDI 2010"),),
         (Rate(Kind.HOST_HANG, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),

@@ -27,9 +27,11 @@ _ORDER = (RestartPriority.HIGH, RestartPriority.MEDIUM, RestartPriority.LOW)
 class Sort(StrEnum):
     """Sorts of weaknesses, by what would help."""
 
+    ONE_RACK = "one rack"  # all hosts of a cluster are in it
     TOGETHER = "together"  # VMs that replace each other are on one host, or in one rack
     ONE_ARRAY = "one array"  # or they are on one array
     NO_HOST = "no host"  # no other host suits the VM, however empty it is
+    NONE_LEFT = "none left"  # all hosts of a cluster have failed
     NO_ROOM = "no room"
     PRIORITY = "priority"  # others take the room first
     HA = "ha"  # it is off
@@ -95,6 +97,8 @@ class Reasons:
         if not found:
             return Reason(Sort.OTHER, str(group), f"{result.case}, and nothing replaces it")
         reason = min(found, key=lambda each: list(Sort).index(each.sort))
+        if reason.sort is Sort.ONE_RACK:
+            return reason
         if reason.about in group.vms:  # what helps one VM of a group helps all
             reason = replace(reason, about=str(group))
         under = self._part_under(result, group)
@@ -121,6 +125,9 @@ class Reasons:
         if recovery is not None and ran and recovery.to_host not in self._dead(result):
             text = f"{vm} runs again on {recovery.to_host}, where its users do not reach it"
             return Reason(Sort.UNREACHABLE, vm, text)
+        if racks := [each.part for each in failures if self._stops_cluster(each, cluster.name)]:
+            text = f"all hosts of cluster {cluster.name} are in {racks[0]}"
+            return Reason(Sort.ONE_RACK, racks[0].name, text)
         if vm in result.waits:
             return self._without_host(result, vm)
         stopped = self._outlook.pairs_stopped(failures).intersection(self._specs[vm].arrays)
@@ -163,6 +170,12 @@ class Reasons:
             case FaultKind.CLOSED_PORT | FaultKind.WRONG_VLAN | FaultKind.BLOCKED_CLIENTS:
                 if part.name == vm:
                     return Reason(Sort.ALONE, "", _no_second(vm))
+            case FaultKind.PARTITION if part.name == host and spec.pinned_to:
+                return Reason(
+                    Sort.NO_HOST, vm, f"no other host may run {vm}: it is pinned to {host}"
+                )
+            case FaultKind.PARTITION if part.name == host and not (cluster.ha and spec.ha):
+                return None  # no response of the cluster would restart it
             case FaultKind.PARTITION if part.name == host and failure.words == "loses storage":
                 if cluster.storage_fault is StorageFault.WAIT:
                     text = f"{vm} is not restarted elsewhere: storage_fault is wait"
@@ -193,7 +206,8 @@ class Reasons:
         left = [h for h in self._datacenter.hosts if h.cluster == spec.cluster]
         left = [host for host in left if host.name not in dead]
         if not left:
-            return Reason(Sort.NO_ROOM, spec.cluster, f"no host of cluster {spec.cluster} is left")
+            text = f"no host of cluster {spec.cluster} is left"
+            return Reason(Sort.NONE_LEFT, spec.cluster, text)
         if " lack" not in why:
             return Reason(Sort.NO_HOST, vm, f"no other host may run {vm}: {why}")
         if " memory" not in why:
@@ -248,7 +262,7 @@ class Reasons:
     def _slow(self, result: Result, group: ServiceGroup) -> Reason:
         """Return why a service was down until its VMs had restarted."""
         under = self._part_under(result, group)
-        restarted = [each for each in result.recoveries if each.vm in group.vms]
+        restarted = {each.vm: each for each in result.recoveries if each.vm in group.vms}
         if not restarted:
             [*_, (_, last)] = result.case.failures
             boots_s = max(self._specs[vm].boot_s for vm in group.vms)
@@ -256,35 +270,46 @@ class Reasons:
                 text = f"{_no_second(group.vms[0])} while it boots ({boots_s:g} s)"
                 return Reason(Sort.ALONE, "", text)
             return Reason(Sort.SLOW, str(group), f"{last}, and others take over")
-        slowest = max(restarted, key=ended_s)
         if group.led and len(group.vms) > 1 and under is None:
             text = f"another VM of {group.text} leads after {group.takeover_s:g} s"
             return Reason(Sort.SLOW, str(group), text)
-        phases = dict(slowest.phases)
+        survivors = set(group.vms) - restarted.keys() - result.silent
+        missing = max(group.least, 1) - len(survivors)
+        if missing <= 0:
+            text = f"other VMs of {group.text} take over after {group.takeover_s:g} s"
+            return Reason(Sort.SLOW, str(group), text)
+        # The outage ends with this one; those that return later cost nothing.
+        awaited = sorted(restarted.values(), key=ended_s)[:missing][-1]
+        phases = dict(awaited.phases)
         queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
-        if queued_s >= QUEUED_S and slowest.vm in result.waits:
-            text = f"{slowest.vm} waits {queued_s:.0f} s until a host has room for it"
-            return Reason(Sort.NO_ROOM, slowest.vm, text)
+        if queued_s >= QUEUED_S and awaited.vm in result.waits:
+            text = f"{awaited.vm} waits {queued_s:.0f} s until a host has room for it"
+            return Reason(Sort.NO_ROOM, awaited.vm, text)
         if queued_s >= QUEUED_S:
             text = (
-                f"{slowest.vm} waits {queued_s:.0f} s for its turn while other VMs restart "
-                f"(its restart_priority is {self._specs[slowest.vm].restart_priority})"
+                f"{awaited.vm} waits {queued_s:.0f} s for its turn while other VMs restart "
+                f"(its restart_priority is {self._specs[awaited.vm].restart_priority})"
             )
-            return Reason(Sort.QUEUE, slowest.vm, text)
-        if self._specs[slowest.vm].fault_tolerance is not None:
-            text = f"{slowest.vm} was lost together with its standby, and is restarted"
-            return Reason(Sort.TOGETHER, slowest.vm, text)
+            return Reason(Sort.QUEUE, awaited.vm, text)
+        if self._specs[awaited.vm].fault_tolerance is not None:
+            text = f"{awaited.vm} was lost together with its standby, and is restarted"
+            return Reason(Sort.TOGETHER, awaited.vm, text)
         if len(group.vms) > 1 and under is not None:
             text = f"{self._gathered(result, group, under)}, and have to restart elsewhere"
             return Reason(Sort.TOGETHER, str(group), text)
         boots_s = phases.get("boot", 0.0)
-        text = f"{slowest.vm} is restarted elsewhere, and boots for {boots_s:.0f} s"
-        return Reason(Sort.SLOW, slowest.vm, text)
+        text = f"{awaited.vm} is restarted elsewhere, and boots for {boots_s:.0f} s"
+        return Reason(Sort.SLOW, awaited.vm, text)
 
     # Places
 
     def _dead(self, result: Result) -> set[str]:
         return {host for _, each in result.case.failures for host in self._outlook.hosts_of(each)}
+
+    def _stops_cluster(self, failure: Failure, cluster: str) -> bool:
+        """Return whether ``failure`` is that of a rack with all hosts of ``cluster``."""
+        racks = {host.rack for host in self._datacenter.hosts if host.cluster == cluster}
+        return failure.part.role == "rack" and racks == {failure.part.name}
 
     def _part_under(self, result: Result, group: ServiceGroup) -> Part | None:
         """Return the failed part that carries so many VMs that the others are too few."""

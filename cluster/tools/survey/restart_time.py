@@ -15,7 +15,8 @@ MARGIN_S = 5.0
 
 def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> float:
     """Return a time within which all VMs run again that failures of two parts stop, wherever hosts
-    have room: that of the racks with most VMs, or of a guest that hangs.
+    have room: that of the racks with most VMs, of the fullest host after its repair, or of a guest
+    that hangs.
     """
     boots_s = max((planned.spec.boot_s for planned in datacenter.vms), default=0.0)
     longest_s = HANG_DETECTED_S + boots_s + datacenter.tick_s
@@ -30,9 +31,13 @@ def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> f
             (specs[vm].boot_s for vm, host in placement.items() if host in parts), default=0
         )
         worst = vms.most_common(2)
-        for parts_lost in (worst[:1], worst):
-            lost = sum(size for _, size in parts_lost)
-            left = len(hosts) - sum(sizes[part] for part, _ in parts_lost)
+        restarts = [
+            (sum(size for _, size in lost), len(hosts) - sum(sizes[part] for part, _ in lost))
+            for lost in (worst[:1], worst)
+        ]
+        on_hosts = Counter(host for host in placement.values() if host in parts)
+        restarts.append((max(on_hosts.values(), default=0), 1))
+        for lost, left in restarts:
             if lost and left:
                 bound = failover_bound(
                     datacenter,
@@ -42,4 +47,4 @@ def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> f
                     boot_s=boots_s,
                 )
                 longest_s = max(longest_s, bound.total_s)
-    return longest_s + MARGIN_S
+    return longest_s + max((host.boot_s for host in datacenter.hosts), default=0.0) + MARGIN_S

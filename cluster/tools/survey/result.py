@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any
 
+from cluster.tools.survey.assumptions import assumptions_of
 from cluster.tools.survey.causes import Cause, causes_of
 from cluster.tools.survey.failures import failures_of
 from cluster.tools.survey.harm import Case, Harm
 from cluster.tools.survey.moves import shifts_of
+from cluster.tools.survey.omissions import staying_down, untried_pairs_s
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reason, Reasons
+from cluster.tools.survey.remedies import REMEDIES
+from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sources import FailureRate, sources_of
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.year import Year, year_of
@@ -47,7 +51,8 @@ class YearlyCause:
 class ServiceYear:
     """Expected downtime of a service in a year, its bounds, and its causes, the worst first.
 
-    One year in twenty loses more than ``bad_s``.
+    One year in twenty loses more than ``bad_s``. If the times are lower bounds, ``at_least`` has
+    the reason, and the objective is never met.
     """
 
     name: str
@@ -58,6 +63,7 @@ class ServiceYear:
     bad_s: float
     verdict: Verdict
     causes: tuple[YearlyCause, ...]
+    at_least: str = ""
 
     @property
     def allowed_s(self) -> float:
@@ -88,13 +94,14 @@ class Loss:
 class Effect(Loss):
     """Course of an outage. Where it is a weak spot of the service, it has a reason ``why``.
 
-    Those of one ``sort`` that are ``about`` the same have one remedy.
+    Those of one ``sort`` that are ``about`` the same have one ``remedy``.
     """
 
     why: str = ""
     sort: str = ""
     about: str = ""
     periods: tuple[Period, ...] = ()
+    remedy: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +142,7 @@ class SingleFailure:
 
 @dataclass(frozen=True, slots=True)
 class SurveyResult:
-    """Everything that a survey found out."""
+    """Everything that a survey found out; downtime is for ``period_s``, with ``assumptions``."""
 
     datacenter: str
     failures: int
@@ -149,6 +156,9 @@ class SurveyResult:
     weak_spots: tuple[WeakSpot, ...]
     singles: tuple[SingleFailure, ...]
     rates: tuple[FailureRate, ...]
+    services_from: Basis = Basis.FILE
+    assumptions: tuple[str, ...] = ()
+    period_s: float = YEAR_S
 
     def to_json(self) -> dict[str, Any]:
         return asdict(self)
@@ -163,21 +173,18 @@ class Surveyed:
     spots: Sequence[Sequence[Finding]] = ()
 
 
-def surveyed(survey: Survey, findings: Iterable[Finding]) -> Surveyed:
+def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
     """Return what ``survey`` found, with ``findings`` as its weak spots."""
     causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
     spots = _spots_of(findings)
-    return Surveyed(_result(survey, causes, spots), causes, spots)
+    return Surveyed(_result(survey, causes, spots, basis), causes, spots)
 
 
 def _result(
-    survey: Survey, causes: Sequence[Cause], spots: Sequence[Sequence[Finding]]
+    survey: Survey, causes: Sequence[Cause], spots: Sequence[Sequence[Finding]], basis: Basis
 ) -> SurveyResult:
     datacenter = survey.run.datacenter
-    years = [
-        _service(service, year_of(service.name, causes), survey.complete, causes)
-        for service in survey.run.services
-    ]
+    rates = tuple(sources_of(datacenter, survey.failures))
     return SurveyResult(
         datacenter=datacenter.name,
         failures=len(survey.failures),
@@ -187,14 +194,16 @@ def _result(
         pairs_tried=survey.pairs_tried,
         complete=survey.complete,
         runs_with_lost_data=sum(each.lost_entries > 0 for each in survey.run.known.values()),
-        services=tuple(sorted(years, key=_rank)),
+        services=tuple(sorted(_years(survey, causes), key=_rank)),
         weak_spots=tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1)),
         singles=tuple(_singles(survey)),
-        rates=tuple(sources_of(datacenter, survey.failures)),
+        rates=rates,
+        services_from=basis,
+        assumptions=assumptions_of(datacenter, basis, rates),
     )
 
 
-def nothing_tried(datacenter: Datacenter) -> Surveyed:
+def nothing_tried(datacenter: Datacenter, basis: Basis = Basis.FILE) -> Surveyed:
     """Return the result of a survey that ended before its first run."""
     services = datacenter.services
     result = SurveyResult(
@@ -210,6 +219,8 @@ def nothing_tried(datacenter: Datacenter) -> Surveyed:
         weak_spots=(),
         singles=(),
         rates=(),
+        services_from=basis,
+        assumptions=assumptions_of(datacenter, basis, ()),
     )
     return Surveyed(result)
 
@@ -230,13 +241,27 @@ def _rank(service: ServiceYear) -> tuple[int, float]:
     return list(Verdict).index(service.verdict), -service.expected_s / allowed_s
 
 
+def _years(survey: Survey, causes: Sequence[Cause]) -> Iterator[ServiceYear]:
+    """Yield the forecast of each service."""
+    own: dict[str, list[Cause]] = {service.name: [] for service in survey.run.services}
+    for cause in causes:
+        own[cause.service].append(cause)
+    complete, down, untried_s = survey.complete, staying_down(survey), untried_pairs_s(survey)
+    for service in survey.run.services:
+        year, at_least = year_of(service.name, own[service.name]), down.get(service.name, "")
+        spare_s = (1.0 - service.objective) * YEAR_S - year.high_s
+        if complete and not at_least and 0.0 <= spare_s < untried_s.get(service.name, 0.0):
+            at_least = "pairs of failures that were not tried could break its objective"
+        yield _service(service, year, complete, own[service.name], at_least)
+
+
 def _service(
-    service: ServiceSpec, year: Year, complete: bool, causes: Sequence[Cause]
+    service: ServiceSpec, year: Year, complete: bool, causes: Sequence[Cause], at_least: str = ""
 ) -> ServiceYear:
     allowed_s = (1.0 - service.objective) * YEAR_S
     verdict = Verdict.UNKNOWN
     if complete:
-        verdict = Verdict.MET if year.high_s <= allowed_s else Verdict.UNCERTAIN
+        verdict = Verdict.MET if year.high_s <= allowed_s and not at_least else Verdict.UNCERTAIN
         verdict = Verdict.MISSED if year.low_s > allowed_s else verdict
     return ServiceYear(
         name=service.name,
@@ -246,21 +271,25 @@ def _service(
         high_s=year.high_s,
         bad_s=year.bad_s,
         verdict=verdict,
-        causes=tuple(_causes(service.name, causes)),
+        causes=tuple(_causes(causes, year.expected_s)),
+        at_least=at_least,
     )
 
 
-def _causes(service: str, causes: Sequence[Cause]) -> list[YearlyCause]:
-    """Return the causes of downtime, several terms of one failure together, the worst first."""
+def _causes(causes: Sequence[Cause], total_s: float) -> list[YearlyCause]:
+    """Return the causes of downtime, several terms of one failure together, the worst first.
+
+    They add up to ``total_s``, which is less than their sum if that is longer than a year.
+    """
     terms: dict[str, list[Cause]] = {}
     for cause in causes:
-        if cause.service == service:
-            terms.setdefault(cause.text, []).append(cause)
+        terms.setdefault(cause.text, []).append(cause)
+    share = total_s / sum(cause.seconds for cause in causes) if causes else 1.0
     found = [
         YearlyCause(
             failure=text,
             a_year=sum(each.a_year for each in several),
-            seconds=sum(each.seconds for each in several),
+            seconds=share * sum(each.seconds for each in several),
             sources=tuple(dict.fromkeys(each.source for each in several)),
         )
         for text, several in terms.items()
@@ -313,7 +342,13 @@ def _effects(harms: Mapping[str, Harm], why: Mapping[str, Reason]) -> tuple[Effe
             effect = Effect(name, harm.lost_s, bool(harm.stuck), harm.stay_down, periods=periods)
             if name in why:
                 reason = why[name]
-                effect = replace(effect, why=reason.text, sort=reason.sort, about=reason.about)
+                effect = replace(
+                    effect,
+                    why=reason.text,
+                    sort=reason.sort,
+                    about=reason.about,
+                    remedy=REMEDIES.get(reason.sort, ""),
+                )
             found.append(effect)
     return tuple(sorted(found, key=lambda each: (-each.until_repair, -each.lost_s)))
 

@@ -2,27 +2,61 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
+from enum import StrEnum
 
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.spec import Datacenter
 
 
-def services_of(datacenter: Datacenter) -> Datacenter:
-    """Return ``datacenter`` with a service for each group of VMs that has clients, if its file
-    names none. Any VM of the group can answer.
-    """
+class Basis(StrEnum):
+    """Origin of the services of a survey."""
+
+    FILE = "file"
+    CLIENTS = "clients"  # one for each group of VMs with clients
+    VMS = "vms"  # one for each running VM
+
+
+def basis_of(datacenter: Datacenter) -> Basis:
+    """Return from what ``services_of`` takes the services of ``datacenter``."""
     if datacenter.services:
-        return datacenter
+        return Basis.FILE
+    served = {client.vm for client in datacenter.clients}
+    return Basis.CLIENTS if any(vm.spec.name in served for vm in datacenter.vms) else Basis.VMS
+
+
+def services_of(datacenter: Datacenter) -> Datacenter:
+    """Return ``datacenter`` with services, if its file names none: one for each group of VMs that
+    has clients, of which any VM can answer. Without clients, each running VM is one.
+    """
+    match basis_of(datacenter):
+        case Basis.CLIENTS:
+            return replace(datacenter, services=_of_clients(datacenter))
+        case Basis.VMS:
+            running = [planned.spec.name for planned in datacenter.vms if planned.lasting]
+            return replace(datacenter, services=tuple(map(_of_vm, running)))
+    return datacenter
+
+
+def _of_vm(vm: str) -> ServiceSpec:
+    return ServiceSpec(vm, (ServiceGroup(GroupKind.ANY, vm, (vm,)),))
+
+
+def _of_clients(datacenter: Datacenter) -> tuple[ServiceSpec, ...]:
     served = {client.vm for client in datacenter.clients}
     groups: dict[str, list[str]] = {}
     for planned in datacenter.vms:
         if planned.spec.name in served:
             groups.setdefault(planned.group, []).append(planned.spec.name)
     every = [planned.spec.name for planned in datacenter.vms]
-    found = tuple(_service(vms, every) for vms in groups.values())
-    return replace(datacenter, services=found)
+    found = [_service(vms, every) for vms in groups.values()]
+    # Entries of single VMs, as in imports, may differ in their number only.
+    names = Counter(each.name for each in found)
+    return tuple(
+        replace(each, name=each.vms[0]) if names[each.name] > 1 else each for each in found
+    )
 
 
 def _service(vms: Sequence[str], every: Sequence[str]) -> ServiceSpec:

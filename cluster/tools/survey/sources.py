@@ -4,12 +4,23 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.tools.survey.failures import Failure
-from cluster.tools.survey.rates import rates_of
+from cluster.tools.survey.rates import HARDWARE, rates_of
 from fusion.chaos.faults.distributions import Duration, Exponential, Fixed, LogNormal, Uniform
+from fusion.chaos.faults.kinds import FaultKind as Kind
 from fusion.spec import Datacenter
+
+#: Words for the kinds of rates that count for the trial of another failure.
+_WORDS: dict[str, str] = {
+    HARDWARE: "dies, and needs a spare part",
+    Kind.REBOOT: "reboots",
+    Kind.ARRAY_HANG: "hangs",
+    Kind.ARRAY_NODE_HANG: "hangs",
+    Kind.ARRAY_NODE_LOSS: "is lost",
+    Kind.GUEST_CRASH: "crashes",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,16 +39,34 @@ class FailureRate:
 
 
 def sources_of(datacenter: Datacenter, failures: Iterable[Failure]) -> list[FailureRate]:
-    """Return the rates of each kind of failure; those of parts may differ in the file."""
-    found: dict[FailureRate, None] = {}
+    """Return the rates of each kind of failure, under a name of its own.
+
+    Racks of different sizes can have different rates; these have the name of the first such rack.
+    """
+    kinds: dict[str, dict[FailureRate, Failure]] = {}
     for failure in failures:
-        name = f"{failure.part.role} {failure.words}"
-        for rate in rates_of(datacenter, failure):
-            repair_s = _median_s(rate.repair)
-            found[FailureRate(name, rate.a_year, repair_s, rate.factor, rate.source)] = None
-        if not rates_of(datacenter, failure):
-            found[FailureRate(name)] = None
-    return list(found)
+        for rate in _rates(datacenter, failure):
+            kinds.setdefault(rate.failure, {}).setdefault(rate, failure)
+    return [
+        replace(rate, failure=str(failure)) if len(rates) > 1 else rate
+        for rates in kinds.values()
+        for rate, failure in rates.items()
+    ]
+
+
+def _rates(datacenter: Datacenter, failure: Failure) -> list[FailureRate]:
+    role = failure.part.role
+    found = [
+        FailureRate(
+            f"{role} {_WORDS.get(rate.kind, failure.words)}",
+            rate.a_year,
+            _median_s(rate.repair),
+            rate.factor,
+            rate.source,
+        )
+        for rate in rates_of(datacenter, failure)
+    ]
+    return found or [FailureRate(f"{role} {failure.words}")]
 
 
 def _median_s(duration: Duration) -> float:

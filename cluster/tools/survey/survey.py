@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import product
 
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.equality import Equality
@@ -14,6 +17,10 @@ from cluster.tools.survey.trials import Trials
 
 #: A pair interacts if a service loses this much more than through both failures alone.
 MORE_S = 5.0
+
+#: Up to so many parts that can die, pairs are equal only if racks, free room and the spread of
+#: services are, too. With more parts, that would leave thousands of pairs to try.
+FEW_DEATHS = 100
 
 BEFORE_DETECTION, WHILE_BOOTING, BEFORE_REPAIR = (
     "before its detection",
@@ -44,15 +51,16 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """Cost of one failure, or of a pair in addition to its failures, for ``equal`` cases. That is a
-    share where equal services take turns.
+    """Cost of one failure, or of a pair in addition to its failures, for ``equal`` cases.
 
-    Of a pair, ``Harm.stuck`` is the share of users that wait until one of both is repaired.
+    Of a pair, ``Harm.stuck`` is the share of users that wait until one of both is repaired. A
+    single failure stands for those that are ``alike``, itself included.
     """
 
     failures: tuple[Failure, ...]
-    equal: float
+    equal: int
     harms: dict[str, Harm]
+    alike: tuple[Failure, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,12 +75,19 @@ class _Phase:
 
 @dataclass(frozen=True, slots=True)
 class _Pair:
-    """A pair to try: whether it looks harmful, and for how many equal ones it stands."""
+    """A pair to try: whether it looks harmful, and for how many equal ones it stands.
+
+    ``firsts`` are equal to its first failure, and ``seconds`` to its second one by ``equality``,
+    which is that of its phase.
+    """
 
     case: Case
     score: float
     equal: int
     phase: str
+    firsts: Sequence[Failure]
+    seconds: Sequence[Failure]
+    equality: Equality
 
 
 class Survey:
@@ -84,8 +99,12 @@ class Survey:
         self.outlook = Outlook(run.datacenter)
         self.equality = Equality(self.outlook, run.placement)
         self.classes = self.equality.classes(self.failures)
-        self._first_of = {each: group[0] for group in self.classes for each in group}
+        self._class_of = {each: group for group in self.classes for each in group}
+        self._small = sum(each.deadly for each in self.failures) <= FEW_DEATHS
+        self._of_firsts = Equality(self.outlook, run.placement, spread=self._small)
         self.tried = self.pairs = self.pairs_tried = 0
+        #: Whether all pairs were tried that count for the forecast.
+        self.pairs_measured = False
         self.findings: list[Finding] = []
         self.measured: list[Measured] = []
 
@@ -118,13 +137,12 @@ class Survey:
             swapped = self.equality.swapped(group[0], each)
             found.setdefault(tuple(swapped[service] for service in harms), []).append(each)
         for services, failures in found.items():
-            yield Measured(
-                (failures[0],), len(failures), dict(zip(services, harms.values(), strict=True))
-            )
+            theirs = dict(zip(services, harms.values(), strict=True))
+            yield Measured((failures[0],), len(failures), theirs, tuple(failures))
 
     def _harms_alone(self, failure: Failure) -> Mapping[str, Harm]:
         """Return the effects of ``failure`` by itself, known from an equal one."""
-        first = self._first_of[failure]
+        first = self._class_of[failure][0]
         known = self.run.known.get(self.alone(first))
         swapped = self.equality.swapped(first, failure)
         return {swapped[name]: harm for name, harm in known.harms.items()} if known else {}
@@ -133,17 +151,34 @@ class Survey:
         """Try pairs in three rounds: one of each kind and phase, then those that look harmful by
         the placement, then all others.
         """
+        # Their runs show when and where VMs restart.
+        firsts = [self.alone(group[0]) for group in self._firsts]
+        if len(list(self.run.run(firsts, interrupted))) < len(firsts):
+            return
         pairs = {pair.case: pair for pair in self._pairs()}
         self.pairs = len(pairs)
+        unmeasured = {case for case, pair in pairs.items() if pair.phase == BEFORE_REPAIR}
+        self.pairs_measured = not unmeasured
         for result in self.run.run(_in_rounds(list(pairs.values())), interrupted):
             self.tried += 1
             self.pairs_tried += 1
-            pair = pairs[result.case]
-            self._examine(result, pair.equal, pair.phase)
+            self._examine(result, pairs[result.case])
+            unmeasured.discard(result.case)
+            self.pairs_measured = not unmeasured
 
     def planned_pairs(self) -> list[Case]:
         """Return the pairs that follow from the single failures so far, in their order."""
         return _in_rounds(list(self._pairs()))
+
+    @cached_property
+    def _firsts(self) -> list[list[Failure]]:
+        """Deaths in groups that are equal as the first of a pair."""
+        deaths = [each for each in self.failures if each.deadly]
+        groups = [group for group in self.classes if group[0].deadly]
+        if not self._small:
+            return groups
+        finer = (part for group in groups for part in self._of_firsts.classes(group))
+        return [part for group in finer for part in self._of_firsts.with_others(group, deaths)]
 
     def _pairs(self) -> Iterator[_Pair]:
         restarts_s = {
@@ -157,14 +192,22 @@ class Survey:
             for each in self.failures
             if each.deadly
         }
-        for group in self.classes:
+        for group in self._firsts:
             first, known = group[0], self.run.known.get(self.alone(group[0]))
-            if known is None or not first.deadly:
+            if known is None:
                 continue
             hit = [name for name, harm in known.harms.items() if harm.lost_s]
             others = [each for each in self.failures if self._can_meet(first, each)]
+            dead = self.outlook.hosts_of(first)
             for phase in self._phases(known):
-                alike = Equality(self.outlook, phase.placement, down=phase.down, apart=hit)
+                alike = Equality(
+                    self.outlook,
+                    phase.placement,
+                    down=phase.down,
+                    apart=hit,
+                    dead=dead,
+                    spread=self._small,
+                )
                 after = Room(self.outlook, phase.placement)
                 unrelated: dict[str, _Pair] = {}  # by the role of the second part
                 for found in alike.classes(others):
@@ -174,7 +217,9 @@ class Survey:
                     score += restarts_s.get(second.part, 0.0) / 1e6  # the more harmful first
                     meeting = (FIRST_S, first), (FIRST_S + phase.after_s, second)
                     case = Case(meeting, self.run.lasts_s)
-                    pair = _Pair(case, score, len(group) * len(found), phase.name)
+                    pair = _Pair(
+                        case, score, len(group) * len(found), phase.name, group, found, alike
+                    )
                     if score < 1.0 and self.outlook.apart(first, second, room):
                         role = second.part.role
                         unrelated[role] = _either(pair, unrelated.get(role))
@@ -183,12 +228,11 @@ class Survey:
                 yield from unrelated.values()
 
     def _can_meet(self, one: Failure, other: Failure) -> bool:
-        """Return whether two failures can meet, and leave a host."""
+        """Return whether two failures can meet: they stop different parts."""
         ours, theirs = self.outlook.hosts_of(one), self.outlook.hosts_of(other)
-        left = len(self.run.datacenter.hosts) > len(ours | theirs)
-        return other.deadly and one.part != other.part and not ours & theirs and left
+        return other.deadly and one.part != other.part and not ours & theirs
 
-    def _examine(self, result: Result, equal: int, phase: str) -> None:
+    def _examine(self, result: Result, pair: _Pair) -> None:
         """Compare a pair with its failures alone."""
         alone = [
             (harms, result.case.last_s + self.run.lasts_s - at_s)
@@ -203,22 +247,36 @@ class Survey:
             stuck = harm.stuck - max((harms[service].stuck for harms, _ in alone), default=0.0)
             stuck = max(stuck, 0.0)
             if stuck or more_s > MORE_S or result.lost_entries or result.problem:
-                self.findings.append(Finding(result, service, equal, more_s, self.tried))
+                self.findings.append(Finding(result, service, pair.equal, more_s, self.tried))
                 base_s = max(more_s - stuck * harm.lasted_s, 0.0) + harm.after_s
-                more[service] = Harm(base_s, stuck, 0.0, harm.reason)
-        if phase == BEFORE_REPAIR and more:
-            first, second = (failure for _, failure in result.case.failures)
-            for share, harms in self._among_equal(more):
-                self.measured.append(Measured((first, second), equal * share, harms))
+                more[service] = Harm(base_s, stuck, 0.0, harm.reason, stay_down=harm.stay_down)
+        if pair.phase == BEFORE_REPAIR and more:
+            self.measured += self._pair_shared_out(pair, more)
 
-    def _among_equal(self, harms: Mapping[str, Harm]) -> Iterator[tuple[float, dict[str, Harm]]]:
-        """Yield shares of equal cases, with the services that they break: of one form, each takes
-        its turn.
-        """
-        forms = self.equality.forms
+    def _pair_shared_out(self, pair: _Pair, harms: Mapping[str, Harm]) -> Iterator[Measured]:
+        """Yield the cost of the pairs that equal ``pair``, for each service that they break."""
+        first, second = (failure for _, failure in pair.case.failures)
+        seconds = [(each, pair.equality.swapped(second, each)) for each in pair.seconds]
+        firsts = [(each, self._of_firsts.swapped(first, each)) for each in pair.firsts]
         for service, harm in harms.items():
-            equal = [name for name, form in forms.items() if form == forms[service]]
-            yield from ((1.0 / len(equal), {name: harm}) for name in equal)
+            hit: dict[str, list[Failure]] = {}  # second failures after ``first``, by their service
+            for other, swapped in seconds:
+                hit.setdefault(swapped[service], []).append(other)
+            counts, examples = Counter[str](), dict[str, tuple[Failure, Failure]]()
+            for (one, swapped), (name, others) in product(firsts, hit.items()):
+                theirs = swapped[name]
+                counts[theirs] += len(others)
+                if theirs not in examples:
+                    other = others[0] if one == first else self._partner(one, others[0], theirs)
+                    examples[theirs] = one, other
+            yield from (Measured(examples[each], counts[each], {each: harm}) for each in counts)
+
+    def _partner(self, first: Failure, like: Failure, service: str) -> Failure:
+        """Return a failure that equals ``like`` and can follow ``first``: one that hits
+        ``service``, if any does.
+        """
+        others = [each for each in self._class_of[like] if self._can_meet(first, each)]
+        return max(others, key=lambda each: self.equality.serves(each, service), default=like)
 
     def _phases(self, first: Result) -> Iterator[_Phase]:
         """Yield the phases of the recovery from ``first``, as its failovers show them."""

@@ -9,17 +9,33 @@ from collections.abc import Iterator, Sequence
 from cluster.tools.survey.result import (
     Effect,
     ServiceYear,
+    SingleFailure,
     SurveyResult,
     Verdict,
     WeakSpot,
     YearlyCause,
 )
-from cluster.tools.survey.words import LEAST_SHARE, extent, lasting, often, percent, share, span
+from cluster.tools.survey.services import Basis
+from cluster.tools.survey.words import (
+    downtime,
+    extent,
+    fate_of_vms,
+    lasting,
+    main_causes,
+    often,
+    percent,
+    remedies,
+    share,
+    span,
+)
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 
 #: Limits of what is shown; the document has everything.
 MOST_SERVICES, MOST_CAUSES, MOST_SPOTS, MOST_NAMES, MOST_REASONS = 8, 4, 20, 5, 3
+
+#: Number of services that are shown where each VM is one.
+MOST_VMS = 3
 
 #: A line of text after a label, which the next lines of it leave free.
 Line = tuple[str, str]
@@ -29,12 +45,16 @@ _CAUSE_WIDTH = 38
 
 def lines(result: SurveyResult, folder: str) -> Iterator[Line]:
     """Yield the result: services and weak spots, the worst first. ``folder`` has its files."""
-    shown = result.services[:MOST_SERVICES]
-    for service in shown:
+    of_vms = result.services_from is Basis.VMS
+    if of_vms and result.singles:
+        yield from _by_failure(result.singles)
+    most = MOST_VMS if of_vms else MOST_SERVICES
+    for service in result.services[:most]:
         yield from _service(service)
         yield "", ""
-    if others := result.services[MOST_SERVICES:]:
-        yield "", f"and {format_count(len(others), 'other service')}: {_tally(others)}"
+    if others := result.services[most:]:
+        count = format_count(len(others), "other VM" if of_vms else "other service")
+        yield "", f"and {count}: {_tally(others)}"
         yield "", ""
     if result.weak_spots:
         yield "", "Weak spots"
@@ -43,10 +63,26 @@ def lines(result: SurveyResult, folder: str) -> Iterator[Line]:
         if (more := len(result.weak_spots) - MOST_SPOTS) > 0:
             yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report has all'}"
         yield "", ""
+    if result.assumptions:
+        yield "", "Assumptions"
+        yield from (("  - ", sentence) for sentence in result.assumptions)
+        yield "", ""
     yield "", " ".join(extent(result))
     if folder and result.weak_spots:
         # As a label, it stays on one line, so that it can be copied.
         yield f"repeat: {shlex.join(['fusion', 'chaos', 'run', f'{folder}/finding-1.yaml'])}", ""
+
+
+def _by_failure(singles: Sequence[SingleFailure]) -> Iterator[Line]:
+    """Yield what becomes of the VMs in each failure, the most harmful first."""
+    harmful = [single for single in singles if single.effects or single.problem]
+    yield "", "Failures that stop VMs"
+    for single in harmful[:MOST_SPOTS]:
+        more = f" ({single.equal - 1} more like it)" if single.equal > 1 else ""
+        yield "  ", f"{single.failure}{more}: {fate_of_vms(single)}"
+    if len(harmful) > MOST_SPOTS:
+        yield "  ", f"and {len(harmful) - MOST_SPOTS} more; --report has all"
+    yield "", ""
 
 
 def _tally(services: Sequence[ServiceYear]) -> str:
@@ -57,14 +93,19 @@ def _tally(services: Sequence[ServiceYear]) -> str:
 
 def _service(service: ServiceYear) -> Iterator[Line]:
     unknown = service.verdict is Verdict.UNKNOWN
-    words = f"{share(service.expected_s)} {'so far' if unknown else 'expected'}"
+    how = "so far" if unknown else "at most" if service.at_least else "expected"
+    words = f"{share(service.expected_s)} {how}"
     between = f"{span(service.low_s)} to {span(service.high_s)}"
-    yield "", f"{service.name}: {words}, {span(service.expected_s)} a year ({between})"
+    yield (
+        "",
+        f"{service.name}: {words}, {downtime(service)} a year ({between})",
+    )
+    if service.at_least:
+        yield "  ", f"it may be much more: {service.at_least}"
     why = ", since not every failure was tried" if unknown else ""
     yield "  ", f"objective {percent(service.objective)}: {service.verdict}{why}"
-    for cause in service.causes[:MOST_CAUSES]:
-        if cause.seconds >= LEAST_SHARE * service.expected_s:
-            yield from _cause(cause, service.expected_s)
+    for cause in main_causes(service, MOST_CAUSES):
+        yield from _cause(cause, service.expected_s)
 
 
 def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
@@ -95,3 +136,5 @@ def _spot(spot: WeakSpot) -> Iterator[Line]:
         if len(reasons) > MOST_REASONS:
             more = format_count(len(reasons) - MOST_REASONS, "other reason")
             yield "       ", f"and {more}"
+    for remedy in remedies(spot)[:MOST_REASONS]:
+        yield "       remedy: ", remedy

@@ -6,7 +6,15 @@ import math
 from collections.abc import Sequence
 
 from cluster.tools.survey.rates import YEAR_S
-from cluster.tools.survey.result import Effect, ServiceYear, SurveyResult, Verdict
+from cluster.tools.survey.result import (
+    Effect,
+    ServiceYear,
+    SingleFailure,
+    SurveyResult,
+    Verdict,
+    WeakSpot,
+    YearlyCause,
+)
 from fusion.chaos.experiment.formatting import format_count
 
 UNTIL_REPAIR = "until the repair"
@@ -52,6 +60,45 @@ def lasting(effect: Effect) -> str:
     return UNTIL_REPAIR if effect.until_repair else f"for {span(effect.lost_s)}"
 
 
+def downtime(service: ServiceYear) -> str:
+    """Return the expected downtime of a year, marked if it is a lower bound."""
+    return f"{'at least ' if service.at_least else ''}{span(service.expected_s)}"
+
+
+def main_causes(service: ServiceYear, most: int) -> list[YearlyCause]:
+    """Return the ``most`` largest causes, and the others as one, so that the shares add up."""
+    least_s = LEAST_SHARE * service.expected_s
+    found = [cause for cause in service.causes[:most] if cause.seconds >= least_s]
+    others = service.causes[len(found) :]
+    if others and (seconds := sum(cause.seconds for cause in others)) >= least_s:
+        text = format_count(len(others), "other cause") if len(others) > 1 else others[0].failure
+        found.append(YearlyCause(text, sum(cause.a_year for cause in others), seconds, ()))
+    return found
+
+
+def remedies(spot: WeakSpot) -> list[str]:
+    """Return what helps against ``spot``, each once."""
+    return list(dict.fromkeys(each.remedy for each in spot.services if each.remedy))
+
+
+def fate_of_vms(single: SingleFailure) -> str:
+    """Return what becomes of the VMs in a failure, where each of them is a service."""
+    off = sum(each.after_repair for each in single.effects)
+    waiting = sum(each.until_repair for each in single.effects) - off
+    back_s = [each.lost_s for each in single.effects if not each.until_repair]
+    fates = (
+        (len(back_s), "returns", "return", f"within {span(max(back_s, default=0.0))}"),
+        (waiting, "waits", "wait", "for the repair"),
+        (off, "stays", "stay", "down until somebody helps"),
+    )
+    clauses = [
+        f"{format_count(count, 'VM')} {one if count == 1 else several} {how}"
+        for count, one, several, how in fates
+        if count
+    ]
+    return ", ".join(clauses) or single.problem or "no VM is affected"
+
+
 def headline(services: Sequence[ServiceYear]) -> str:
     """Return the most important result: the objectives that are missed."""
     for verdict, one, several in (
@@ -69,20 +116,35 @@ def headline(services: Sequence[ServiceYear]) -> str:
     return "All services meet their objectives"
 
 
+def summary(result: SurveyResult) -> str:
+    """Return a sentence with the downtime of the worst service, and its largest cause."""
+    worst = result.services[0]
+    if not worst.causes:
+        return f"No failure that was tried costs {worst.name} any time."
+    cause = worst.causes[0]
+    return (
+        f"{worst.name} is down for {downtime(worst)} in an average year. The largest cause, with "
+        f"{100.0 * cause.seconds / worst.expected_s:.0f} %: {cause.failure}."
+    )
+
+
 def extent(result: SurveyResult) -> list[str]:
     """Return sentences about everything that was tried, and what was not."""
     if not result.runs:
         return [f"None of {format_count(result.failures, 'failure')} was tried."]
     left = result.different - len(result.singles)
-    pairs = "" if left else f", and {format_count(result.pairs, 'pair')}"
+    tried = sum(single.equal for single in result.singles)
+    pairs = f" and {format_count(result.pairs_tried, 'pair')} of them" if result.pairs_tried else ""
     found = [
-        f"{format_count(result.failures, 'failure')}, of which {result.different:,} differ{pairs}: "
-        f"{format_count(result.runs, 'simulated run')}."
+        f"Tried {'' if left else 'all '}{format_count(tried, 'single failure')}{pairs}, in "
+        f"{format_count(result.runs, 'simulated run')}; equal parts share a run."
     ]
     if left:
-        found.append(f"{format_count(left, 'failure')}, and all pairs, were not tried.")
+        untried = format_count(result.failures - tried, "failure")
+        found.append(f"{untried}, and all pairs, were not tried: their downtime is missing.")
     elif left := result.pairs - result.pairs_tried:
-        found.append(f"{format_count(left, 'pair')} {'was' if left == 1 else 'were'} not tried.")
+        verb, whose = ("was", "its") if left == 1 else ("were", "their")
+        found.append(f"{format_count(left, 'pair')} {verb} not tried: {whose} downtime is missing.")
     if lost := result.runs_with_lost_data:
         found.append(f"Acknowledged data was lost in {format_count(lost, 'run')}.")
     else:

@@ -9,7 +9,7 @@ from cluster.files.reports.tables import Cells, grid
 from cluster.tools.survey.comparison import Comparison, ServiceChange
 from cluster.tools.survey.comparison_text import NOT_SURVEYED, saved, titled
 from cluster.tools.survey.result import ServiceYear, WeakSpot
-from cluster.tools.survey.words import span
+from cluster.tools.survey.words import downtime
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import NOTHING, format_count
 
@@ -28,6 +28,7 @@ def changes(comparison: Comparison, name: str, page: str) -> list[Markup]:
     return [
         element("p", "Expected downtime in a year; both designs have the same unknown rates."),
         grid("Effect on services", headings, rows),
+        *(element("p", f"Assumed there: {each}", class_="note") for each in comparison.assumptions),
         element(
             "p",
             "Weak spots that remain or are new have their numbers on the ",
@@ -52,7 +53,7 @@ def _row(change: ServiceChange) -> Cells:
 
 
 def _downtime(service: ServiceYear | None) -> str:
-    return span(service.expected_s) if service else "does not exist"
+    return downtime(service) if service else "does not exist"
 
 
 def _list(title: str, spots: Sequence[WeakSpot]) -> Markup:

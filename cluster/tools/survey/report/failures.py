@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.tables import Cells, grid
 from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
-from cluster.tools.survey.words import span
+from cluster.tools.survey.words import fate_of_vms, span
+from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 
 #: From this number on, the names of services are written upright.
@@ -12,6 +14,9 @@ _UPRIGHT = 7
 
 #: A service that is away for less than this is hardly missed.
 _SHORT_S = 5.0
+
+#: Number of VMs that a row names.
+_NAMED = 5
 
 
 def failures(result: SurveyResult) -> list[Child]:
@@ -48,6 +53,22 @@ def failures(result: SurveyResult) -> list[Child]:
         else None,
         _harmless(harmless),
     ]
+
+
+def failures_of_vms(result: SurveyResult) -> list[Child]:
+    """Return what becomes of the VMs in each failure: they are too many for a column each."""
+    harmful = [single for single in result.singles if single.effects or single.problem]
+    harmless = [single for single in result.singles if not (single.effects or single.problem)]
+    rows: list[Cells] = [
+        (
+            f"{each.failure} ×{each.equal}" if each.equal > 1 else each.failure,
+            fate_of_vms(each),
+            format_names([effect.name for effect in each.effects], _NAMED),
+        )
+        for each in harmful
+    ]
+    table = grid("Every single failure", ("Failure", "Effect", "VMs, the worst first"), rows)
+    return [table if rows else None, _harmless(harmless)]
 
 
 def _row(single: SingleFailure, names: list[str]) -> Markup:

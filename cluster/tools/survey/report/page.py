@@ -10,11 +10,12 @@ from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.survey.comparison import Comparison
 from cluster.tools.survey.report.comparison import changes
-from cluster.tools.survey.report.failures import failures
+from cluster.tools.survey.report.failures import failures, failures_of_vms
 from cluster.tools.survey.report.services import causes, services
 from cluster.tools.survey.report.weak_spots import weak_spots
 from cluster.tools.survey.result import SurveyResult
-from cluster.tools.survey.words import extent, headline, often, span
+from cluster.tools.survey.services import Basis
+from cluster.tools.survey.words import extent, headline, often, span, summary
 from fusion.chaos.experiment.formatting import NOTHING, format_count
 
 #: Page of a survey, folder for the second one of a comparison, and the address of its page.
@@ -34,18 +35,21 @@ def page(
     ``name`` is that of the datacenter file, and ``command`` repeats the survey.
     """
     title = headline(result.services)
+    singles = failures_of_vms if result.services_from is Basis.VMS else failures
     return document(
         title,
         element(
             "header",
             element("p", f"Survey of {name}", class_="kicker"),
             element("h1", title),
+            element("p", summary(result), class_="explained"),
             element("p", " ".join(extent(result)), class_="note explained"),
         ),
         section(f"Effect of {comparison.name}", changes(comparison, name, CHANGED_PAGE))
         if comparison
         else None,
         section("Downtime in a year", services(result.services)),
+        section("Assumptions", [element("p", each) for each in result.assumptions]),
         section(
             "Weak spots",
             weak_spots(result),
@@ -53,7 +57,7 @@ def page(
         )
         if result.weak_spots
         else None,
-        section("Every single failure", failures(result)) if result.singles else None,
+        section("Every single failure", singles(result)) if result.singles else None,
         section("In detail", [causes(result.services), _sources(result)]),
         section("To repeat it", provenance(command, versions)),
         more_style=files(__package__).joinpath("survey.css").read_text(encoding="utf-8"),

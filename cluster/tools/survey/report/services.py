@@ -9,7 +9,7 @@ from cluster.files.reports.charts.lanes import picture
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.chaos.report.findings import badge
 from cluster.tools.survey.result import ServiceYear, Verdict
-from cluster.tools.survey.words import LEAST_SHARE, often, share, span
+from cluster.tools.survey.words import downtime, main_causes, often, share, span
 from cluster.tools.survey.words import percent as objective
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.formatting import format_count
@@ -46,19 +46,21 @@ def _card(year: ServiceYear) -> Markup:
             element("strong", f"{100 * cause.seconds / year.expected_s:.0f} %"),
             element("span", cause.failure),
         )
-        for cause in year.causes[:_MOST_CAUSES]
-        if cause.seconds >= LEAST_SHARE * year.expected_s
+        for cause in main_causes(year, _MOST_CAUSES)
     ]
-    between = f"{span(year.low_s)} to {span(year.high_s)} on average, with 90 %"
+    between = f"likely range: {span(year.low_s)} to {span(year.high_s)}"
     return element(
         "li",
         element("h3", year.name),
         element(
             "p",
-            span(year.expected_s),
+            downtime(year),
             element("small", f"a year: {_kept(share(year.expected_s))}"),
             class_="downtime",
         ),
+        element("p", f"it may be much more: {year.at_least}", class_="note")
+        if year.at_least
+        else None,
         element("p", between, class_="note"),
         element("p", f"one year in 20: over {span(year.bad_s)}", class_="note"),
         _scale(year),
@@ -97,8 +99,14 @@ def _key() -> Markup:
     """Return the key to the scales."""
     entries = (
         (element("circle", cx="50%", cy=7, r=4.5, class_="expected"), "expected downtime"),
-        (element("rect", width="100%", y=2, height=10, class_="interval"), "within, with 90 %"),
-        (element("line", x1="50%", x2="50%", y1=0, y2=14, class_="allowed"), "objective allows"),
+        (
+            element("rect", width="100%", y=2, height=10, class_="interval"),
+            "likely range of an average year (90 % confidence)",
+        ),
+        (
+            element("line", x1="50%", x2="50%", y1=0, y2=14, class_="allowed"),
+            "downtime that the objective allows",
+        ),
     )
     return element(
         "ul",

@@ -7,7 +7,7 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry, lane, rows_as_lanes
 from cluster.files.reports.charts.plots import background, scale
 from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
-from cluster.tools.survey.words import lasting, span
+from cluster.tools.survey.words import lasting, remedies, span
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 
@@ -50,6 +50,7 @@ def _spot(spot: WeakSpot) -> Markup:
             element("h3", f"{spot.finding}. {spot.failure}", element("small", more)),
             lost,
             _effects(spot),
+            [element("p", element("strong", "Remedy: "), each) for each in remedies(spot)],
             element("p", element("code", f"fusion chaos run finding-{spot.finding}.yaml")),
         ),
         _timeline(spot),

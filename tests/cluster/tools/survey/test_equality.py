@@ -122,3 +122,23 @@ def test_failures_are_apart_if_restarts_cannot_meet(
     room = Room(outlook, PLACEMENT)
     assert outlook.apart(h1, h3, room) == apart
     assert not outlook.apart(h1, h2, room)  # both have VMs of one service
+
+
+def test_services_differ_by_the_other_vms_that_they_have(tmp_path: Path) -> None:
+    described = tree()
+    vm = described["vms"][1]
+    described["vms"][1:2] = [vm | {"count": 1}, vm | {"count": 1, "first": 2, "ha": False}]
+    assert {"h3"} in deaths(load(tmp_path, described), PLACEMENT)
+
+
+def test_services_that_are_displaced_swap_with_equal_ones(tmp_path: Path) -> None:
+    sizes = {"a": "2GiB", "b": "4GiB", "c": "4GiB", "d": "2GiB"}
+    vms = [{"name": name, "vcpus": 1, "mhz": 2000, "memory": sizes[name]} for name in sizes]
+    services = [{"name": name, "needs": [{"any": name}]} for name in sizes]
+    datacenter = load(tmp_path, tree() | {"vms": vms, "services": services})
+    equality = Equality(Outlook(datacenter), {"a": "h1", "b": "h1", "c": "h2", "d": "h2"})
+    failures = list(failures_of(datacenter, datacenter.services))
+    assert equality.swapped(*failures[:2]) == {"a": "d", "d": "a", "b": "c", "c": "b"}
+    # A guest that hangs costs the same, whatever its size.
+    [guests] = (group for group in equality.classes(failures) if group[0].part.role == "VM")
+    assert len(guests) == 4

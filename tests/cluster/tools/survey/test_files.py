@@ -42,7 +42,8 @@ def check(source: str, folder: Path, datasets: Path | None = None) -> None:
         harm = Harm(20.0, steps=(Step(2.0, 22.0, 0.0, "any"),))
         finding = Finding(Result(case, {name: harm}), name, 1, 20.0, 1)
         path = folder / "finding.yaml"
-        path.write_text(experiment_file(1, origin, finding), encoding="utf-8")
+        path.write_text(experiment_file(1, origin, finding, folder), encoding="utf-8")
+        assert str(folder.parent) not in path.read_text(encoding="utf-8")
         loaded = load(str(path))
         assert loaded.datacenter == watched
         [fault] = loaded.experiment.faults
@@ -63,3 +64,23 @@ def test_traces_in_another_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     (tmp_path / "traces" / "load.txt").write_text("10\n90\n", encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     check("files/shop.yaml", tmp_path / "out", Path("traces"))
+
+
+def test_a_folder_with_the_file_and_its_report_can_be_moved(tmp_path: Path) -> None:
+    here = tmp_path / "here"
+    (here / "out").mkdir(parents=True)
+    (here / "shop.yaml").write_text(TRACED, encoding="utf-8")
+    (here / "load.txt").write_text("10\n90\n", encoding="utf-8")
+    check(str(here / "shop.yaml"), here / "out", here)
+    moved = here.rename(tmp_path / "there")
+    assert load(str(moved / "out" / "finding.yaml")).datacenter.seed == 7
+
+
+def test_each_running_vm_is_a_service_without_clients(tmp_path: Path) -> None:
+    file = tmp_path / "shop.yaml"
+    off = "  - {name: off-1, vcpus: 1, mhz: 2000, memory: 2GiB, start: false}\n"
+    file.write_text(TRACED[: TRACED.index("clients:")] + off, encoding="utf-8")
+    (tmp_path / "load.txt").write_text("10\n90\n", encoding="utf-8")
+    services = services_of(datacenter_file.load(str(file))).services
+    assert [each.name for each in services] == ["web-1", "web-2", "web-3", "web-db"]
+    check(str(file), tmp_path)

@@ -13,9 +13,10 @@ from cluster.files.datacenter import load
 from cluster.tools.survey.equality import Equality
 from cluster.tools.survey.failures import failures_of
 from cluster.tools.survey.hosts import Hosts
-from cluster.tools.survey.moves import Shift, shifts_of
+from cluster.tools.survey.moves import NO_SHIFT, Shift, shifts_of
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.rates import YEAR_S
+from cluster.tools.survey.survey import Measured
 from fusion.spec import Datacenter
 
 FILE = """
@@ -50,12 +51,15 @@ def survey(datacenter: Datacenter) -> Any:
     failures = list(failures_of(datacenter, datacenter.services))
     run = SimpleNamespace(datacenter=datacenter, known={}, placement=PLACEMENT, lasts_s=60.0)
     classes = Equality(Outlook(datacenter), PLACEMENT).classes(failures)
-    return SimpleNamespace(run=run, classes=classes, outlook=Outlook(datacenter))
+    measured = [Measured((group[0],), len(group), {}, tuple(group)) for group in classes]
+    return SimpleNamespace(run=run, classes=classes, measured=measured, outlook=Outlook(datacenter))
 
 
 def shift(datacenter: Datacenter, text: str, lasts_s: float) -> Shift:
     found = shifts_of(survey(datacenter), lasts_s)
-    return next(shifts["orders"] for failure, shifts in found.items() if str(failure) == text)
+    return next(
+        shifts.get("orders", NO_SHIFT) for failure, shifts in found.items() if str(failure) == text
+    )
 
 
 def test_a_rack_costs_less_once_its_vms_have_left_it(datacenter: Datacenter) -> None:
@@ -113,4 +117,4 @@ def test_protected_vms_lose_as_little_later(tmp_path: Path) -> None:
     path.write_text(text, encoding="utf-8")
     shifts = shifts_of(survey(load(str(path))))
     assert shifts
-    assert not any(each["orders"].lost_s.any() for each in shifts.values())
+    assert not any(each.get("orders", NO_SHIFT).lost_s.any() for each in shifts.values())

@@ -12,6 +12,7 @@ from cluster.files.datacenter import load
 from cluster.tools.survey.failures import Failure, failures_of
 from cluster.tools.survey.rates import ALIKE, DEFAULTS, THE_FILE, YEAR_S, rates_of
 from cluster.tools.survey.services import services_of
+from cluster.tools.survey.sources import sources_of
 from fusion.spec import Datacenter
 
 MANUAL = Path(__file__).parents[4] / "docs" / "failure-rates.md"
@@ -109,3 +110,16 @@ def test_the_manual_has_every_default() -> None:
             f"{rate.factor:g}",
             re.split("[,:]", rate.source)[0],
         ) in explained
+
+
+@pytest.mark.parametrize(
+    "rates", ["", "host_crash: {after: 99d, lasts: 1d, rack_share: 0.1}\nreboot: {after: 9d}"]
+)
+def test_each_rate_has_a_name_of_its_own(path: Path, rates: str) -> None:
+    datacenter = written(path, rates)
+    found = sources_of(datacenter, failures_of(datacenter, datacenter.services))
+    names = [each.failure for each in found]
+    assert len(names) == len(set(names))
+    assert {"host dies", "array dies", "array hangs", "VM hangs", "VM crashes"} <= set(names)
+    racks = ["rack r1 loses power", "rack r2 loses power"] if rates else ["rack loses power"]
+    assert [name for name in names if "rack" in name] == racks

@@ -13,6 +13,8 @@ from cluster.tools.survey.failures import Failure, failures_of
 from cluster.tools.survey.harm import FIRST_S, Case, Harm, Result
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.reasons import Reason, Reasons, Sort
+from cluster.tools.survey.remedies import REMEDIES
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.evidence import ObservedFailover
 from fusion.spec import Datacenter
 
@@ -134,3 +136,43 @@ def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: D
     found = reason(datacenter, "shop", "service data", "array san-1 dies")
     assert found.sort is Sort.ARRAY
     assert found.text.startswith("needs data: db waits for array san-1")
+
+
+@pytest.mark.parametrize(
+    ("kind", "least", "words"),
+    [
+        (GroupKind.ANY, 1, "all VMs of vms are in rack r1, and have to restart"),
+        (GroupKind.PRIMARY, 1, "all VMs of vms are in rack r1, and have to restart"),
+        (GroupKind.MAJORITY, 2, "db waits 20 s for its turn"),
+        (GroupKind.ALL, 3, "web-1 waits 40 s for its turn"),
+    ],
+)
+def test_the_vm_whose_return_ends_the_outage_is_explained(
+    datacenter: Datacenter, kind: GroupKind, least: int, words: str
+) -> None:
+    queued_s = {"web-1": 40.0, "web-2": 0.0, "db": 20.0}
+    group = ServiceGroup(kind, "vms", tuple(queued_s), least)
+    datacenter = replace(datacenter, services=(ServiceSpec("shop", (group,)),))
+    [rack] = (each for each in failures_of(datacenter, ()) if str(each.part) == "rack r1")
+    recoveries = tuple(
+        replace(failover(vm, "h3", lasts_s=5.0), phases=(("queue", seconds), ("boot", 5.0)))
+        for vm, seconds in queued_s.items()
+    )
+    result = Result(Case.of(rack, 60.0), {"shop": Harm(10.0, reason=str(group))}, recoveries)
+    assert words in Reasons(datacenter, Outlook(datacenter), PLACEMENT).of(result, "shop").text
+
+
+@pytest.mark.parametrize("failure", ["host h1 is isolated", "host h1 loses storage"])
+@pytest.mark.parametrize(
+    ("change", "sort"), [({"pinned_to": "h1"}, Sort.NO_HOST), ({"ha": False}, Sort.HA)]
+)
+def test_no_response_of_the_cluster_is_blamed_for_a_vm_that_cannot_leave(
+    datacenter: Datacenter, failure: str, change: dict, sort: Sort
+) -> None:
+    db, *others = datacenter.vms
+    bound = replace(datacenter, vms=(replace(db, spec=replace(db.spec, **change)), *others))
+    assert reason(bound, "data", "all db", failure).sort is sort
+
+
+def test_each_known_sort_of_weakness_has_a_remedy() -> None:
+    assert set(Sort) - set(REMEDIES) == {Sort.OTHER}

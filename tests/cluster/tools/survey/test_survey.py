@@ -94,9 +94,9 @@ def test_services_that_make_no_sense_are_refused(
     assert words in done.err
 
 
-def test_a_file_without_clients_and_services_is_refused(fusion: Fusion, tmp_path: Path) -> None:
+def test_a_file_without_a_running_vm_is_refused(fusion: Fusion, tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
-    file.write_text(FILE[: FILE.index("services:")], encoding="utf-8")
+    file.write_text(FILE[: FILE.index("vms:")], encoding="utf-8")
     done = fusion("chaos", "survey", str(file))
     assert done.code == 2
-    assert "no services" in done.err
+    assert "no services, and no VM that runs" in done.err

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from cluster.cli.terminal.text import wrapped
-from cluster.tools.survey.result import SurveyResult, Verdict
+from cluster.tools.survey.result import SurveyResult, Verdict, YearlyCause
 from cluster.tools.survey.text import lines
 from cluster.tools.survey.words import headline, often, share, span
 from tests.cluster.tools.survey.results import LONG, result, service
@@ -64,3 +66,11 @@ def test_numbers_become_words() -> None:
         *("12 times a year", "once a year", "every 10 years"),
     ]
     assert [share(each) for each in (0.0, 600.0)] == ["100 %", "99.9981 %"]
+
+
+def test_the_shares_of_the_causes_that_are_shown_add_up() -> None:
+    causes = tuple(YearlyCause(f"host h{n} dies", 1.0, 60.0, ()) for n in range(10))
+    text = printed(replace(result([]), services=(replace(service("shop"), causes=causes),)))
+    shares = [int(line.split()[0]) for line in text if line.split()[1:2] == ["%"]]
+    assert shares == [10, 10, 10, 10, 60]
+    assert any("6 other causes" in line for line in text)

@@ -131,7 +131,10 @@ def test_the_only_rack_can_lose_power_too(tmp_path: Path) -> None:
     """
     path = tmp_path / "d.yaml"
     path.write_text(textwrap.dedent(text), encoding="utf-8")
-    [cause] = causes_of(load(str(path)), [])
+    datacenter = load(str(path))
+    [rack] = (each for each in failures_of(datacenter, ()) if each.part.role == "rack")
+    waits = Harm(60.0, stuck=1.0, after_s=10.0, lasted_s=60.0)
+    [cause] = causes_of(datacenter, [Measured((rack,), 1, {"site": waits})])
     assert (cause.service, cause.text) == ("site", "rack r1 loses power")
     assert cause.a_year == pytest.approx(2 * 3.6525)
     assert cause.each_s.mean() == pytest.approx(86_410.0)

@@ -1,0 +1,65 @@
+"""Assumptions of a forecast, as sentences that go with every result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from cluster.tools.survey.rates import THE_FILE
+from cluster.tools.survey.services import Basis
+from cluster.tools.survey.sources import FailureRate
+from fusion.availability.services.spec import vms_of
+from fusion.base.names import format_names
+from fusion.chaos.experiment.formatting import format_count
+from fusion.spec import Datacenter
+
+#: Number of rates that a sentence names.
+_NAMED = 4
+
+
+def assumptions_of(
+    datacenter: Datacenter, basis: Basis, rates: Sequence[FailureRate]
+) -> tuple[str, ...]:
+    """Return the period of the forecast, and what it takes for granted."""
+    return (
+        "Downtime is that of an average year, from the first placement of the VMs on. Its range "
+        "holds with 90 %, given how uncertain the rates are.",
+        *_services(datacenter, basis),
+        *_rates(rates),
+        *_single_parts(datacenter),
+        "Not counted: three failures at once, planned work, defects in the software of services, "
+        "and the loss of a site.",
+    )
+
+
+def _services(datacenter: Datacenter, basis: Basis) -> Iterator[str]:
+    if basis is not Basis.FILE:
+        each = "running VM" if basis is Basis.VMS else "group of VMs with clients"
+        objective = 100.0 * datacenter.services[0].objective
+        yield (
+            f"The file names no services, so each {each} counts as one, with an objective of "
+            f"{objective:.10g} %."
+        )
+    served = set(vms_of(datacenter.services))
+    if others := sum(vm.lasting and vm.spec.name not in served for vm in datacenter.vms):
+        yield f"Not judged: {format_count(others, 'running VM')} of no service."
+
+
+def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
+    defaults = "published figures and assumptions"
+    if own := [f"'{rate.failure}'" for rate in rates if rate.source == THE_FILE]:
+        others = f"; the others are {defaults}" if len(own) < len(rates) else ""
+        names = format_names(own, _NAMED)
+        yield f"Rates and repair times are those of the file for {names}{others}."
+    elif rates:
+        yield f"Rates and repair times are {defaults}; failure_rates in the file replaces them."
+
+
+def _single_parts(datacenter: Datacenter) -> Iterator[str]:
+    """Yield the parts that everything stands on. A file that is silent about them has one each."""
+    if len({host.rack for host in datacenter.hosts}) == 1 and len(datacenter.hosts) > 1:
+        yield "All hosts are taken to be in one rack, since the file names no second one."
+    if len(datacenter.arrays) == 1 and not datacenter.arrays[0].standby:
+        yield (
+            "All volumes are taken to be on one array without a standby, since the file names no "
+            "second one."
+        )
