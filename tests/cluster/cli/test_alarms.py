@@ -168,3 +168,8 @@ def test_receivers_of_a_datacenter_file_get_what_they_have_not_got() -> None:
 def test_forwarding_needs_a_receiver(fusion: Fusion) -> None:
     refused = fusion("alarm", "forward")
     assert (refused.code, "name a receiver" in refused.err) == (2, True)
+
+
+def test_the_status_counts_the_active_alarms(fusion: Fusion) -> None:
+    assert "alarms: 1 host.dead;" in fusion("status").out
+    assert fusion("status", "--json").document["alarms"] == {"host.dead": 1}

@@ -1,6 +1,7 @@
 """Waits of clients while members of guest clusters fail, move and take over."""
 
 import asyncio
+from dataclasses import replace
 
 import grpc
 import pytest
@@ -23,7 +24,7 @@ from tests.support.guest_clusters import (
     datacenter_of,
     formed,
 )
-from tests.support.site import Site
+from tests.support.site import Site, site
 from tests.support.trial import seeds_from
 
 MODES = ["failover", "together"]
@@ -409,6 +410,14 @@ def test_state_and_alarm_tell_that_no_entries_are_taken(mode):
         assert "datastore is full" in there.events("guest-cluster.no-writes")[0]
         there.site.wait(8.0)
         assert (there.clusters()[0].state, alarms(there)) == ("redundant", [])
+
+
+def test_a_cluster_whose_entries_do_not_fit_into_its_volume_takes_none():
+    datacenter = clustered()
+    clients = tuple(replace(each, size_bytes=1 << 50) for each in datacenter.clients)
+    with site(replace(datacenter, clients=clients)) as here:
+        there = Clustered(here)
+        here.until(lambda: there.clusters()[0].state == "no-writes", "the state")
 
 
 def test_an_alarm_lasts_until_a_member_is_active_again():
