@@ -172,6 +172,8 @@ TROUBLE = {
     'fusion_site_group_role{%s,group="shop",state="overtaken"}': "1x60",
     'fusion_node_lag_seconds{%s,pair="vrm",node="vrm-1"}': "9x60",
     'fusion_node_disk_failed{%s,pair="vrm",node="vrm-1"}': "1x60",
+    'fusion_node_witness_away{%s,pair="vrm",node="vrm-1"}': "1x60",
+    'fusion_guest_cluster_no_writes{%s,guest_cluster="orders"}': "1x60",
     'fusion_node_last_takeover_seconds{%s,pair="vrm",node="vrm-1",kind="unplanned"}': "290x60",
     'fusion_experiment_running{%s,experiment="calm"}': "1x60",
     'fusion_vrm_vms_due{%s,action="wake"}': "1x60",
