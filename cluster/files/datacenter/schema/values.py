@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Annotated
+from typing import Annotated, Any
 
 from cluster.files.datacenter.schema.mistakes import shown
 from cluster.files.datacenter.schema.readers import After, Before, Limits, Parsed
@@ -104,7 +104,7 @@ def lower(value: object) -> object:
     return value.strip().lower() if isinstance(value, str) else value
 
 
-def listed(value: object) -> list[object]:
+def listed(value: object) -> list[Any]:
     return value if isinstance(value, list) else [value]
 
 
