@@ -48,6 +48,13 @@ def format_names(names: Sequence[str], most: int) -> str:
     return f"{shown} and {more} more" if more > 0 else shown
 
 
+def some_of(names: Sequence[str], shown: int = 3) -> str:
+    """Return the first of ``names``, and the number of the others, for sentences."""
+    if len(names) <= shown + 1:
+        return ", ".join(names)
+    return f"{', '.join(names[:shown])} and {len(names) - shown} more"
+
+
 def _parts(name: str) -> tuple[list[str], list[int]]:
     parts = _DIGITS.split(name.lower()[:200])
     return parts[::2], [int(digits) for digits in parts[1::2]]

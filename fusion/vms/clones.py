@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from fusion.errors import InvalidInput
@@ -75,10 +74,3 @@ def spec_to_clone(source: VmSpec, disks: VmSpec, snapshot: int) -> VmSpec:
     """
     volumes = copied_volumes(disks, snapshot)
     return replace(source, volumes=volumes, fault_tolerance=None, labels=())
-
-
-def some_of(names: Sequence[str], shown: int = 3) -> str:
-    """Return the first of ``names``, and the number of the others, for sentences."""
-    if len(names) <= shown + 1:
-        return ", ".join(names)
-    return f"{', '.join(names[:shown])} and {len(names) - shown} more"

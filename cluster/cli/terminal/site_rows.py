@@ -9,9 +9,9 @@ from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.site_client import GroupAt, Sites
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import Recovery
+from fusion.base.names import some_of
 from fusion.policy.sites import SiteRole, owns
 from fusion.units import format_duration, format_size
-from fusion.vms.clones import some_of
 
 #: VMs of one step that a line names; the rest are counted.
 VMS_NAMED = 6

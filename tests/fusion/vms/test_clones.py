@@ -6,9 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from fusion.base.names import some_of
 from fusion.errors import InvalidInput
 from fusion.spec import GIB, Vnic, VolumeSpec
-from fusion.vms.clones import MOST, CloneSettings, clone_names, some_of, specs_of_clones
+from fusion.vms.clones import MOST, CloneSettings, clone_names, specs_of_clones
 from tests.support.vrm_world import vm
 
 

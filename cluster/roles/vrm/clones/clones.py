@@ -23,10 +23,11 @@ from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unp
 from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.rpc.field_mask import top_fields
 from cluster.rpc.v1 import common_pb2
+from fusion.base.names import some_of
 from fusion.errors import InvalidInput, Refused
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import PRESENT
-from fusion.vms.clones import CloneSettings, clone_names, some_of, spec_to_clone, specs_of_clones
+from fusion.vms.clones import CloneSettings, clone_names, spec_to_clone, specs_of_clones
 from fusion.vms.rules import check_changeable
 from fusion.vms.states import VmState
 from fusion.vms.validation import complete_spec

@@ -24,9 +24,9 @@ from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.group_start import summary
 from cluster.runtime.interruption import Interruption
+from fusion.base.names import some_of
 from fusion.errors import FusionError, Refused
 from fusion.storage.attached_volumes import can_be_copied
-from fusion.vms.clones import some_of
 
 #: Kinds of the tasks: clones of a VM, and of a template.
 CLONE, DEPLOY = "vm.clone", "template.deploy"

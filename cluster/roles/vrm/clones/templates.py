@@ -15,8 +15,8 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
+from fusion.base.names import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
-from fusion.vms.clones import some_of
 from fusion.vms.rules import label_violations, name_violations
 
 Labels: TypeAlias = tuple[tuple[str, str], ...]

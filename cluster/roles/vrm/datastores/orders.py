@@ -11,10 +11,10 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.datastores.procedure import LayoutProcedure, order_of
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
+from fusion.base.names import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import ArraySpec
 from fusion.storage.growth import ChangeKind, LayoutChange, changed, users_of
-from fusion.vms.clones import some_of
 from fusion.vms.rules import name_violations
 
 #: Kind of task, which ends at once.

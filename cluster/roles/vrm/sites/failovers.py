@@ -18,10 +18,10 @@ from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.group_start import summary
 from fusion.availability.sites import RecoveryKind
+from fusion.base.names import some_of
 from fusion.errors import Refused
 from fusion.policy import sites as rules
 from fusion.policy.sites import SiteRole
-from fusion.vms.clones import some_of
 
 #: Kind of the tasks.
 FAIL_OVER = "site.fail-over"

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from cluster.roles.vrm.core import Core
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.availability.sites import RecoveryKind
-from fusion.vms.clones import some_of
+from fusion.base.names import some_of
 
 #: Records that are kept.
 KEPT = 200

@@ -15,11 +15,11 @@ from cluster.roles.vrm.vms.group_start import GroupStart, summary
 from cluster.roles.vrm.vms.starter import StartFailure
 from cluster.rpc.v1.recoveries_pb2 import Recovery, RecoveryStep
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_UNSPECIFIED
+from fusion.base.names import some_of
 from fusion.policy.availability.restarts import back_off_s
 from fusion.policy.site_groups import start_bound_s, start_steps
 from fusion.spec import ArraySpec
 from fusion.storage.load_boots import longest_boots_s
-from fusion.vms.clones import some_of
 from fusion.vms.states import VmState
 
 #: Time for which a step may wait after its first attempt, before that counts as a problem.

@@ -13,8 +13,8 @@ from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.lifecycle import FORCE, FORCED, VmLifecycle
 from cluster.rpc.v1 import common_pb2
+from fusion.base.names import some_of
 from fusion.errors import Refused
-from fusion.vms.clones import some_of
 from fusion.vms.states import VmState
 
 #: States of VMs that no host has.

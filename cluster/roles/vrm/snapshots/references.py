@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.tasks import Task
-from fusion.vms.clones import some_of
+from fusion.base.names import some_of
 from fusion.vms.states import vm_id
 
 

@@ -14,9 +14,9 @@ from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unp
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
+from fusion.base.names import some_of
 from fusion.errors import Refused
 from fusion.storage.attached_volumes import MAX_VOLUMES, is_first
-from fusion.vms.clones import some_of
 from fusion.vms.states import VmState
 
 

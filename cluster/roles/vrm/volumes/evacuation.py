@@ -25,11 +25,11 @@ from cluster.roles.vrm.volumes.orders import VolumeOrders
 from cluster.roles.vrm.volumes.room import Room
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
 from cluster.runtime.interruption import Interruption
+from fusion.base.names import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
 from fusion.storage.volume_id import VolumeId
 from fusion.units import format_size
-from fusion.vms.clones import some_of
 from fusion.vms.states import TRANSIENT, VmState, vm_id
 
 #: Kind of the tasks, and of the events about what stays.

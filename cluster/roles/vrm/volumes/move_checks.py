@@ -9,8 +9,8 @@ from cluster.roles.vrm.snapshots.restoring import check_at_rest
 from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
+from fusion.base.names import some_of
 from fusion.errors import Refused
-from fusion.vms.clones import some_of
 from fusion.vms.states import VmState
 
 

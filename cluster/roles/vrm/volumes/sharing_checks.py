@@ -10,10 +10,10 @@ from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.procedure import ATTACH, DETACH
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
+from fusion.base.names import some_of
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.attached_volumes import MAX_VOLUMES, is_first
 from fusion.storage.shared_volumes import MAX_MEMBERS
-from fusion.vms.clones import some_of
 from fusion.vms.states import VmState
 
 _FIRST = "the array of its first volume decides which host has the VM"

@@ -443,7 +443,7 @@ def test_a_file_takes_precedence_over_a_scenario_and_a_folder_does_not(
         ("a: !python/object:os.system x\n", "could not determine a constructor for the tag"),
         ("a: 1\n---\nb: 2\n", "test.yaml, line 2, column 1: this is not YAML: "),
         ("a: 2024-99-99\n", "test.yaml has a value that YAML cannot read: "),
-        (f"a: {'9' * 5000}\n", "test.yaml has a value that YAML cannot read: "),
+        (f"a: {'9' * 5000}\n", "test.yaml, line 1: a number of 5,000 digits is too long"),
         ("a: \x01\n", "test.yaml is not YAML: "),
         ("[" * 100_000 + "]" * 100_000, "test.yaml is nested too deeply"),
         ("[1, 2]\n", "the file is a list; write its keys without a dash before them"),
