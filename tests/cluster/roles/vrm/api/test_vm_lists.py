@@ -106,6 +106,11 @@ def _order(vcpus: int) -> vrm_pb2.ReconfigureVmOrder:
     return vrm_pb2.ReconfigureVmOrder(spec=common_pb2.VmSpec(vcpus=vcpus))
 
 
+def _make_copy(operator, vm):
+    vm.state, vm.host = VmState.CREATING, None
+    vm.holds.bar("is served elsewhere")
+
+
 #: A change of each field of a VM. One that is missing here fails the test.
 VM_CHANGES: dict[str, Callable[[Operator], str]] = {
     "id": _created,
@@ -127,6 +132,7 @@ VM_CHANGES: dict[str, Callable[[Operator], str]] = {
     "guest_fault": _set(guest_fault=common_pb2.GUEST_FAULT_HANG),
     "at_restart": _set(at_restart=_order(4)),
     "failing_over": _set(failing_over=True),
+    "copy": _of_vm(_make_copy),
     "last_host": _of_vm(
         lambda operator, vm: operator.inventory.vm_states.set_state(vm, VmState.STOPPED)
     ),
