@@ -4,7 +4,8 @@
 #     scripts/run-tests.sh short|long|nightly|all [model|live]
 #
 # "live" are the tests that launch a datacenter or a browser, "model" all others. Without a part,
-# both run side by side: live tests often wait, and the others have a lower priority.
+# both run: side by side in the short suite, whose few live tests mostly wait, and else one after the
+# other, since launches would leave the others a tenth of a core.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 
@@ -59,15 +60,15 @@ list() {
     sort -u "$results/$1" | sed 's/^/  /'
 }
 
+trap 'exit 130' INT
 failed=0
-case $part in
-    model) model || failed=1 ;;
-    live) live || failed=1 ;;
-    both)
-        # The left side of a pipe, unlike a job in the background, ends with Ctrl-C.
-        { live >&3 | model; } 3>&1 || failed=1
-        ;;
-esac
+if [ "$suite/$part" = short/both ]; then
+    # The left side of a pipe, unlike a job in the background, ends with Ctrl-C.
+    { live >&3 | model; } 3>&1 || failed=1
+else
+    [ "$part" = live ] || model || failed=1
+    [ "$part" = model ] || live || failed=1
+fi
 if [ "$part" != model ]; then
     run_live -m timed -q 2>&1 | labelled timed || failed=1
 fi

@@ -20,7 +20,7 @@ from tests.support.suites import CHEAP_S, SUITES, Case, OverBudget, divide
 
 FILE = "tests/times.json"
 
-#: A test may take this many times its recorded time, since launches beside it take the processor.
+#: A test may take this many times its recorded time, since the machine may be slow or busy.
 _PATIENCE = 30
 
 #: Seconds by file and test. A test whose cases are all cheap has one entry, with their mean.

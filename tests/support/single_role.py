@@ -6,7 +6,7 @@ import multiprocessing
 from collections.abc import Callable
 from multiprocessing.context import ForkServerProcess
 
-PATIENCE_S = 60.0
+PATIENCE_S = 120.0
 
 #: Forks processes from one that has already loaded slow modules.
 _COPIES = multiprocessing.get_context("forkserver")
