@@ -18,6 +18,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.services.clients import own_clients
 from fusion.policy.availability.failover_times import failover_bound
 from fusion.spec import Datacenter
+from fusion.storage.attached_volumes import id_of
 from fusion.vms.guest.client_log import Attempts, Outcome, by_outcome
 
 #: Time limit for the check of all ledgers.
@@ -149,6 +150,10 @@ def _with_other_volumes(world: SimulatedWorld) -> Iterator[str]:
     for site in world.sites:
         for vm in site.vrm_facts.vms() if site.vrm_facts is not None else ():
             spec = vm.spec
-            attached = ((spec.name, str(at)) for at, it in spec.indexed_volumes() if it.attachment)
-            if (spec.volumes and not has_own_first(spec)) or not used.isdisjoint(attached):
+            others = (
+                (spec.name, str(index))
+                for index, volume in spec.indexed_volumes()
+                if volume.attachment and id_of(vm.number, index, volume) != (vm.number, index)
+            )
+            if (spec.volumes and not has_own_first(spec)) or not used.isdisjoint(others):
                 yield spec.name
