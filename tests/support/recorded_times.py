@@ -108,7 +108,7 @@ def updated(times: Times, measured: dict[str, float], root: Path) -> Times:
         file: {
             test: round(seconds, 3)
             for test, seconds in sorted(tests.items())
-            if _without_parameters(test).rpartition("::")[2] in source(file)
+            if _without_parameters(test).partition("::")[0] in source(file)
         }
         for file, tests in sorted(new.items())
     }
