@@ -11,7 +11,7 @@ from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.simulated.invariants.site_history import periods_at_risk
+from cluster.simulated.invariants.site_history import was_given_up
 from fusion.spec import VmSpec
 from fusion.vms.guest.ledger import encoded
 from fusion.vms.states import vm_id
@@ -102,18 +102,13 @@ class DurableEntries(Invariant):
                     self._report_missing(scene, one, array, report)
 
     def _report_missing(self, scene: Scene, one: Acknowledged, array: str, report: Report) -> None:
-        """Report an entry that is missing, unless its VM was deleted or returned to a snapshot."""
+        """Report an entry that is missing, unless an operator has undone it, or deleted its VM."""
         known, vm = scene.known, vm_id(one.vm_number)
-        restores = scene.facts.snapshots.restores(one.vm_number) if scene.facts is not None else ()
-        if any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch, _ in restores):
-            return  # an operator undid it
+        if was_given_up(scene, one):
+            return
         spec, _ = scene.facts.configuration(one.vm_number) if scene.facts else (None, "")
         if spec is not None and not has_own_first(spec):
             return  # an operator took the volume
-        if spec is not None and any(
-            each.has(one.at_s) for each in periods_at_risk(scene, spec.name)
-        ):
-            return  # the other site took over by force
         if (
             known is None
             or one.vm_number >= len(known.vm_state)

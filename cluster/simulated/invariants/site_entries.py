@@ -15,7 +15,7 @@ from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.rpc.v1.copies_pb2 import StoredCopy
 from cluster.simulated.invariants.durable import LEDGER, has_own_first
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from cluster.simulated.invariants.site_history import groups_at, periods_at_risk, was_changed
+from cluster.simulated.invariants.site_history import groups_at, periods_at_risk, restores_at
 from fusion.errors import NotFound
 from fusion.policy.sites import SiteRole
 from fusion.spec import ClientSpec, Datacenter, Durability
@@ -60,7 +60,7 @@ class CopiedEntries(Invariant):
                 continue
             copies = site.facts.part(GroupCopies)
             for name, group in groups_at(site).items():
-                self._changed.update(vm for vm in group.settings.vms if was_changed(site, vm))
+                self._changed.update(vm for vm in group.settings.vms if restores_at(site, vm))
                 record, key = copies.log.group(name), (site.is_first_site, name)
                 if record.served or not record.copies:
                     continue
@@ -80,7 +80,7 @@ class CopiedEntries(Invariant):
                 for vm in site.facts.part(GroupLog).vms(group):
                     array = _array_of(site, vm)
                     volume = None if array is None else array.volume_at(vm.number, LEDGER)
-                    if array is not None and volume is not None and not was_changed(site, vm.name):
+                    if array is not None and volume is not None and not restores_at(site, vm.name):
                         there = set(array.volume_blocks(volume).values())
                         self._compare(scene, vm.name, there, math.inf, report)
 

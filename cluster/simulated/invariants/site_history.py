@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from typing import NamedTuple
 
+from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog
@@ -12,6 +14,7 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from cluster.simulated.invariants.scene import Scene
 from fusion.availability.sites import RecoveryKind
+from fusion.vms.guest.client_log import Restore
 
 
 class Period(NamedTuple):
@@ -84,9 +87,26 @@ def periods_at_risk(site: Scene, vm: str) -> list[Period]:
     return periods
 
 
-def was_changed(site: Scene, vm: str) -> bool:
-    """Return whether an operator has undone entries of ``vm`` at a site, by a snapshot."""
+def was_given_up(site: Scene, one: Acknowledged) -> bool:
+    """Return whether an operator has undone an entry that a VM of ``site`` acknowledged: by a
+    return to a snapshot at either site, or by a failover by force.
+    """
     if site.facts is None:
         return False
+    restores = site.facts.snapshots.restores(one.vm_number)
+    if any(one.at_s >= each.since_s and one.epoch < each.epoch for each in restores):
+        return True
+    spec, _ = site.facts.configuration(one.vm_number)
+    if spec is None or site.other is None:
+        return False
+    return any(period.has(one.at_s) for period in periods_at_risk(site, spec.name)) or any(
+        one.at_s >= each.since_s for each in restores_at(site.other, spec.name)
+    )
+
+
+def restores_at(site: Scene, vm: str) -> Sequence[Restore]:
+    """Return the returns of ``vm`` to snapshots at a site."""
+    if site.facts is None:
+        return ()
     found = site.facts.part(GroupCopies).core.inventory.vm_named(vm)
-    return found is not None and bool(site.facts.snapshots.restores(found.number))
+    return () if found is None else site.facts.snapshots.restores(found.number)

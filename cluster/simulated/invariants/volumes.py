@@ -11,6 +11,7 @@ from cluster.roles.storage.store import Write
 from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.invariants.site_history import was_given_up
 from fusion.spec import indexed
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.volume_id import VolumeId
@@ -108,7 +109,7 @@ class Volumes(Invariant):
         replaced = {task.entity for task in tasks if task.kind == COPY}
         for (volume, data), one in self._kept.items():
             missing = volume in there and data not in there[volume]
-            if missing and str(volume) not in replaced and not _undone(scene, one):
+            if missing and str(volume) not in replaced and not was_given_up(scene, one):
                 self._report_missing(one, report)
 
     def _report_missing(self, one: Acknowledged, report: Report) -> None:
@@ -117,12 +118,6 @@ class Volumes(Invariant):
             f"{one.at_s:.3f} s (epoch {one.epoch}), is not on its volume"
         )
         report(one.client, text=text)
-
-
-def _undone(scene: Scene, one: Acknowledged) -> bool:
-    """Return whether an operator has returned the VM to an earlier state."""
-    restores = scene.facts.snapshots.restores(one.vm_number) if scene.facts is not None else ()
-    return any(one.at_s >= since_s and one.epoch < epoch for since_s, epoch, _ in restores)
 
 
 def _differences_of_space(facts: ArrayInspection) -> Iterator[str]:
