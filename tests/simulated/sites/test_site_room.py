@@ -51,6 +51,17 @@ def test_swap_files_need_room_together(tmp_path, size_gib, fits):
         assert fits or "swap file" in task.reason
 
 
+def test_the_placement_policy_of_users_decides_what_fits(tmp_path):
+    (tmp_path / "none.py").write_text(
+        "from fusion.policy.placement import Decision\n"
+        "def place(request, hosts): return Decision(None, 'not here')"
+    )
+    own = f"clusters: [{{name: default, policy: '{tmp_path}/none.py:place'}}]"
+    with sites(tmp_path, HOSTS % 3 + own) as (paris, lyon):
+        assert "not here" in lyon.end(lyon.fail_over()).reason
+        assert not has_stopped_a_vm(paris)
+
+
 def test_groups_that_are_ordered_together_do_not_get_the_same_room(tmp_path):
     with sites(tmp_path, HOSTS % 2, [("one", "vm-1, vm-2"), ("two", "vm-3")]) as (paris, lyon):
         orders = [pb.FailOverGroupRequest(group=name) for name in ("one", "two")]

@@ -184,15 +184,8 @@ class Hibernation:
 
     def request_room(self, vms: Sequence[Vm]) -> None:
         """Request hosts on standby for those of ``vms`` that no host in use could take."""
-        lacking = list[Vm]()
-        for cluster in self.core.inventory.clusters.values() if self.resync.over else ():
-            members = [vm for vm in vms if vm.spec.cluster == cluster.name]
-            requests = [self.placer.request_of(vm.spec) for vm in members]
-            hosts = self.placer.snapshot(self.placer.kept_back())
-            decisions = place_all(requests, hosts, self.placer.policy_of(cluster))
-            lacking += [vm for vm, one in zip(members, decisions, strict=True) if one.host is None]
-        if lacking:
-            self.core.hooks.request_hosts(lacking)
+        if self.resync.over and (lacking := self.placer.without_host(vms)):
+            self.core.hooks.request_hosts([*lacking])
 
     def _request_host(self, vm: Vm) -> Task | None:
         """Request a host for ``vm``; return the task that brings it or its room, if there is one.

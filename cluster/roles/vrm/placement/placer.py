@@ -27,6 +27,7 @@ from fusion.policy.placement import (
     Mask,
     PlacementPolicy,
     PlacementRequest,
+    place_all,
 )
 from fusion.spec import ClusterSpec, VmSpec
 
@@ -121,6 +122,20 @@ class Placer:
                 self.placed_total += decision.host is not None
         self.spent_s += self.core.clock.now() - began_s
         return [decisions[vm.number] for vm in vms]
+
+    def without_host(self, vms: Sequence[Vm]) -> dict[Vm, str]:
+        """Return those of ``vms`` that no host in use would take now, each after the ones before
+        it, with the reasons. Nothing is placed.
+        """
+        hosts, why = self.snapshot(self.kept_back()), dict[Vm, str]()
+        for cluster in self.core.inventory.clusters.values():
+            members = [vm for vm in vms if vm.spec.cluster == cluster.name]
+            requests = self._requests_of(members)
+            decisions = place_all(requests, hosts, self.policy_of(cluster)) if members else ()
+            for vm, decision in zip(members, decisions, strict=True):
+                if decision.host is None:
+                    why[vm] = decision.why
+        return why
 
     def why_not_on(self, vm: Vm, host: Host) -> str:
         """Return why ``host`` cannot take ``vm`` now, as a clause; empty if it can."""

@@ -10,7 +10,6 @@ from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.vms.starter import StartFailure, VmStarter
 from fusion.errors import FusionError
-from fusion.policy.placement import POLICIES, place_all
 from fusion.policy.swap_room import take_swap_room
 
 
@@ -41,14 +40,7 @@ class GroupRoom:
         """
         core, placer, wanted = self.starter.core, self.starter.placer, [*after, *vms]
         why = self.starter.admission.refuse(wanted, with_standby=True)
-        hosts, without_host = placer.snapshot(placer.kept_back()), dict[Vm, str]()
-        for cluster in core.inventory.clusters.values():
-            ours = [vm for vm in wanted if vm.spec.cluster == cluster.name and vm.number not in why]
-            requests = [placer.request_of(vm.spec) for vm in ours]
-            decisions = place_all(requests, hosts, POLICIES[cluster.placement]) if ours else ()
-            for vm, decision in zip(ours, decisions, strict=True):
-                if decision.host is None:
-                    without_host[vm] = decision.why
+        without_host = placer.without_host([vm for vm in wanted if vm.number not in why])
         standby = core.hooks.standby_hosts()
         woken = standby.choose([*without_host], {}) if standby and without_host else {}
         why |= {vm.number: text for vm, text in without_host.items() if vm.number not in woken}
