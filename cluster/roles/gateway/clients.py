@@ -176,8 +176,7 @@ class LedgerClient:
         self, sent_s: float, ended_s: float, outcome: Outcome, vm_number: int, epoch: int
     ) -> None:
         durable = self.spec.durability is Durability.DISK
-        if self.guests.elsewhere:
-            vm_number = -vm_number  # the VRM there numbers its VMs itself
+        vm_number = self.guests.logged_number(vm_number)
         session, number = self._log.session, self.number
         self._log.add(
             (self._row, vm_number, session, number, sent_s, ended_s, outcome, epoch, durable)

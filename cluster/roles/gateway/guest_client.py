@@ -262,7 +262,11 @@ class GuestClient:
         except grpc.aio.AioRpcError:
             return []
         pairs = zip(reply.since_s, reply.epoch, strict=True)
-        return [Restore(since_s, epoch, self.elsewhere) for since_s, epoch in pairs]
+        return [Restore(*pair, self.logged_number(reply.vm_number)) for pair in pairs]
+
+    def logged_number(self, vm_number: int) -> int:
+        """Return the number of a VM in the log of clients: each site numbers its VMs itself."""
+        return -vm_number if self.elsewhere else vm_number
 
     def _abandon(self, vm: str, before: VmLocation | None) -> None:
         """Cancel the calls to the former host of ``vm``: their answers would not count."""

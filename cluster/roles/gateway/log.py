@@ -12,7 +12,7 @@ import numpy as np
 from cluster.runtime.stores import Stores, opening
 from fusion.arrays import Ints, grown
 from fusion.spec import ClientSpec
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, Outcome
+from fusion.vms.guest.client_log import ATTEMPT, Attempts, Outcome, Restore
 
 NAME = "gateway"
 
@@ -29,6 +29,12 @@ CREATE TABLE attempts (
 _FOLLOWED = """
 CREATE TABLE followed_groups (
     name TEXT PRIMARY KEY, number INTEGER NOT NULL, elsewhere INTEGER NOT NULL, vms TEXT NOT NULL
+);
+"""
+
+_RESTORES = """
+CREATE TABLE restores (
+    vm TEXT NOT NULL, since_s REAL NOT NULL, epoch INTEGER NOT NULL, vm_number INTEGER NOT NULL
 );
 """
 
@@ -81,7 +87,8 @@ class ClientLog:
         Raises ``FusionError`` if the store is damaged, or was written by a newer version.
         """
         title, remedy = "the gateway's store", "remove it and launch again"
-        with opening(stores, NAME, (_TABLES, _FOLLOWED), title=title, remedy=remedy) as connection:
+        schema = _TABLES, _FOLLOWED, _RESTORES
+        with opening(stores, NAME, schema, title=title, remedy=remedy) as connection:
             return ClientLog(connection, clients, now_s)
 
     def followed_groups(self) -> dict[str, FollowedGroup]:
@@ -97,6 +104,19 @@ class ClientLog:
         row = name, group.number, group.elsewhere, " ".join(group.vms)
         with self._connection:
             self._connection.execute("REPLACE INTO followed_groups VALUES (?, ?, ?, ?)", row)
+
+    def restores(self) -> dict[str, list[Restore]]:
+        """Return the returns of the VMs of followed groups to snapshots, by VM."""
+        found: dict[str, list[Restore]] = {}
+        rows = self._connection.execute("SELECT vm, since_s, epoch, vm_number FROM restores")
+        for vm, *fields in rows:
+            found.setdefault(vm, []).append(Restore(*fields))
+        return found
+
+    def add_restore(self, vm: str, restore: Restore) -> None:
+        """Store a return of ``vm`` to a snapshot at once."""
+        with self._connection:
+            self._connection.execute("INSERT INTO restores VALUES (?, ?, ?, ?)", (vm, *restore))
 
     def add_client(self, name: str) -> int:
         """Return the number of a new client; it has no attempts."""

@@ -164,9 +164,8 @@ class GatewayService(GatewayServicer):
             return  # it stays unverified
         lost = client_log.lost(attempts[row], ledger.first, ledger.last)
         if lost.entries and not spec.members:
-            sites = [self._guests] if self.sites is None else self.sites.guests_at_both()
-            found = await asyncio.gather(*(e.read_restores(client.vm, limit_s) for e in sites))
-            restores = [restore for of_site in found for restore in of_site]
+            restores = await self._guests_of(client.vm).read_restores(client.vm, limit_s)
+            restores += self.sites.restores_of(client.vm) if self.sites is not None else ()
             lost = client_log.lost(attempts[row], ledger.first, ledger.last, restores)
         client.verified, client.rolled_back = True, lost.rolled_back
         client.lost, client.lost_durable = lost.entries, lost.durable

@@ -22,6 +22,7 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.parties import VRM, at_site
 from fusion.policy import sites as rules
+from fusion.vms.guest.client_log import Restore
 
 log = structlog.get_logger()
 
@@ -80,6 +81,7 @@ class FollowedSites:
         self._interval_s = here.guests.interval_s
         self._clients = defaultdict[str, list[LedgerClient]](list)  # by VM
         self._groups = log.followed_groups()
+        self._restores = log.restores()
         self._elsewhere = {
             vm for group in self._groups.values() if group.elsewhere for vm in group.vms
         }
@@ -88,10 +90,9 @@ class FollowedSites:
         """Return the way to ``vm`` at the site that serves it."""
         return self._site_of(vm).guests
 
-    def guests_at_both(self) -> list[GuestClient]:
-        """Return the ways to both sites, or to this one while clients have never left it."""
-        has_left = any(each.elsewhere or each.number > 1 for each in self._groups.values())
-        return [site.guests for site in self._sites[: 1 + has_left]]
+    def restores_of(self, vm: str) -> Sequence[Restore]:
+        """Return the returns of ``vm`` to snapshots at both sites, also at one that is lost."""
+        return self._restores.get(vm, ())
 
     def add(self, clients: Sequence[LedgerClient]) -> None:
         """Have ``clients`` call their VMs, wherever these are served."""
@@ -133,7 +134,11 @@ class FollowedSites:
             elsewhere=site.guests.elsewhere,
         )
         stub = RecoveriesStub(site.network.channel(VRM))
+        asked_s = self._clock.now()
         reply = await stub.FollowGroups(request, timeout=self._interval_s)
+        for each in reply.restores:
+            number = site.guests.logged_number(each.vm_number)
+            self._keep(each.vm, Restore(asked_s - each.age_s, each.epoch, number))
         for served in reply.groups:
             known = self._groups.get(served.name)
             group = FollowedGroup(served.number, site is self._sites[1], tuple(served.vms))
@@ -144,6 +149,12 @@ class FollowedSites:
             elif group != known and group.elsewhere == known.elsewhere:
                 # It has other VMs, or was protected anew where they are.
                 self._follow(served.name, group, starts=False)
+
+    def _keep(self, vm: str, new: Restore) -> None:
+        known = self._restores.setdefault(vm, [])
+        if not any((each.vm_number, each.epoch) == (new.vm_number, new.epoch) for each in known):
+            known.append(new)
+            self._log.add_restore(vm, new)
 
     def _follow(self, name: str, group: FollowedGroup, *, starts: bool) -> None:
         self._groups[name] = group

@@ -25,15 +25,15 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x63luster/rpc/v1/snapshots.proto\x12\tfusion.v1\x1a\x18\x63luster/rpc/v1/vrm.proto\"y\n\rSnapshotOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0e\n\x06memory\x18\x04 \x01(\x08\x12\x12\n\nconsistent\x18\x05 \x01(\x08\x12\x16\n\x0ewithout_memory\x18\x06 \x01(\x08\"\xe1\x01\n\nVmSnapshot\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\'\n\x05state\x18\x03 \x01(\x0e\x32\x18.fusion.v1.SnapshotState\x12\x0f\n\x07taken_s\x18\x04 \x01(\x01\x12\x19\n\x0cstored_bytes\x18\x05 \x01(\x04H\x00\x88\x01\x01\x12\x0e\n\x06parent\x18\x06 \x01(\x04\x12\x0e\n\x06memory\x18\x07 \x01(\x08\x12\x12\n\nconsistent\x18\x08 \x01(\x08\x12\x0f\n\x07\x63urrent\x18\t \x01(\x08\x12\n\n\x02vm\x18\n \x01(\tB\x0f\n\r_stored_bytes\"$\n\x16ListVmSnapshotsRequest\x12\n\n\x02vm\x18\x01 \x01(\t\"@\n\x14ListVmSnapshotsReply\x12(\n\tsnapshots\x18\x01 \x03(\x0b\x32\x15.fusion.v1.VmSnapshot\"!\n\x13ListRestoresRequest\x12\n\n\x02vm\x18\x01 \x01(\t\"3\n\x11ListRestoresReply\x12\x0f\n\x07since_s\x18\x01 \x03(\x01\x12\r\n\x05\x65poch\x18\x02 \x03(\x04\"\x90\x01\n\x13PauseAndTakeRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x11\n\tvm_number\x18\x03 \x01(\r\x12\r\n\x05\x65poch\x18\x04 \x01(\x04\x12\x10\n\x08snapshot\x18\x05 \x01(\x04\x12\x0e\n\x06memory\x18\x06 \x01(\x08\x12\x12\n\nconsistent\x18\x07 \x01(\x08\"$\n\x11PauseAndTakeReply\x12\x0f\n\x07missing\x18\x01 \x01(\t\"s\n\x11HoldGuestsRequest\x12\x0c\n\x04hold\x18\x01 \x01(\t\x12.\n\x06guests\x18\x02 \x03(\x0b\x32\x1e.fusion.v1.PauseAndTakeRequest\x12\x0f\n\x07prepare\x18\x03 \x01(\x08\x12\x0f\n\x07pause_s\x18\x04 \x01(\x01\"\"\n\x0fHoldGuestsReply\x12\x0f\n\x07missing\x18\x01 \x01(\t\"$\n\x14ReleaseGuestsRequest\x12\x0c\n\x04hold\x18\x01 \x01(\t\"\"\n\x12ReleaseGuestsReply\x12\x0c\n\x04held\x18\x01 \x01(\x08*\xa1\x01\n\rSnapshotState\x12\x1e\n\x1aSNAPSHOT_STATE_UNSPECIFIED\x10\x00\x12\x1b\n\x17SNAPSHOT_STATE_CREATING\x10\x01\x12\x18\n\x14SNAPSHOT_STATE_READY\x10\x02\x12\x1c\n\x18SNAPSHOT_STATE_RESTORING\x10\x03\x12\x1b\n\x17SNAPSHOT_STATE_DELETING\x10\x04\x32\xea\x02\n\x0bVmSnapshots\x12;\n\x0e\x43reateSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12<\n\x0fRestoreSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12;\n\x0e\x44\x65leteSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12U\n\x0fListVmSnapshots\x12!.fusion.v1.ListVmSnapshotsRequest\x1a\x1f.fusion.v1.ListVmSnapshotsReply\x12L\n\x0cListRestores\x12\x1e.fusion.v1.ListRestoresRequest\x1a\x1c.fusion.v1.ListRestoresReply2\xf6\x01\n\rHostSnapshots\x12L\n\x0cPauseAndTake\x12\x1e.fusion.v1.PauseAndTakeRequest\x1a\x1c.fusion.v1.PauseAndTakeReply\x12\x46\n\nHoldGuests\x12\x1c.fusion.v1.HoldGuestsRequest\x1a\x1a.fusion.v1.HoldGuestsReply\x12O\n\rReleaseGuests\x12\x1f.fusion.v1.ReleaseGuestsRequest\x1a\x1d.fusion.v1.ReleaseGuestsReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x63luster/rpc/v1/snapshots.proto\x12\tfusion.v1\x1a\x18\x63luster/rpc/v1/vrm.proto\"y\n\rSnapshotOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0e\n\x06memory\x18\x04 \x01(\x08\x12\x12\n\nconsistent\x18\x05 \x01(\x08\x12\x16\n\x0ewithout_memory\x18\x06 \x01(\x08\"\xe1\x01\n\nVmSnapshot\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\'\n\x05state\x18\x03 \x01(\x0e\x32\x18.fusion.v1.SnapshotState\x12\x0f\n\x07taken_s\x18\x04 \x01(\x01\x12\x19\n\x0cstored_bytes\x18\x05 \x01(\x04H\x00\x88\x01\x01\x12\x0e\n\x06parent\x18\x06 \x01(\x04\x12\x0e\n\x06memory\x18\x07 \x01(\x08\x12\x12\n\nconsistent\x18\x08 \x01(\x08\x12\x0f\n\x07\x63urrent\x18\t \x01(\x08\x12\n\n\x02vm\x18\n \x01(\tB\x0f\n\r_stored_bytes\"$\n\x16ListVmSnapshotsRequest\x12\n\n\x02vm\x18\x01 \x01(\t\"@\n\x14ListVmSnapshotsReply\x12(\n\tsnapshots\x18\x01 \x03(\x0b\x32\x15.fusion.v1.VmSnapshot\"!\n\x13ListRestoresRequest\x12\n\n\x02vm\x18\x01 \x01(\t\"F\n\x11ListRestoresReply\x12\x0f\n\x07since_s\x18\x01 \x03(\x01\x12\r\n\x05\x65poch\x18\x02 \x03(\x04\x12\x11\n\tvm_number\x18\x03 \x01(\r\"\x90\x01\n\x13PauseAndTakeRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x11\n\tvm_number\x18\x03 \x01(\r\x12\r\n\x05\x65poch\x18\x04 \x01(\x04\x12\x10\n\x08snapshot\x18\x05 \x01(\x04\x12\x0e\n\x06memory\x18\x06 \x01(\x08\x12\x12\n\nconsistent\x18\x07 \x01(\x08\"$\n\x11PauseAndTakeReply\x12\x0f\n\x07missing\x18\x01 \x01(\t\"s\n\x11HoldGuestsRequest\x12\x0c\n\x04hold\x18\x01 \x01(\t\x12.\n\x06guests\x18\x02 \x03(\x0b\x32\x1e.fusion.v1.PauseAndTakeRequest\x12\x0f\n\x07prepare\x18\x03 \x01(\x08\x12\x0f\n\x07pause_s\x18\x04 \x01(\x01\"\"\n\x0fHoldGuestsReply\x12\x0f\n\x07missing\x18\x01 \x01(\t\"$\n\x14ReleaseGuestsRequest\x12\x0c\n\x04hold\x18\x01 \x01(\t\"\"\n\x12ReleaseGuestsReply\x12\x0c\n\x04held\x18\x01 \x01(\x08*\xa1\x01\n\rSnapshotState\x12\x1e\n\x1aSNAPSHOT_STATE_UNSPECIFIED\x10\x00\x12\x1b\n\x17SNAPSHOT_STATE_CREATING\x10\x01\x12\x18\n\x14SNAPSHOT_STATE_READY\x10\x02\x12\x1c\n\x18SNAPSHOT_STATE_RESTORING\x10\x03\x12\x1b\n\x17SNAPSHOT_STATE_DELETING\x10\x04\x32\xea\x02\n\x0bVmSnapshots\x12;\n\x0e\x43reateSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12<\n\x0fRestoreSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12;\n\x0e\x44\x65leteSnapshot\x12\x18.fusion.v1.SnapshotOrder\x1a\x0f.fusion.v1.Task\x12U\n\x0fListVmSnapshots\x12!.fusion.v1.ListVmSnapshotsRequest\x1a\x1f.fusion.v1.ListVmSnapshotsReply\x12L\n\x0cListRestores\x12\x1e.fusion.v1.ListRestoresRequest\x1a\x1c.fusion.v1.ListRestoresReply2\xf6\x01\n\rHostSnapshots\x12L\n\x0cPauseAndTake\x12\x1e.fusion.v1.PauseAndTakeRequest\x1a\x1c.fusion.v1.PauseAndTakeReply\x12\x46\n\nHoldGuests\x12\x1c.fusion.v1.HoldGuestsRequest\x1a\x1a.fusion.v1.HoldGuestsReply\x12O\n\rReleaseGuests\x12\x1f.fusion.v1.ReleaseGuestsRequest\x1a\x1d.fusion.v1.ReleaseGuestsReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'cluster.rpc.v1.snapshots_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_SNAPSHOTSTATE']._serialized_start=1027
-  _globals['_SNAPSHOTSTATE']._serialized_end=1188
+  _globals['_SNAPSHOTSTATE']._serialized_start=1046
+  _globals['_SNAPSHOTSTATE']._serialized_end=1207
   _globals['_SNAPSHOTORDER']._serialized_start=71
   _globals['_SNAPSHOTORDER']._serialized_end=192
   _globals['_VMSNAPSHOT']._serialized_start=195
@@ -45,21 +45,21 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTRESTORESREQUEST']._serialized_start=526
   _globals['_LISTRESTORESREQUEST']._serialized_end=559
   _globals['_LISTRESTORESREPLY']._serialized_start=561
-  _globals['_LISTRESTORESREPLY']._serialized_end=612
-  _globals['_PAUSEANDTAKEREQUEST']._serialized_start=615
-  _globals['_PAUSEANDTAKEREQUEST']._serialized_end=759
-  _globals['_PAUSEANDTAKEREPLY']._serialized_start=761
-  _globals['_PAUSEANDTAKEREPLY']._serialized_end=797
-  _globals['_HOLDGUESTSREQUEST']._serialized_start=799
-  _globals['_HOLDGUESTSREQUEST']._serialized_end=914
-  _globals['_HOLDGUESTSREPLY']._serialized_start=916
-  _globals['_HOLDGUESTSREPLY']._serialized_end=950
-  _globals['_RELEASEGUESTSREQUEST']._serialized_start=952
-  _globals['_RELEASEGUESTSREQUEST']._serialized_end=988
-  _globals['_RELEASEGUESTSREPLY']._serialized_start=990
-  _globals['_RELEASEGUESTSREPLY']._serialized_end=1024
-  _globals['_VMSNAPSHOTS']._serialized_start=1191
-  _globals['_VMSNAPSHOTS']._serialized_end=1553
-  _globals['_HOSTSNAPSHOTS']._serialized_start=1556
-  _globals['_HOSTSNAPSHOTS']._serialized_end=1802
+  _globals['_LISTRESTORESREPLY']._serialized_end=631
+  _globals['_PAUSEANDTAKEREQUEST']._serialized_start=634
+  _globals['_PAUSEANDTAKEREQUEST']._serialized_end=778
+  _globals['_PAUSEANDTAKEREPLY']._serialized_start=780
+  _globals['_PAUSEANDTAKEREPLY']._serialized_end=816
+  _globals['_HOLDGUESTSREQUEST']._serialized_start=818
+  _globals['_HOLDGUESTSREQUEST']._serialized_end=933
+  _globals['_HOLDGUESTSREPLY']._serialized_start=935
+  _globals['_HOLDGUESTSREPLY']._serialized_end=969
+  _globals['_RELEASEGUESTSREQUEST']._serialized_start=971
+  _globals['_RELEASEGUESTSREQUEST']._serialized_end=1007
+  _globals['_RELEASEGUESTSREPLY']._serialized_start=1009
+  _globals['_RELEASEGUESTSREPLY']._serialized_end=1043
+  _globals['_VMSNAPSHOTS']._serialized_start=1210
+  _globals['_VMSNAPSHOTS']._serialized_end=1572
+  _globals['_HOSTSNAPSHOTS']._serialized_start=1575
+  _globals['_HOSTSNAPSHOTS']._serialized_end=1821
 # @@protoc_insertion_point(module_scope)

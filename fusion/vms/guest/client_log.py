@@ -71,12 +71,12 @@ class Gaps:
 class Restore(NamedTuple):
     """Return of a VM to a snapshot that was taken after ``since_s``; ``epoch`` began with it.
 
-    It happened ``elsewhere`` if that was at the other site, whose epochs are its own.
+    ``vm_number`` is that of attempts: below 0 at the other site, whose epochs are its own.
     """
 
     since_s: float
     epoch: int
-    elsewhere: bool = False
+    vm_number: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,8 +195,8 @@ def lost(
 def _undone(answered: Attempts, restores: Sequence[Restore]) -> Bools:
     """Return which acknowledgements came after a snapshot, and before a return to it."""
     undone = np.zeros(len(answered), dtype=np.bool_)
-    for since_s, epoch, elsewhere in restores:
-        there = (answered["vm_number"] < 0) == elsewhere
+    for since_s, epoch, vm_number in restores:
+        there = answered["vm_number"] == vm_number
         earlier = there & (answered["epoch"] < epoch)
         # Answers of the other site came before the return if a later one here did.
         last_s = answered["ended_s"][earlier].max(initial=-np.inf)

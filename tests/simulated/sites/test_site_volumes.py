@@ -210,6 +210,43 @@ def test_entries_that_were_rolled_back_are_not_lost_at_the_other_site():
         assert lost(paris) == [(0, True)]
 
 
+@pytest.mark.parametrize("gateway_restarts", [False, True])
+def test_entries_that_a_lost_site_has_rolled_back_are_not_lost(gateway_restarts):
+    with paired_sites(shop(), checked=False) as (paris, lyon):
+        a_restore(paris)
+        paris.wait(3.0)
+        take_over(lyon)
+        paris.strike(FaultKind.SITE_LOSS, "paris", 600.0)
+        if gateway_restarts:
+            paris.strike(FaultKind.GATEWAY_CRASH, "gateway", 2.0)
+        paris.wait(10.0)
+        assert lost(paris) == [(0, True)]
+
+
+def test_a_forced_failover_may_lose_entries_on_any_volume():
+    with paired_sites(shop({"size": "10GiB"}, {"size": "10GiB"}, client=1)) as (paris, lyon):
+        lyon.await_copy()
+        paris.wait(3.0)
+        paris.strike(FaultKind.SITE_LOSS, "paris", 30.0)
+        take_over(lyon, force=True)
+        paris.wait(40.0)
+        take_over(paris, discard=True)
+        assert lost(paris)[0][0] > 0
+
+
+@pytest.mark.parametrize("volume", [0, 1])
+def test_a_return_to_a_snapshot_undoes_entries_of_the_other_site(volume):
+    with paired_sites(shop({"size": "10GiB"}, {"size": "10GiB"}, client=volume)) as (paris, lyon):
+        take_over(lyon)
+        snapshot(lyon, "CreateSnapshot", "early")
+        take_over(paris)
+        paris.wait(3.0)
+        take_over(lyon)
+        restore(lyon, "early")
+        take_over(paris)
+        assert lost(paris) == [(0, True)]
+
+
 def test_copies_move_within_their_array_only():
     with paired_sites(shop()) as (paris, lyon):
         assert lyon.vms()["db"].copy

@@ -10,6 +10,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog
+from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import recoveries_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesServicer
@@ -61,6 +62,7 @@ class RecoveriesService(RecoveriesServicer):
     log: GroupLog
     recoveries: RecoveryLog
     answers: ClientAnswers
+    snapshots: SnapshotLog
 
     @unary
     async def ListRecoveries(self, request: pb.ListRecoveriesRequest) -> pb.ListRecoveriesReply:
@@ -74,4 +76,8 @@ class RecoveriesService(RecoveriesServicer):
         for group in self.log:
             if group.seat.role is SiteRole.SERVING:
                 reply.groups.add(name=group.name, number=group.seat.number, vms=group.settings.vms)
+            for vm in self.log.vms(group):
+                for since_s, epoch, number in self.snapshots.restores(vm.number):
+                    age_s = self.core.clock.now() - since_s
+                    reply.restores.add(vm=vm.name, vm_number=number, epoch=epoch, age_s=age_s)
         return reply

@@ -130,6 +130,12 @@ def build(
             tests=tests,
         ),
         SitePeerService(core, log=log, exchange=exchange, protection=protection, ends=ends),
-        RecoveriesService(core, log=log, recoveries=recoveries, answers=answers),
+        RecoveriesService(
+            core,
+            log=log,
+            recoveries=recoveries,
+            answers=answers,
+            snapshots=copies.incoming.instants.log,
+        ),
     )
     core.published.show(log, recoveries)

@@ -69,9 +69,12 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
 
     @unary
     async def ListRestores(self, request: pb.ListRestoresRequest) -> pb.ListRestoresReply:
-        restores = self.log.restores(self.core.inventory.vm(request.vm).number)
+        number = self.core.inventory.vm(request.vm).number
+        restores = self.log.restores(number)
         return pb.ListRestoresReply(
-            since_s=[each.since_s for each in restores], epoch=[each.epoch for each in restores]
+            since_s=[each.since_s for each in restores],
+            epoch=[each.epoch for each in restores],
+            vm_number=number,
         )
 
     async def _once(

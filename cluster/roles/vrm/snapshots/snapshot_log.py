@@ -93,7 +93,7 @@ class SnapshotLog:
         for vm_number, since_s, epoch, image_epoch in self._store.read(
             "SELECT vm_number, since_s, epoch, image_epoch FROM restores ORDER BY vm_number, epoch"
         ):
-            self._restores.setdefault(vm_number, []).append(Restore(since_s, epoch))
+            self._restores.setdefault(vm_number, []).append(Restore(since_s, epoch, vm_number))
             self._image_epochs[vm_number] = image_epoch
         for snapshot in self._snapshots.values():
             if snapshot.state is SnapshotState.CREATING:
@@ -249,7 +249,7 @@ class SnapshotLog:
 
     def roll_back(self, vm: Vm, since_s: float, image_epoch: int = 0) -> None:
         """Record that what ``vm`` wrote since an instant, before its present epoch, is undone."""
-        self._restores.setdefault(vm.number, []).append(Restore(since_s, vm.epoch))
+        self._restores.setdefault(vm.number, []).append(Restore(since_s, vm.epoch, vm.number))
         self._image_epochs[vm.number] = image_epoch
         self._store.write(
             "INSERT INTO restores (vm_number, epoch, since_s, image_epoch) VALUES (?, ?, ?, ?)",

@@ -114,6 +114,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "sessions": "number began_s",
         "attempts": "client vm_number session number sent_s ended_s outcome epoch durable",
         "followed_groups": "name number elsewhere vms",
+        "restores": "vm since_s epoch vm_number",
     },
     "seat": {
         "seat": "role term asked",

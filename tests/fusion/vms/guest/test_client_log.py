@@ -148,7 +148,9 @@ def test_entries_between_a_snapshot_and_the_return_to_it_are_rolled_back() -> No
         for number in range(1, 8)
     ]
     # 1 is older than the snapshot, and 4 to 7 have the epoch of the restore.
-    restores = [Restore(since_s=20.0, epoch=2)]
+    restores = [Restore(since_s=20.0, epoch=2, vm_number=1)]
     seen = client_log.lost(attempts(rows), [], [], restores)
     assert (seen.entries, seen.rolled_back) == (5, 2)
     assert client_log.lost(attempts(rows), [1, 4], [1, 7], restores) == Lost(0, 0, rolled_back=2)
+    of_a_former_vm = [Restore(since_s=20.0, epoch=2, vm_number=7)]
+    assert client_log.lost(attempts(rows), [], [], of_a_former_vm).rolled_back == 0
