@@ -6,9 +6,10 @@ import pytest
 
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
-from cluster.rpc.v1 import common_pb2, snapshots_pb2, vrm_pb2
+from cluster.rpc.v1 import clones_pb2, common_pb2, snapshots_pb2, vrm_pb2
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import volumes_pb2 as volumes
+from cluster.rpc.v1.clones_pb2_grpc import ClonesStub
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.volume_moves_pb2 import EvacuateDatastoreOrder
 from cluster.rpc.v1.volume_moves_pb2_grpc import EvacuationsStub
@@ -200,6 +201,17 @@ def test_a_copy_with_snapshots_outlives_its_group_under_another_name():
         lyon.order(lambda: lyon.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
         paris.until(lambda: "db" not in paris.vms(), "the end of the copy")
         assert (len(paris.vms()), paris.running(), snapshots_at(paris)) == (1, set(), ["keep"])
+
+
+def test_a_copy_with_linked_clones_outlives_its_group_under_another_name():
+    with paired_sites(shop()) as (paris, lyon):
+        clones = clones_pb2.CloneSettings(name="twin", count=1, linked=True)
+        request = clones_pb2.CloneVmRequest(request_id="twin", vm="db", clones=clones)
+        paris.order(lambda: ClonesStub(paris.channel).CloneVm(request))
+        take_over(lyon)
+        lyon.order(lambda: lyon.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
+        paris.until(lambda: "db" not in paris.vms(), "the end of the copy")
+        assert [vm.state for vm in paris.vms().values()] == [common_pb2.VM_STATE_STOPPED] * 2
 
 
 def test_entries_that_were_rolled_back_are_not_lost_at_the_other_site():

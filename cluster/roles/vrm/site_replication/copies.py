@@ -124,6 +124,7 @@ class GroupCopies:
                 others = {vm.vm_number for copy in record.copies for vm in copy.vms} - ours
                 self._keep_only(group, ours)
                 self.incoming.delete(record, others)
+                self.incoming.keep_unused(record)
                 self.core.inventory.catalog.created(vms)
                 record.served = True
                 self.log.put(group)
@@ -155,6 +156,7 @@ class GroupCopies:
                 if not record.served:
                     numbers = {vm.vm_number for copy in record.copies for vm in copy.vms}
                     self.incoming.delete(record, numbers)
+                self.incoming.keep_unused(record)
                 self.log.forget(group)
 
     async def release(self, group: str) -> None:

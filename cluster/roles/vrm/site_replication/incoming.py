@@ -229,9 +229,10 @@ class IncomingCopies:
         await asyncio.gather(*calls)
 
     def delete(self, record: pb.StoredGroup, numbers: set[int]) -> None:
-        """Delete VMs of copies, or later if clones read them; within a transaction.
+        """Delete VMs of copies, or later if tasks read them; within a transaction.
 
-        One with snapshots that operators took here is kept as a VM of its own.
+        One with snapshots, linked clones or templates that operators made here is kept as a VM of
+        its own.
         """
         numbers = numbers | set(record.unused)
         del record.unused[:]
@@ -239,8 +240,10 @@ class IncomingCopies:
             if vm is None or vm.state is not VmState.CREATING:
                 continue
             if self.instants.log.shown(vm) or self.volumes.has_snapshots(vm):
-                self.core.inventory.catalog.created([vm])
-                self.set_aside(vm, "holds no copy any longer, and has snapshots")
+                self._keep(vm, "has snapshots")
+                continue
+            if self._has_image(vm):
+                self._keep(vm, "has the image of linked clones or templates")
                 continue
             try:
                 self.core.hooks.check_deletable(vm)
@@ -252,6 +255,21 @@ class IncomingCopies:
                 continue
             self.descriptions.volumes.delete(vm)
             self.core.hooks.vm_deleted(vm)
+
+    def keep_unused(self, record: pb.StoredGroup) -> None:
+        """Keep the VMs that tasks still read, since no further copy arrives to delete them."""
+        for vm in filter(None, map(self.core.inventory.vms.get, record.unused)):
+            self._keep(vm, "is being read by a task")
+        del record.unused[:]
+
+    def _has_image(self, vm: Vm) -> bool:
+        log = self.instants.log
+        users = (user for each in log.of_vm(vm) for user in log.references.users(each.number))
+        return any(user.kind in ("vm", "template") for user in users)
+
+    def _keep(self, vm: Vm, why: str) -> None:
+        self.core.inventory.catalog.created([vm])
+        self.set_aside(vm, f"holds no copy any longer, and {why}")
 
     def set_aside(self, vm: Vm, why: str) -> None:
         """Keep a VM under another name, since the other datacenter has the VM of its name."""
