@@ -12,6 +12,7 @@ import pytest
 from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1 import transfers_pb2 as pb
+from cluster.runtime.parties import ARBITER
 from tests.simulated.bugs.replacing import replaced
 from tests.simulated.snapshots.test_snapshots import (
     change,
@@ -25,6 +26,7 @@ from tests.simulated.snapshots.test_snapshots import (
 )
 from tests.support.site import Site, site
 from tests.support.transfers import Change, Transfers
+from tests.support.vrm_pair_site import FIRST, LEASE_S, SECOND, pair_site
 
 RUNNING, STOPPED = common_pb2.VM_STATE_RUNNING, common_pb2.VM_STATE_STOPPED
 HIBERNATED = common_pb2.VM_STATE_HIBERNATED
@@ -179,6 +181,23 @@ def test_an_operator_cancels_an_export() -> None:
             there.world.run(cancel())
         assert there.tasks()[-1].status == vrm_pb2.TASK_STATUS_CANCELLED
         check(there)
+
+
+def test_a_vrm_that_loses_its_role_leaves_its_export_to_the_next_one() -> None:
+    with pair_site(replace(datacenter(), standby_vrm=True)) as it:
+        stub = Transfers(it.there).stub
+
+        async def stall() -> object:
+            call = stub.ExportVm(pb.ExportVmRequest(request_id="r", vm="web", memory=True))
+            await call.read()
+            return call
+
+        call = it.world.run(stall())
+        it.cut(FIRST, SECOND, ARBITER)
+        it.wait(2 * LEASE_S)
+        assert it.heal() == []
+        assert it.there.tasks()[-1].status == vrm_pb2.TASK_STATUS_FAILED
+        del call
 
 
 #: Whether the transfer is an import, what happens during it, and the instant after its request.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from cluster.roles.vrm.core import Core
@@ -34,6 +35,13 @@ class TransferTasks:
         """Raise ``Refused`` if ``task`` was cancelled."""
         if task.mode == CANCELLING:
             raise Refused(f"the {_noun(task)} was cancelled")
+
+    def end_later(self, end: Callable[[], None]) -> None:
+        """Call ``end`` for a call that was cancelled, if this VRM still serves a moment later.
+
+        A VRM that dies or loses its role cancels its calls too, and must change nothing then.
+        """
+        self.core.clock.call_later(0.0, lambda: None if self.core.store.closed else end())
 
     def end(self, vm: Vm, task: Task, reason: str = "") -> None:
         """End ``task``, with the ``reason`` if not all of ``vm`` was transferred."""

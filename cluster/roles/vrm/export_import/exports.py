@@ -94,8 +94,7 @@ class VmExports(TransferTasks):
             self._end(vm, task, taking, str(failure))
             raise
         except (asyncio.CancelledError, grpc.aio.BaseError):
-            # Later, since a VRM that dies cancels its calls too, and must change nothing then.
-            self.core.clock.call_later(0.0, partial(self._end, vm, task, taking, LEFT))
+            self.end_later(partial(self._end, vm, task, taking, LEFT))
             raise
         self._end(vm, task, taking, "")
 
@@ -164,7 +163,7 @@ class VmExports(TransferTasks):
 
     def _release(self, task: Task, taken: VmSnapshot | FusionError) -> None:
         """Release the snapshot of an export, if it was taken."""
-        if not isinstance(taken, FusionError):
+        if not (isinstance(taken, FusionError) or self.core.store.closed):
             self.snapshots.release(taken, _user(task))
 
     def _resume(self, task: Task) -> None:

@@ -63,8 +63,7 @@ class VmImports(TransferTasks):
             self._undo(vm, task, str(failure))
             raise
         except (asyncio.CancelledError, grpc.aio.BaseError):
-            # Later, since a VRM that dies cancels its calls too, and must change nothing then.
-            self.core.clock.call_later(0.0, partial(self._undo, vm, task, LEFT))
+            self.end_later(partial(self._undo, vm, task, LEFT))
             raise
         self._complete(vm, task, image_epoch, order.vm.cpu_generation)
         return task

@@ -32,6 +32,7 @@ class VrmStore:
         self._execute = connection.cursor().execute  # for all writes: each would make a cursor
         self._in_transaction = False
         self._begun = False
+        self.closed = False
         self._counters: dict[str, int] | None = None  # None: to be read
 
     @property
@@ -136,6 +137,7 @@ class VrmStore:
             self.raise_counter(_UNPLANNED, by=last)
 
     def close(self) -> None:
+        self.closed = True
         self._connection.close()
 
 
