@@ -8,6 +8,7 @@ from functools import lru_cache
 
 import yaml
 
+from cluster.files.datacenter.reading.totals import written_excesses
 from cluster.files.datacenter.reading.tree import TooDeep, TooLarge, Tree
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
@@ -19,6 +20,8 @@ def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
 
     Raises ``DatacenterFileError`` with ``source``, line and column if the text is not YAML.
     """
+    if too_large := written_excesses(text):
+        raise DatacenterFileError(too_large)
     tree = Tree(text)
     try:
         found = tree.read()

@@ -6,6 +6,7 @@ validated or expanded. Values of a wrong type count as little here, and are refu
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from contextlib import suppress
 from typing import Any
@@ -23,6 +24,10 @@ MOST = {
     "clients": 1_000_000,
     "pairs of VMs": 1_000_000,
 }
+
+#: Key of the file with a list below it, and the start of the line of each entry.
+_LIST = re.compile(r"^(?P<key>hosts|vms|clients):(?:\s|#.*+)*?(?P<entry>\n *- )", re.MULTILINE)
+_NEXT_KEY = re.compile(r"\n[^\s#-]")
 
 Entry = dict[Any, Any]
 
@@ -51,6 +56,23 @@ def excesses(tree: Entry) -> list[str]:
         ("traffic", "pairs of VMs", sum(pairs)),
     )
     return [f"{key}: {too_many(kind, total)}" for key, kind, total in totals if total > MOST[kind]]
+
+
+def written_excesses(text: str) -> list[str]:
+    """Return a sentence for each list in ``text`` that has too many entries, whatever they say.
+
+    This counts lines, since the tree of so many entries takes several seconds.
+    """
+    found = []
+    for start in _LIST.finditer(text) if len(text) > MOST["hosts"] else ():
+        key, kind = start["key"], "VMs" if start["key"] == "vms" else start["key"]
+        end = _NEXT_KEY.search(text, start.end())
+        entries = text.count(start["entry"], start.start(), end.start() if end else None)
+        if entries > MOST[kind]:
+            found.append(
+                f"{key}: {entries:,} entries are too many; a file has at most {MOST[kind]:,} {kind}"
+            )
+    return found
 
 
 def too_many(kind: str, total: int) -> str:

@@ -26,6 +26,8 @@ FILES = {
     "2,100,000 network cards of VMs": f"{HOST}vms: [{{{GROUP}, nics: {many('{}', 21)}}}]",
     "1,100,000 clients": f"{HOST}vms: [{{{GROUP}}}]\nclients: {many('{vms: all}', 11)}",
     "1,100,000 pairs": f"{HOST}vms: [{{{GROUP}}}]\ntraffic: {many('{from: all, to: v1}', 11)}",
+    "hosts: 200,001 entries": "hosts:  # all\n\n" + "- name: h\n  nics:\n  - {}\n" * 200_001,
+    "vms: 1,000,001 entries": f"{HOST}vms:\r\n" + "  - {}\r\n" * 1_000_001 + "clients:\n  - {}",
     "line 3: aliases stand": f"a: &a {{}}\nb: &b {many('*a', 2000)}\nc: {many('*b', 2000)}",
     "line 2: aliases stand for more": f"a: &a {'x' * 200_000}\nb: {many('*a', 2000)}",
     "line 1: a number of 5,000 digits": f"seed: {'9' * 5000}",
