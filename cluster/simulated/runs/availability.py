@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
@@ -9,11 +10,12 @@ import grpc
 import numpy as np
 
 from cluster.roles.vrm.inventory.failover_log import RUNNING
+from cluster.roles.vrm.volumes.copies import COPY
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
-from cluster.simulated.invariants.durable import has_own_first
+from cluster.simulated.invariants.durable import LEDGER
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.services.clients import own_clients
 from fusion.policy.availability.failover_times import failover_bound
@@ -140,20 +142,18 @@ async def read_back(world: SimulatedWorld, but: Collection[str] = ()) -> ReadBac
 
 
 def _with_other_volumes(world: SimulatedWorld) -> Iterator[str]:
-    """Yield the VMs whose first volume, or a volume of the file with a client, was exchanged."""
+    """Yield the VMs whose first volume, or a volume of the file with a client, is not the one that
+    they began with.
+    """
     planned = {vm.spec.name: len(vm.spec.volumes) for vm in world.datacenter.vms}
-    used = {
-        (client.vm, client.volume)
-        for client in world.datacenter.clients
-        if client.volume in map(str, range(planned.get(client.vm, 0)))
-    }
-    for site in world.sites:
-        for vm in site.vrm_facts.vms() if site.vrm_facts is not None else ():
-            spec = vm.spec
-            others = (
-                (spec.name, str(index))
-                for index, volume in spec.indexed_volumes()
-                if volume.attachment and id_of(vm.number, index, volume) != (vm.number, index)
-            )
-            if (spec.volumes and not has_own_first(spec)) or not used.isdisjoint(others):
-                yield spec.name
+    used = defaultdict[str, set[int]](lambda: {LEDGER})
+    for client in world.datacenter.clients:
+        if client.volume in map(str, range(planned.get(client.vm, 0))):
+            used[client.vm].add(int(client.volume))
+    for facts in filter(None, (site.vrm_facts for site in world.sites)):
+        replaced = {task.entity for task in facts.tasks() if task.kind == COPY}
+        for vm in facts.vms():
+            ids = {at: id_of(vm.number, at, each) for at, each in vm.spec.indexed_volumes()}
+            own = {at for at in ids if ids[at] == (vm.number, at) and str(ids[at]) not in replaced}
+            if ids and not used[vm.spec.name] <= own:
+                yield vm.spec.name
