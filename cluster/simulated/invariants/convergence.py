@@ -7,17 +7,21 @@ from dataclasses import replace
 import numpy as np
 
 from cluster.roles.vrm.api.inspection import VmFact, VrmInspection
+from cluster.roles.vrm.inventory.image_orders import HIBERNATE, WAKE
 from cluster.roles.vrm.inventory.records import Desired
+from cluster.roles.vrm.sites.serving import START
+from cluster.roles.vrm.vms.configuration import RECONFIGURE
 from cluster.simulated.invariants.array_pairs import check_standby_arrays
 from cluster.simulated.invariants.fault_tolerance import check_pairs
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.networks import check_networks
 from cluster.simulated.invariants.settling import settling_s
-from cluster.simulated.invariants.site_history import copied_vms
+from cluster.simulated.invariants.site_history import cannot_answer, copied_vms
 from cluster.simulated.invariants.vrm_pair import check_standby_vrm
 from fusion.fleet.view import FleetView
 from fusion.hosts.states import HostState
 from fusion.policy.balancing.settings import Automation
+from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.spec import CpuQos
 from fusion.units import format_size
 from fusion.vms.states import ON_HOST, TRANSIENT, VmState, vm_id
@@ -29,12 +33,13 @@ BALANCING = ("vm.migrate", "host.power-on", "host.power-off")
 class Convergence(Invariant):
     """Settled state of a datacenter.
 
-    Every task has ended, every host with power is normal, every VM has the state and the host that
-    its agent reports, and every agent has the VRM's settings of its VMs. No VM under high
-    availability is stopped or frozen although it should run. No migration is under way at either
-    end, and no memory is reserved for VMs that do not arrive. Every host has the present revision
-    of the distributed switch, and the VRM's ports of its VMs. What balancing and power management
-    have begun since then has as much time to end.
+    Every task has ended (but for the start of a group, which waits for a VM without the volume of
+    its client until an operator cancels it), every host with power is normal, every VM has the
+    state and the host that its agent reports, and every agent has the VRM's settings of its VMs. No
+    VM under high availability is stopped or frozen although it should run. No migration is under
+    way at either end, and no memory is reserved for VMs that do not arrive. Every host has the
+    present revision of the distributed switch, and the VRM's ports of its VMs. What balancing,
+    power management and the plans of VMs have begun since then has as much time to end.
     """
 
     name = "6 (convergence)"
@@ -45,7 +50,7 @@ class Convergence(Invariant):
         if scene.facts is None or not scene.vrm_up:
             report(text="everything has healed, and there is no VRM")
             return
-        busy = _balanced(scene, scene.facts)
+        busy = _balanced(scene, scene.facts) | _planned(scene, scene.facts)
 
         def report_settled(*entities: str, text: str, at_s: float | None = None) -> None:
             if not any(entity in busy for entity in entities):
@@ -79,9 +84,24 @@ def _balanced(scene: Scene, facts: VrmInspection) -> dict[str, None]:
     return found | {host.name: None for host in hosts if host is not None}
 
 
+def _planned(scene: Scene, facts: VrmInspection) -> dict[str, None]:
+    """Return the VMs that have begun to hibernate, wake or scale by their own settings within the
+    time to settle, and their hosts.
+    """
+    since_s = scene.now_s - settling_s(scene.datacenter)
+    begun = {(e.entity, e.kind) for e in facts.tasks() if not e.ended and e.started_s > since_s}
+    found: dict[str, None] = {}
+    for vm in facts.vms() if begun else ():
+        kinds = [HIBERNATE, WAKE] if vm.spec.hibernation != NO_PLAN else []
+        kinds += [RECONFIGURE] if vm.spec.auto_scale else []
+        if any((vm_id(vm.number), kind) in begun for kind in kinds):
+            found |= dict.fromkeys(filter(None, (vm_id(vm.number), vm.host)))
+    return found
+
+
 def _check_tasks(scene: Scene, facts: VrmInspection, report: Report) -> None:
     for task in facts.tasks():
-        if not task.ended:
+        if not task.ended and not (task.kind == START and cannot_answer(scene, task.entity)):
             report(
                 task.entity,
                 text=f"task {task.id} ({task.kind}) is still {task.status}; it began at "

@@ -48,6 +48,19 @@ def copied_vms(site: Scene) -> set[int]:
     return {vm.vm_number for copy in copies for vm in copy.vms}
 
 
+def cannot_answer(site: Scene, group: str) -> bool:
+    """Return whether a VM of a group lacks the volume of a client, which holds up its start."""
+    if site.facts is None or site.other is None or group not in groups_at(site):
+        return False
+    clients = (*site.datacenter.clients, *site.other.datacenter.clients)
+    return any(
+        not any(client.volume in ("", str(at), each.name) for at, each in vm.spec.indexed_volumes())
+        for vm in site.facts.part(GroupLog).vms(groups_at(site)[group])
+        for client in clients
+        if client.vm == vm.name
+    )
+
+
 def changing_snapshots(site: Scene) -> set[int]:
     """Return the snapshots that the present copy takes or deletes: copies never come to rest.
 

@@ -209,3 +209,12 @@ def test_a_vm_that_waits_need_not_hibernate_without_its_time() -> None:
         set_plan(there, "desk-0", common_pb2.HibernationPlan(), "at")
         until_s(there, AT_S + 90.0)
         assert states(there) == {RUNNING}
+
+
+def test_a_run_may_end_while_a_plan_is_carried_out() -> None:
+    with office(vms=1) as there:
+        until_s(there, WAKE_S - 1.0)
+        while there.tasks()[-1].kind != "vm.wake":
+            there.wait(0.01)
+        there._watch.finish(0.0)
+        assert there.found == []

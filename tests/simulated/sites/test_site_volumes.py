@@ -105,6 +105,18 @@ def test_volumes_keep_their_indexes_and_names():
         assert lost(paris) == [(0, False)]
 
 
+def test_a_vm_without_the_volume_of_its_client_holds_the_start_up():
+    with paired_sites(shop(*[{"size": "10GiB"}] * 2, client=1), checked=False) as (paris, lyon):
+        paris.order(lambda: paris.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
+        volume_order(paris, "DetachVolume", volumes.DetachVolumeOrder, volume="vol-00000001-1")
+        request = pb.ProtectGroupRequest(group=GROUP, vms=["db"], interval_s=60.0)
+        paris.call(paris.sites.ProtectGroup, request)
+        lyon.await_copy()
+        assert "there is no answer of db" in lyon.end(lyon.fail_over()).reason
+        assert "site.start" in lyon.alarms()
+        assert paris.finish(settled=True) == []
+
+
 def test_limits_and_loads_follow_in_both_directions():
     with paired_sites(shop()) as (paris, lyon):
         for here, there, iops in ((paris, lyon, 50), (lyon, paris, 70)):
