@@ -10,14 +10,11 @@ from typing import Any
 
 from fusion.base.calendar import DEFAULT_START
 from fusion.studies.assumed_power import hosts_with_assumed_power, sentences_on
-from fusion.studies.demands import MOST_PERIODS, PERIOD_S
+from fusion.studies.demands import longest_judged_s
 from fusion.studies.estate import Estate
 from fusion.units import format_count, format_duration
 
 _DAY_S = 86400.0
-
-#: Time in which capacity is judged, at most.
-_JUDGED_S = MOST_PERIODS * PERIOD_S
 
 _PEAKS = {
     "together": "all peaks are assumed to coincide, which is the worst case",
@@ -58,8 +55,8 @@ class Basis:
             told += ", the whole length of the loads"
         elif self.loads_s:
             told += f", in which the loads of {loads} repeat"
-        if self.has_capacity and self.until_s > _JUDGED_S:
-            told += f"; what fits is judged by the first {format_duration(_JUDGED_S)} only"
+        if self.has_capacity and self.until_s > (judged_s := longest_judged_s(self.loads_s)):
+            told += f"; what fits is judged by the first {format_duration(judged_s)} only"
         return told
 
     @property

@@ -34,7 +34,7 @@ def relocation_of(
     """Return where the VMs of the ``present`` datacenter fit on another ``platform``, and notes on
     the waves. Raises ``InvalidInput``.
     """
-    estate, there = _site(present, until_s), _site(platform, until_s)
+    estate, there = _sites((present, platform), until_s)
     planned = [vm for vm in estate.datacenter.vms if not vm.created_s]
     if not planned:
         raise InvalidInput(f"{estate.datacenter.name} has no VMs that could move")
@@ -52,8 +52,11 @@ def relocation_of(
     return relocate(estate, there, plan, policies, limits=limits, monthly=monthly), notes
 
 
-def _site(datacenter: Datacenter, until_s: float) -> Site:
-    return Site(datacenter, demands(estate_of(datacenter), until_s))
+def _sites(datacenters: Sequence[Datacenter], until_s: float) -> list[Site]:
+    estates = [estate_of(each) for each in datacenters]
+    loads_s = max(each.load.length_s for each in estates)
+    pairs = zip(datacenters, estates, strict=True)
+    return [Site(datacenter, demands(estate, until_s, loads_s)) for datacenter, estate in pairs]
 
 
 def _waves(

@@ -8,14 +8,15 @@ from dataclasses import dataclass
 import numpy as np
 
 from fusion.arrays import Floats, Ints, places
+from fusion.studies.demands import longest_judged_s
 from fusion.studies.estate import Estate
 
 #: Load of the processors that a VM should have in 95 % of the time, at most.
 USUAL_LOAD = 0.8
 
-#: Instants at which loads are read, at most: a week every five minutes, and for traces, of which
-#: any sample can be the peak, two months.
-MOST_SAMPLES, _MOST_OF_TRACES = 2016, 62 * 288
+#: Instants at which loads are read, at most: a week every five minutes. Any sample of a trace can
+#: be the peak, so these are read as often for the longest time that is judged.
+MOST_SAMPLES, _SAMPLE_S = 2016, 300.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +71,8 @@ def _loads(estate: Estate, until_s: float) -> tuple[Floats, Floats]:
     """Return for each VM the load of its 95th percentile and its peak, in whole per cent."""
     full_mhz = estate.load.full_mhz
     samples, at_s = [], 0.0
-    step_s = until_s / (_MOST_OF_TRACES if estate.load.length_s else MOST_SAMPLES)
+    loads_s = estate.load.length_s
+    step_s = until_s / (longest_judged_s(loads_s) / _SAMPLE_S if loads_s else MOST_SAMPLES)
     while at_s < until_s:
         demand = estate.load.demand_mhz(at_s) / full_mhz
         present = (estate.vm_starts_s <= at_s) & (at_s < estate.vm_ends_s)

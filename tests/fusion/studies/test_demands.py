@@ -3,14 +3,14 @@
 import numpy as np
 import pytest
 
-from fusion.studies.demands import LEAST_PERIODS, MOST_PERIODS, demand_of, demands, periods
+from fusion.studies.demands import LEAST_PERIODS, demand_of, demands, periods
 from fusion.studies.load import Load, Samples
 from tests.fusion.studies.estates import HOUR_S, estate, host, vm
 
 DAY_S = 24 * HOUR_S
 
 
-@pytest.mark.parametrize("days", [1, 7, 31])
+@pytest.mark.parametrize("days", [1, 7, 92])
 def test_a_peak_of_half_an_hour_counts_in_full_however_long_the_loads_are(days):
     percents = np.full((48 * days, 1), 10, np.uint8)
     percents[-5] = 90
@@ -24,7 +24,8 @@ def test_a_peak_of_half_an_hour_counts_in_full_however_long_the_loads_are(days):
 def test_short_studies_have_shorter_periods_and_very_long_ones_end_earlier():
     assert periods(HOUR_S) == periods(DAY_S) == LEAST_PERIODS
     assert periods(DAY_S + 1) == LEAST_PERIODS + 1
-    assert periods(3650 * DAY_S) == MOST_PERIODS
+    assert periods(3650 * DAY_S) == 48 * 62
+    assert periods(3650 * DAY_S, loads_s=500 * DAY_S) == 48 * 366
     small = estate([host()], [vm()], [[10], [30]])
     assert demand_of(small, np.arange(1), 2 * HOUR_S)[0].tolist() == [100.0] * 24 + [300.0] * 24
 
