@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import groupby
@@ -53,6 +54,8 @@ def estate_of(datacenter: Datacenter) -> Estate:
         vm_starts_s=np.array([each.created_s for each in vms], dtype=np.float64),
         vm_ends_s=np.array([each.deleted_s for each in vms], dtype=np.float64),
         load=_load(full_mhz, [each.spec for each in vms], datacenter),
+        vm_load_assumed=np.array([each.assumed_load for each in vms], dtype=np.bool_),
+        assumed_peaks=Counter(each.assumed_peak for each in vms if each.assumed_peak),
         seed=datacenter.seed,
         starts_at=datacenter.starts_at,
         heartbeat_s=datacenter.heartbeat_interval_s,

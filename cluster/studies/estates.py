@@ -22,7 +22,7 @@ def load_estate(source: str | Path, *, datasets: str | Path | None = None) -> Es
 
 
 def load_site(source: str, datasets: Path | None) -> tuple[Datacenter, Estate]:
-    """Return the datacenter of any file, and its estate, which has the marks of assumptions."""
+    """Return the datacenter of any file, and its estate."""
     if not has_groups(source):
         datacenter = load(source, datasets=datasets)
         return datacenter, estate_of(datacenter)

@@ -24,7 +24,6 @@ from cluster.files.datacenter.expansion.expansion import (
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
 from cluster.files.datacenter.expansion.study_expansion import study_settings
 from cluster.files.datacenter.loader import CheckedFile
-from cluster.files.datacenter.schema.schema import ConstantLoad, TraceLoad
 from cluster.studies.columns import grouped, left_out_of
 from cluster.studies.file_datastores import volumes_of_file
 from cluster.studies.loads import Source, load_of, source_of
@@ -89,7 +88,7 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         vm_starts_s=_times([plan.created_s for plan in vms], vm_sizes),
         vm_ends_s=_times([plan.deleted_s for plan in vms], vm_sizes),
         load=load_of(full_mhz, sources, which, seed=file.seed, tick_s=tick_s),
-        vm_load_assumed=np.repeat([_is_assumed(plan) for plan in vms], vm_sizes),
+        vm_load_assumed=np.repeat([plan.assumed_load for plan in vms], vm_sizes),
         assumed_peaks=_assumed_peaks(vms),
         seed=file.seed,
         starts_at=file.starts_at,
@@ -142,15 +141,11 @@ def _vm_groups(
     ]
 
 
-def _is_assumed(plan: VmPlan) -> bool:
-    return isinstance(plan.group.workload, ConstantLoad) and plan.group.workload.assumed
-
-
 def _assumed_peaks(vms: Sequence[VmPlan]) -> Mapping[str, int]:
     counts = Counter[str]()
     for plan in vms:
-        if isinstance(load := plan.group.workload, TraceLoad) and load.assumed_peak:
-            counts[load.assumed_peak] += len(plan.names)
+        if plan.assumed_peak:
+            counts[plan.assumed_peak] += len(plan.names)
     return counts
 
 

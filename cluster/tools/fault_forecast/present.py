@@ -188,6 +188,7 @@ def _vm(
     """Return a VM as it is now. Its volumes are as if they had been created with it."""
     spec = convert.vm_from_message(vm.spec)
     runs = vm.failing_over or VM_STATE_OF[vm.state] not in RESTING
+    as_planned = planned if planned and planned.spec.workload == spec.workload else None
     return PlannedVm(
         replace(
             spec,
@@ -199,6 +200,8 @@ def _vm(
         start=runs,
         paused=VM_STATE_OF[vm.state] is VmState.PAUSED and not _frozen(vm),
         deleted_s=planned.deleted_s - now_s if planned else float("inf"),
+        assumed_load=as_planned.assumed_load if as_planned else False,
+        assumed_peak=as_planned.assumed_peak if as_planned else "",
     )
 
 

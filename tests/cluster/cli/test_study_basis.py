@@ -72,6 +72,20 @@ def test_text_json_and_page_name_the_period_and_the_assumptions(
         assert ("5 of 5 hosts have an assumed power curve" in told) == has_energy
 
 
+def test_the_result_of_a_move_keeps_the_assumptions(estate: str, fusion: Fusion) -> None:
+    before = fusion("study", estate, "--into=new.yaml", "--report=out", "--json").document
+    after = fusion("study", "out/after.yaml", "--into=new.yaml", "--json").document
+    assert after["assumptions"] == before["assumptions"] != []
+
+
+def test_a_busy_day_at_the_end_of_a_quarter_counts(estate: str, fusion: Fusion) -> None:
+    Path("week.txt").write_text("10\n" * 89 + "90\n")
+    Path("new.yaml").write_text("hosts: [{name: new, cores: 32, mhz: 1000, memory: 1TiB}]")
+    found = fusion("study", estate, "--into=new.yaml", "--json").document
+    assert not found["fits"]
+    assert found["period"]["text"].endswith("the whole length of the loads")
+
+
 def test_more_than_two_months_are_not_judged_without_a_word(estate: str, fusion: Fusion) -> None:
     text = fusion("study", estate, "--for=70d", "--lose=host:h-1", "--json").document["period"][
         "text"

@@ -236,6 +236,8 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
             initial_host=where[index % len(where)],
             created_s=plan.created_s[index % len(plan.created_s)],
             deleted_s=plan.deleted_s[index % len(plan.deleted_s)],
+            assumed_load=plan.assumed_load,
+            assumed_peak=plan.assumed_peak,
         )
 
 

@@ -11,6 +11,7 @@ from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading.totals import MOST, too_many
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.files.datacenter.schema.schema import (
+    ConstantLoad,
     DatacenterFile,
     Flavour,
     HostGroup,
@@ -70,6 +71,17 @@ class VmPlan:
     def distinct_sizes(self) -> list[tuple[str, Flavour]]:
         """Sizes with their places, each once; those of traces repeat."""
         return [*{(place, id(size)): (place, size) for place, size in self.sizes}.values()]
+
+    @property
+    def assumed_load(self) -> bool:
+        """Whether nobody has measured the load."""
+        return isinstance(self.group.workload, ConstantLoad) and self.group.workload.assumed
+
+    @property
+    def assumed_peak(self) -> str:
+        """Assumption on the time of the peak; empty if there is none."""
+        load = self.group.workload
+        return load.assumed_peak or "" if isinstance(load, TraceLoad) else ""
 
     def size_of(self, index: int) -> Flavour:
         """Return the flavour of the ``index``-th VM."""
