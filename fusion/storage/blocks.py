@@ -34,6 +34,24 @@ class Blocks(Mapping[int, int]):
         if size_bytes:
             self._add(offset, size_bytes)
 
+    def put_run(self, offset: int, size_bytes: int, count: int) -> None:
+        """Store ``count`` adjacent blocks of ``size_bytes``; at once if none lies among them."""
+        end = offset + count * size_bytes
+        if count == 1 or self._has_between(offset, end):
+            for each in range(count):
+                self.put(offset + each * size_bytes, size_bytes)
+        else:
+            self.total_bytes += count * size_bytes
+            self._add(offset, size_bytes, count)
+
+    def runs(self) -> Iterator[tuple[int, int, int]]:
+        """Iterate over adjacent blocks of equal size, as (offset, bytes of each, blocks)."""
+        return zip(self._first, self._size, self._count, strict=True)
+
+    def _has_between(self, offset: int, end: int) -> bool:
+        run = bisect_right(self._first, end - 1) - 1
+        return run >= 0 and self._first[run] + (self._count[run] - 1) * self._size[run] >= offset
+
     def size_at(self, offset: int) -> int:
         """Return the size of the block at ``offset``, 0 if there is none."""
         run = bisect_right(self._first, offset) - 1
@@ -50,25 +68,25 @@ class Blocks(Mapping[int, int]):
         return size_bytes
 
     def __iter__(self) -> Iterator[int]:
-        for first, size_bytes, count in zip(self._first, self._size, self._count, strict=True):
+        for first, size_bytes, count in self.runs():
             yield from range(first, first + count * size_bytes, size_bytes)
 
     def __len__(self) -> int:
         return sum(self._count)
 
-    def _add(self, offset: int, size_bytes: int) -> None:
-        """Add a block at a free offset."""
+    def _add(self, offset: int, size_bytes: int, count: int = 1) -> None:
+        """Add blocks at free offsets."""
         run = self._cut(offset)
         if (
             run
             and self._size[run - 1] == size_bytes
             and self._first[run - 1] + self._count[run - 1] * size_bytes == offset
         ):
-            self._count[run - 1] += 1
+            self._count[run - 1] += count
         else:
             self._first.insert(run, offset)
             self._size.insert(run, size_bytes)
-            self._count.insert(run, 1)
+            self._count.insert(run, count)
 
     def _take_out(self, offset: int) -> None:
         """Remove the block at ``offset``."""

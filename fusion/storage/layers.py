@@ -149,8 +149,8 @@ def visible(node: Node) -> Blocks:
     """Return all blocks that can be read through a layer."""
     found = Blocks()
     for each in reversed(list(chain(node))):
-        for offset, size_bytes in each.blocks.items():
-            found.put(offset, size_bytes)
+        for run in each.blocks.runs():
+            found.put_run(*run)
     return found
 
 

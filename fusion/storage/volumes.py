@@ -143,11 +143,6 @@ class Volumes:
         found = self._of_vm.get(vm_number, {})
         return [found[index] for index in sorted(found)]
 
-    def with_layers(self, index: int) -> list[Volume]:
-        """Return the ``index``-th volumes whose blocks are in several layers, or once were."""
-        found = (volumes.get(index) for volumes in self._of_vm.values())
-        return [each for each in found if each is not None and each.number]
-
     def first_datastore(self, vm_number: int) -> str:
         """Return the datastore of the first volume that a VM has here."""
         return self.of_vm(vm_number)[0].disk.datastore

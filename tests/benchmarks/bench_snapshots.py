@@ -16,9 +16,10 @@ import numpy as np
 
 from cluster.live.actors.stores import LiveStores
 from cluster.roles.storage.controller import Controller
-from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
+from cluster.roles.storage.store import ArrayStore, Write
 from fusion.spec import GIB, ArraySpec, DatastoreSpec
 from fusion.storage.volumes import Disk
+from fusion.vms.guest.block_ranges import StoredBlock
 
 BLOCK = 4096
 PLACES = 10_000  # of blocks on the volume

@@ -43,6 +43,8 @@ def list_clients(
         output.document({"clients": rows})
     else:
         tables.show(output.console(), _columns(rows), "There are no clients.")
+        if any("summed" in row for row in rows):
+            output.note("Old requests are kept as sums, with three digits of their latencies.")
     for row in rows if verify else ():
         _warn_of_losses(row)
 
@@ -64,6 +66,7 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
         "lost": client.lost if verified else None,
         "lost_durable": client.lost_durable if verified else None,
         "rolled_back": client.rolled_back if verified else None,
+        **({"summed": client.summed} if client.summed else {}),
         **({"guest_cluster": client.vm} if client.guest_cluster else {}),
     }
 

@@ -70,6 +70,28 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
         output.document({"failovers": rows})
     else:
         tables.show(output.console(), _columns(rows), _nothing(silent))
+    if since_s := gaps_unknown_until_s(found, clients):
+        output.warning(
+            f"some gaps of clients in the first {format_duration(since_s)} are no longer kept; "
+            "the phases of those failovers begin with the last report of the host"
+        )
+
+
+def gaps_unknown_until_s(
+    found: Sequence[vrm.Failover], clients: Sequence[service.ReadClientsReply.Client]
+) -> float:
+    """Return until when the gateway has dropped gaps that failovers had; 0 if it has none."""
+    return max(
+        (
+            client.gaps_since_s
+            for client in clients
+            if client.gaps_since_s
+            for failover in found
+            if client.vm in (failover.vm, failover.vm_name)
+            and failover.detected_s <= client.gaps_since_s
+        ),
+        default=0.0,
+    )
 
 
 def _nothing(silent: Sequence[str]) -> str:

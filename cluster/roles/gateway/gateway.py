@@ -89,7 +89,7 @@ class Gateway:
         try:
             async with asyncio.TaskGroup() as work:
                 work.create_task(guests.locations.keep_locating())
-                work.create_task(self._keep_written(log))
+                work.create_task(self._keep_written(log, self.facts))
                 here = ClientGroups(guests, self._clock, work)
                 if self._find_site is not None:
                     service.sites = self._follow_sites(here, guests, log, work, self._find_site)
@@ -145,7 +145,7 @@ class Gateway:
     def _added(self, spec: ClientSpec, log: ClientLog, guests: GuestClient) -> LedgerClient:
         """Return a client that is not in the datacenter file."""
         self._counters.append(ClientCounters(spec.name, spec.vm))
-        return self._client(spec, log.add_client(spec.name), 0, log, guests)
+        return self._client(spec, log.add_client(spec), 0, log, guests)
 
     def _client(
         self, spec: ClientSpec, row: int, acknowledged: int, log: ClientLog, guests: GuestClient
@@ -160,7 +160,8 @@ class Gateway:
             counters=self._counters[row],
         )
 
-    async def _keep_written(self, log: ClientLog) -> None:
+    async def _keep_written(self, log: ClientLog, facts: GatewayInspection) -> None:
         while True:
             await self._clock.sleep(self._interval_s)
             log.write()
+            log.sum_old(self._clock.now(), facts.since_s)

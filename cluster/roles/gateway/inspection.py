@@ -12,6 +12,7 @@ from cluster.runtime.clock import Clock
 from fusion.spec import ClientSpec
 from fusion.vms.guest import client_log
 from fusion.vms.guest.client_log import Attempts, ByClient, Gaps, Outcome
+from fusion.vms.guest.client_sums import ClientSums
 
 
 class Acknowledged(NamedTuple):
@@ -25,7 +26,10 @@ class Acknowledged(NamedTuple):
 
 
 class GatewayInspection:
-    """Read-only view of the log of one run of the gateway."""
+    """Read-only view of the log of one run of the gateway.
+
+    Single attempts are those that are not summed yet, so read new ones regularly.
+    """
 
     def __init__(
         self, clients: Sequence[ClientSpec], log: ClientLog, guests: GuestClient, clock: Clock
@@ -41,6 +45,16 @@ class GatewayInspection:
     def position(self) -> int:
         """Number of attempts that have ended, in this run of the gateway and earlier ones."""
         return self._log.count
+
+    @property
+    def sums(self) -> Sequence[ClientSums]:
+        """Sums of the attempts of each client that precede its ``attempts``."""
+        return self._log.sums
+
+    @property
+    def session(self) -> int:
+        """Number of this run of the gateway."""
+        return int(self._log.session)
 
     @property
     def now_s(self) -> float:
@@ -77,13 +91,17 @@ class GatewayInspection:
             if outcome == Outcome.ANSWERED:
                 yield self.clients[row], number, ended_s, vm_number < 0
 
+    def interval_s(self, client: str) -> float:
+        """Return the interval at which a client sends."""
+        return next(each.every_s for each in self.clients if each.name == client)
+
     def has_ended(self, row: int) -> bool:
         """Return whether a client sends nothing any more."""
         return self.since_s.get(row, 0.0) == math.inf
 
     def attempts_since(self, position: int) -> Attempts:
         """Return the attempts ``[N]`` after the first ``position``, in the order of their ends."""
-        return self._log.attempts[position:]
+        return self._log.attempts_since(position)
 
     def attempts(self) -> ByClient:
         """Return the attempts of each client, for ``fusion.vms.guest.client_log``."""

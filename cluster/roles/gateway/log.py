@@ -1,9 +1,10 @@
-"""Log of the clients: every request and its outcome, in memory and in a store."""
+"""Log of the clients, in memory and in a store: recent requests, and sums of earlier ones."""
 
 from __future__ import annotations
 
+import math
 import sqlite3
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import chain
 from typing import NamedTuple, TypeAlias
 
@@ -11,10 +12,20 @@ import numpy as np
 
 from cluster.runtime.stores import Stores, opening
 from fusion.arrays import Ints, grown
+from fusion.errors import FusionError
 from fusion.spec import ClientSpec
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, Outcome, Restore
+from fusion.vms.guest.acknowledged_ranges import AcknowledgedRanges
+from fusion.vms.guest.client_log import ATTEMPT, Attempts, ByClient, Outcome, Restore
+from fusion.vms.guest.client_sums import ClientSums
 
 NAME = "gateway"
+
+#: Time for which single requests are kept, and the most that are kept of all clients.
+KEPT_S = 3600.0
+MOST_ATTEMPTS = 1_000_000
+
+#: Share by which both may be exceeded, so that many requests are summed at once.
+_EXCESS = 1 / 30
 
 _TABLES = """
 CREATE TABLE clients (number INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE);
@@ -38,6 +49,11 @@ CREATE TABLE restores (
 );
 """
 
+_SUMS = "CREATE TABLE sums (client INTEGER PRIMARY KEY, data BLOB NOT NULL);"
+
+#: Statements from each schema to the next, beginning with an empty database.
+_STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS)
+
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))
 
@@ -60,7 +76,8 @@ class FollowedGroup(NamedTuple):
 
 
 class ClientLog:
-    """Attempts of the clients 0 to C - 1 in all sessions; each takes 50 bytes of memory.
+    """Attempts of the clients 0 to C - 1 in all sessions; each takes 50 bytes of memory, until
+    it is summed. Positions count the summed ones too.
 
     Rows since the last ``write`` are lost if the process dies. That costs their measurements, but
     no entry: an acknowledged entry that is sent again is acknowledged again.
@@ -70,13 +87,16 @@ class ClientLog:
         self, connection: sqlite3.Connection, clients: Sequence[ClientSpec], now_s: float
     ) -> None:
         self._connection = connection
-        self._clients = len(clients)
+        self._specs = list(clients)
         with connection:
             self._rows_of = _numbers(connection, [client.name for client in clients])
             connection.execute("INSERT INTO sessions (began_s) VALUES (?)", (now_s,))
             ((self.session,),) = connection.execute("SELECT max(number) FROM sessions").fetchall()
-        self._attempts = self._read()
-        self.count = len(self._attempts)  # of all attempts
+            #: Sums of each client. The list is replaced, so that it matches ``attempts``.
+            self.sums = self._read_sums()
+        self.summed = sum(each.requests for each in self.sums)  # position of the first attempt
+        self._attempts, self._foreign = self._read()
+        self.count = self.summed + len(self._attempts)  # of all attempts
         self._packed = self._written = self.count
         self._fresh: list[Row] = []  # not in the array yet, since adding single rows is slow
 
@@ -87,8 +107,7 @@ class ClientLog:
         Raises ``FusionError`` if the store is damaged, or was written by a newer version.
         """
         title, remedy = "the gateway's store", "remove it and launch again"
-        schema = _TABLES, _FOLLOWED, _RESTORES
-        with opening(stores, NAME, schema, title=title, remedy=remedy) as connection:
+        with opening(stores, NAME, _STEPS, title=title, remedy=remedy) as connection:
             return ClientLog(connection, clients, now_s)
 
     def followed_groups(self) -> dict[str, FollowedGroup]:
@@ -118,29 +137,34 @@ class ClientLog:
         with self._connection:
             self._connection.execute("INSERT INTO restores VALUES (?, ?, ?, ?)", (vm, *restore))
 
-    def add_client(self, name: str) -> int:
+    def add_client(self, spec: ClientSpec) -> int:
         """Return the number of a new client; it has no attempts."""
         with self._connection:
-            self._rows_of = np.append(self._rows_of, _numbers(self._connection, [name]))
-        self._clients += 1
-        return self._clients - 1
+            self._rows_of = np.append(self._rows_of, _numbers(self._connection, [spec.name]))
+        self._specs.append(spec)
+        self.sums = [*self.sums, ClientSums(AcknowledgedRanges(spec.every_s))]
+        return len(self._specs) - 1
 
     @property
     def attempts(self) -> Attempts:
-        """All attempts ``[N]`` until now; existing ones never change."""
+        """Attempts ``[N]`` that are not summed; the result never changes."""
         self._pack()
-        return self._attempts[: self._packed]
+        return self._attempts[: self._packed - self.summed]
+
+    def attempts_since(self, position: int) -> Attempts:
+        """Return the attempts after the first ``position``, as far as they are not summed."""
+        return self.attempts[max(0, position - self.summed) :]
 
     def rows_since(self, position: int) -> list[Row]:
-        """Return the attempts after the first ``position``; fast where there are few."""
+        """Return the same as rows; fast where there are few."""
         if position >= self._packed:
             return self._fresh[position - self._packed :]
-        rows: list[Row] = self.attempts[position:].tolist()
+        rows: list[Row] = self.attempts_since(position).tolist()
         return rows
 
     def acknowledged(self) -> Ints:
         """Return the highest acknowledged number of each client, 0 if there is none."""
-        highest = np.zeros(self._clients, dtype=np.int64)
+        highest = np.array([each.acknowledged.highest for each in self.sums], dtype=np.int64)
         answered = self.attempts[self.attempts["outcome"] == Outcome.ANSWERED]
         np.maximum.at(highest, answered["client"], answered["number"])
         return highest
@@ -152,7 +176,7 @@ class ClientLog:
 
     def write(self) -> None:
         """Write the new attempts to the store."""
-        fresh = self.attempts[self._written :].astype(_WRITTEN)
+        fresh = self.attempts_since(self._written).astype(_WRITTEN)
         if len(fresh) == 0:
             return
         fresh["client"] = self._rows_of[fresh["client"]]
@@ -165,28 +189,79 @@ class ClientLog:
                 )
         self._written += len(fresh)
 
+    def sum_old(self, now_s: float, since_s: Mapping[int, float]) -> None:
+        """Replace the oldest written attempts by their sums, once there are enough of them.
+
+        ``since_s`` has the instants at which clients were added.
+        """
+        written = self._attempts[: self._written - self.summed]
+        if not len(written) or (
+            now_s - written["ended_s"][0] < KEPT_S * (1 + _EXCESS)
+            and len(written) < MOST_ATTEMPTS * (1 + _EXCESS)
+        ):
+            return
+        recent = np.append(written["ended_s"] >= now_s - KEPT_S, True)
+        count = max(int(recent.argmax()), len(written) - MOST_ATTEMPTS)
+        sums, changed = list(self.sums), []
+        for row, old in enumerate(ByClient(written[:count], len(sums))):
+            if len(old):
+                patience_s = self._specs[row].every_s + self._specs[row].time_limit_s
+                sums[row] = sums[row].extended(old, since_s.get(row, -math.inf), patience_s)
+                changed.append((int(self._rows_of[row]), sums[row].packed()))
+        foreign = int(np.searchsorted(self._foreign, count))
+        with self._connection:
+            self._connection.executemany("REPLACE INTO sums VALUES (?, ?)", changed)
+            self._connection.execute(
+                "DELETE FROM attempts WHERE rowid < (SELECT min(rowid) FROM attempts) + ?",
+                (count + foreign,),
+            )
+        # A copy, since readers may still have the attempts with the former sums.
+        kept = self.attempts[count:]
+        self._attempts = grown(kept, len(kept) + 2 * count)
+        self._foreign = self._foreign[foreign:] - count
+        self.sums, self.summed = sums, self.summed + count
+
     def close(self) -> None:
         self._connection.close()
 
     def _pack(self) -> None:
         if not self._fresh:
             return
-        if self.count > len(self._attempts):
-            self._attempts = grown(self._attempts, max(1024, 2 * self.count))
-        self._attempts[self._packed : self.count] = self._fresh
+        packed, kept = self._packed - self.summed, self.count - self.summed
+        if kept > len(self._attempts):
+            self._attempts = grown(self._attempts, max(1024, 2 * kept))
+        self._attempts[packed:kept] = self._fresh
         self._packed = self.count
         self._fresh = []
 
-    def _read(self) -> Attempts:
-        """Return the stored attempts of the present clients, without those of removed ones."""
+    def _read_sums(self) -> list[ClientSums]:
+        """Return the stored sums of the present clients, and delete those of removed ones."""
+        stored = dict(self._connection.execute("SELECT client, data FROM sums"))
+        try:
+            sums = [
+                ClientSums.unpacked(stored.pop(number))
+                if number in stored
+                else ClientSums(AcknowledgedRanges(spec.every_s))
+                for number, spec in zip(self._rows_of.tolist(), self._specs, strict=True)
+            ]
+        except FusionError as damage:
+            raise sqlite3.DatabaseError(str(damage)) from damage
+        self._connection.executemany("DELETE FROM sums WHERE client = ?", zip(stored))
+        return sums
+
+    def _read(self) -> tuple[Attempts, Ints]:
+        """Return the stored attempts of the present clients.
+
+        Also returns, for each attempt of a removed client, how many of them are before it.
+        """
         rows = self._connection.execute(f"SELECT {_FIELDS} FROM attempts ORDER BY rowid")
-        stored = np.array(rows.fetchall(), dtype=ATTEMPT)
+        stored = np.fromiter(rows, dtype=ATTEMPT)
         client_of = np.full(int(stored["client"].max(initial=0)) + 1, -1)
         known = self._rows_of < len(client_of)
         client_of[self._rows_of[known]] = np.flatnonzero(known)
         stored["client"] = client_of[stored["client"]]
-        kept: Attempts = stored[stored["client"] >= 0]
-        return kept
+        present = stored["client"] >= 0
+        return stored[present], np.cumsum(present, dtype=np.int64)[~present]
 
 
 def _numbers(connection: sqlite3.Connection, names: Sequence[str]) -> Ints:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Awaitable
 from typing import Any, TypeVar
 
@@ -23,8 +24,8 @@ from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayServicer
 from cluster.runtime.clock import Clock
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.vms.guest import client_log
 from fusion.vms.guest.client_log import Attempts, ByClient, Outcome
+from fusion.vms.guest.client_sums import ClientSums
 
 #: Time limit of a call whose caller sets none.
 TIME_LIMIT_S = 10.0
@@ -74,16 +75,17 @@ class GatewayService(GatewayServicer):
     ) -> pb.ReadClientsReply:
         rows = self._rows(list(request.names))
         now_s = self._clock.now()
-        attempts = self._facts.attempts()  # read before the ledgers, which must contain all of them
+        # Read before the ledgers, which must contain all of their entries.
+        attempts, sums = self._facts.attempts(), self._facts.sums
         clients = []
         for row in rows:
-            clients.append(self._client(row, attempts[row], now_s, request.gaps))
+            clients.append(self._client(row, sums[row], attempts[row], now_s, request.gaps))
             await self._clock.sleep(0)  # lets clients send, since long logs take time
         if request.verify:
             limit_s = LEDGER_SHARE * _time_limit_s(context)
             pairs = zip(clients, rows, strict=True)
             await asyncio.gather(
-                *(self._verify(client, attempts, row, limit_s) for client, row in pairs)
+                *(self._verify(client, sums[row], attempts, row, limit_s) for client, row in pairs)
             )
         return pb.ReadClientsReply(clients=clients)
 
@@ -116,30 +118,32 @@ class GatewayService(GatewayServicer):
         return [row for row in row_of.values() if not self._facts.has_ended(row)]
 
     def _client(
-        self, row: int, attempts: Attempts, now_s: float, with_gaps: bool
+        self, row: int, summed: ClientSums, attempts: Attempts, now_s: float, with_gaps: bool
     ) -> pb.ReadClientsReply.Client:
         """Return the results of a client until ``now_s``."""
         spec = self._facts.clients[row]
-        if row in self._facts.since_s:
-            attempts = attempts[attempts["sent_s"] >= self._facts.since_s[row]]
-        answered = client_log.by_outcome(attempts)[Outcome.ANSWERED]
-        p50_s, p95_s, p99_s = client_log.latency_percentiles_s(attempts, PERCENTS)
-        gaps = self._facts.gaps(attempts, now_s)
+        since_s, session = self._facts.since_s.get(row, -math.inf), self._facts.session
+        sums, attempts = summed.since(since_s), attempts[attempts["sent_s"] >= since_s]
+        requests, answered = sums.requests + len(attempts), sums.answered(attempts)
+        p50_s, p95_s, p99_s = sums.latency_percentiles_s(attempts, PERCENTS)
+        gaps = sums.gaps(attempts, session, now_s)
         client = pb.ReadClientsReply.Client(
             name=spec.name,
             vm=spec.vm,
             guest_cluster=bool(spec.members),
             durability=DURABILITIES[spec.durability],
-            requests=len(attempts),
+            requests=requests,
             answered=answered,
-            failed=len(attempts) - answered,
-            longest_gap_s=gaps.longest_s,
+            failed=requests - answered,
+            longest_gap_s=max(sums.longest_s, gaps.longest_s),
             latency_p50_s=p50_s,
             latency_p95_s=p95_s,
             latency_p99_s=p99_s,
             ended=self._facts.has_ended(row),
+            summed=sums.requests,
         )
         if with_gaps:
+            client.gaps_since_s = sums.gaps_since_s
             long = gaps.longer_than(spec.every_s + spec.time_limit_s)
             for from_s, to_s in zip(long.from_s, long.to_s, strict=True):
                 client.gaps.add(from_s=from_s, to_s=to_s)
@@ -148,25 +152,30 @@ class GatewayService(GatewayServicer):
         return client
 
     async def _verify(
-        self, client: pb.ReadClientsReply.Client, attempts: ByClient, row: int, limit_s: float
+        self,
+        client: pb.ReadClientsReply.Client,
+        sums: ClientSums,
+        attempts: ByClient,
+        row: int,
+        limit_s: float,
     ) -> None:
         if not client.answered:  # without acknowledgements nothing can be lost
             client.verified = True
             return
         spec = self._facts.clients[row]
         request = pb.ReadLedgerRequest(
-            vm=client.vm, client=client.name, port=port_of(spec), volume=spec.volume
+            vm=client.vm, client=client.name, port=port_of(spec), volume=spec.volume, stored=True
         )
         members = MemberCalls(spec, self._guests, self._clock) if spec.members else None
         try:
             _, ledger = await (members or self._guests_of(client.vm)).read_ledger(request, limit_s)
         except GuestUnavailable:
             return  # it stays unverified
-        lost = client_log.lost(attempts[row], ledger.first, ledger.last)
+        lost = sums.lost(attempts[row], ledger.first, ledger.last)
         if lost.entries and not spec.members:
             restores = await self._guests_of(client.vm).read_restores(client.vm, limit_s)
             restores += self.sites.restores_of(client.vm) if self.sites is not None else ()
-            lost = client_log.lost(attempts[row], ledger.first, ledger.last, restores)
+            lost = sums.lost(attempts[row], ledger.first, ledger.last, restores)
         client.verified, client.rolled_back = True, lost.rolled_back
         client.lost, client.lost_durable = lost.entries, lost.durable
         client.lost_reach_s = lost.reach_s
@@ -176,7 +185,8 @@ def attempts_answer(
     facts: GatewayInspection, request: pb.ReadAttemptsRequest
 ) -> pb.ReadAttemptsReply:
     """Return the attempts that ``request`` asks for."""
-    attempts = facts.attempts_since(min(request.after, facts.position))
+    after = min(request.after, facts.position)
+    attempts = facts.attempts_since(after)
     new = facts.clients[request.clients :] if request.HasField("clients") else ()
     return pb.ReadAttemptsReply(
         position=facts.position,
@@ -186,6 +196,7 @@ def attempts_answer(
         ended_s=attempts["ended_s"].tolist(),
         answered=(attempts["outcome"] == Outcome.ANSWERED).tolist(),
         new_clients=map(client_to_message, new),
+        summed=facts.position - after - len(attempts),
     )
 
 

@@ -67,7 +67,7 @@ class Silences:
 
     def _follow_requests(self) -> None:
         attempts = self._facts.attempts_since(self._position)
-        self._position += len(attempts)
+        self._position = self._facts.position
         answered = attempts[attempts["outcome"] == Outcome.ANSWERED]
         for row, ended_s in zip(
             answered["client"].tolist(), answered["ended_s"].tolist(), strict=True

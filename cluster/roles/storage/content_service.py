@@ -6,7 +6,7 @@ from functools import partial
 
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.controller import Controller
-from cluster.roles.storage.store import StoredBlock, Write
+from cluster.roles.storage.store import Write
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import storage_pb2, transfers_pb2_grpc
 from cluster.rpc.v1 import transfers_pb2 as pb
@@ -14,6 +14,7 @@ from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.errors import NotFound
 from fusion.storage.layers import Layer, Node, visible
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
 #: Blocks in one answer.

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import islice
 
 import numpy as np
 import structlog
 
+from cluster.roles.storage.block_store import Piece
+from cluster.roles.storage.layer_store import stored_at
 from cluster.roles.storage.memory_image_controller import MemoryImageController
 from cluster.roles.storage.shared_controller import SharedController
 from cluster.roles.storage.snapshot_controller import SnapshotController
-from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
+from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import Sender, WriteOrder
 from cluster.runtime.hooks import Event
 from fusion.arrays import Ints
@@ -20,10 +23,12 @@ from fusion.spec import ArraySpec
 from fusion.storage.blocks import Blocks
 from fusion.storage.heartbeats import HeartbeatRegion
 from fusion.storage.image_use import DatastoreImages, images_on
+from fusion.storage.layers import Node, chain
 from fusion.storage.locks import EpochRaise, HandOver, Locks, LockTransfer
 from fusion.storage.snapshots import Snapshots
 from fusion.storage.volumes import Disk, Volume, Volumes
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
 log = structlog.get_logger()
@@ -51,8 +56,8 @@ class Controller:
     def load(self) -> None:
         """Load the content of the store. Raises ``NotFound`` if one of its datastores is gone."""
         blocks: defaultdict[tuple[int, int], Blocks] = defaultdict(Blocks)
-        for vm_number, position, offset, size_bytes in self._store.block_sizes():
-            blocks[vm_number, position].put(offset, size_bytes)
+        for where, offset, size_bytes, count in self._store.content.sizes():
+            blocks[where].put_run(offset, size_bytes, count)
         layers = self._store.layers.load()
         for vm_number, disk in self._store.volumes():
             position = self._store.layers.position_of(vm_number, disk.index)
@@ -226,13 +231,23 @@ class Controller:
 
         Raises ``NotFound``, ``Refused`` and ``ReservationConflict``.
         """
+        volume = self._readable(vm_number, index, epoch, attachment)
+        return self.history.read(volume, min(from_offset, MAX_SIZE_BYTES), at_most)
+
+    def read_folded(self, reader: Sender, from_offset: int, at_most: int) -> list[Piece]:
+        """Do the same with a range in place of its blocks, so that old ledgers take no longer."""
+        volume = self._readable(*reader[:4])
+        return list(islice(self.pieces(volume, min(from_offset, MAX_SIZE_BYTES)), at_most))
+
+    def _readable(self, vm_number: int, index: int, epoch: int, attachment: int) -> Volume:
         volume = self._volume(vm_number, index, epoch, attachment)
         if not volume.owner:
             self.shared.check_access(volume.id, vm_number, writes=False)
-        from_offset = min(from_offset, MAX_SIZE_BYTES)
-        if volume.place or volume.parent is not None:
-            return self.history.read(volume, from_offset, at_most)
-        return self._store.blocks(*volume.id, from_offset, at_most)
+        return volume
+
+    def pieces(self, node: Node, from_offset: int = 0) -> Iterator[Piece]:
+        """Yield what can be read through a volume or a layer, folded as it is stored."""
+        return self._store.content.pieces([stored_at(each) for each in chain(node)], from_offset)
 
     def _volume(self, vm_number: int, index: int, epoch: int, attachment: int) -> Volume:
         """Return a volume that may be used at ``epoch``, by the attachment of that number."""

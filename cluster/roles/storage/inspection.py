@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
@@ -11,6 +12,7 @@ from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import Sender
 from fusion.arrays import Ints
 from fusion.storage.attachments import Attachment
+from fusion.storage.blocks import Blocks
 from fusion.storage.datastores import DatastoreUse
 from fusion.storage.image_use import DatastoreImages
 from fusion.storage.layers import Layer, chain, visible
@@ -19,7 +21,10 @@ from fusion.storage.memory_images import MemoryImageKey
 from fusion.storage.reservations import ReservationCommand
 from fusion.storage.shared_volumes import SharedVolume
 from fusion.storage.volume_id import VolumeId
+from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock, appended_entry
+from fusion.vms.guest.ledger import EntrySet
 
 
 class LinkedVolume(NamedTuple):
@@ -29,6 +34,21 @@ class LinkedVolume(NamedTuple):
     source: int  # VM with the snapshot
     snapshot: int
     own: frozenset[int]  # offsets of the blocks that the VM has written itself
+
+
+class Content(NamedTuple):
+    """Blocks of a volume, their appended entries, and the data of all others by offset."""
+
+    blocks: Blocks
+    entries: EntrySet
+    others: dict[int, bytes]
+
+    def digest(self) -> bytes:
+        """Return a hash that does not depend on which blocks are folded."""
+        entries = [(client, self.entries.runs(client)) for client in self.entries.clients()]
+        return hashlib.sha256(
+            repr((list(self.blocks.runs()), entries, self.others)).encode()
+        ).digest()
 
 
 class ArrayInspection:
@@ -93,17 +113,54 @@ class ArrayInspection:
 
         Raises if the array is dead.
         """
-        volumes = self._controller.volumes
-        found = self._store.entries(index)  # each after the VM with which its volume was created
-        others = [*volumes.with_layers(index), *volumes.moved.values()]
-        if others:
-            apart = {volume.vm_number for volume in others if volume.disk.index == index}
-            found = [entry for entry in found if entry[0] not in apart]
-            for volume in dict.fromkeys(others):
-                if volume.owner and volume.index == index:
-                    blocks = self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
-                    found += [(volume.owner, block.data) for block in blocks]
-        return found
+        return [
+            (volume.owner, block.data)
+            for volume in self._attached_at(index)
+            for block in self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
+        ]
+
+    def ledgers(self, index: int) -> dict[int, EntrySet]:
+        """Return the appended entries among them by VM; that takes no longer after a week."""
+        pieces = self._controller.pieces
+        return {volume.owner: EntrySet(pieces(volume)) for volume in self._attached_at(index)}
+
+    def ledger(self, volume_id: VolumeId) -> EntrySet | None:
+        """Return the appended entries on a volume, ``None`` if it does not exist."""
+        volume = self._controller.volumes.known(volume_id)
+        return None if volume is None else EntrySet(self._controller.pieces(volume))
+
+    def snapshot_content(self, vm_number: int, snapshot: int, index: int) -> Content:
+        """Return the content of a volume in a snapshot. Raises ``NotFound``."""
+        snapshots = self._controller.history.snapshots
+        pieces = [
+            piece
+            for layer in snapshots.find(vm_number, snapshot)
+            if snapshots.index_of(layer) == index
+            for piece in self._controller.pieces(layer)
+        ]
+        blocks, others = Blocks(), {}
+        for piece in pieces:
+            if isinstance(piece, StoredBlock):
+                blocks.put(piece.offset, piece.size_bytes)
+                if appended_entry(piece.data) is None:
+                    others[piece.offset] = piece.data
+            else:
+                for run in piece.sizes():
+                    blocks.put_run(*run)
+        return Content(blocks, EntrySet(pieces), others)
+
+    def single_blocks(self, index: int) -> list[tuple[int, bytes]]:
+        """Return those ``entries`` that are not folded, among them all that overwrite others."""
+        return [
+            (volume.owner, piece.data)
+            for volume in self._attached_at(index)
+            for piece in self._controller.pieces(volume)
+            if isinstance(piece, StoredBlock)
+        ]
+
+    def _attached_at(self, index: int) -> list[Volume]:
+        volumes = self._controller.volumes.all()
+        return [volume for volume in volumes if volume.owner and volume.index == index]
 
     def offsets(self, vm_number: int, index: int) -> Collection[int]:
         """Return the offsets of the blocks on a volume; none if there is no such volume."""

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import heapq
 import sqlite3
-from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
-from itertools import groupby, islice
-from operator import itemgetter
+from collections.abc import Iterable, Sequence
+from itertools import islice
 from typing import Any
 
+from cluster.roles.storage.block_store import BlockStore, Where
 from cluster.roles.storage.write_batch import WriteBatch
 from fusion.storage.layers import (
     Changes,
@@ -24,6 +22,7 @@ from fusion.storage.layers import (
 )
 from fusion.storage.snapshots import LayerRow
 from fusion.storage.volume_id import VolumeId
+from fusion.vms.guest.block_ranges import StoredBlock
 
 LAYER_TABLES = """
 CREATE TABLE layers (
@@ -45,8 +44,6 @@ CREATE TABLE volume_snapshots (
 ) WITHOUT ROWID;
 """
 
-_DELETE_PLACE = "DELETE FROM blocks WHERE vm = ? AND position = ?"
-
 
 class LayerStore:
     """Tables of layers. Writes belong into the transaction of the array's store.
@@ -55,7 +52,10 @@ class LayerStore:
     rows, and moves blocks only when two layers become one.
     """
 
-    def __init__(self, connection: sqlite3.Connection, batch: WriteBatch) -> None:
+    def __init__(
+        self, connection: sqlite3.Connection, batch: WriteBatch, content: BlockStore
+    ) -> None:
+        self._content = content
         self._connection = connection
         self._batch = batch
         #: Positions of the blocks of volumes by VM and index, where they are not the index.
@@ -91,38 +91,24 @@ class LayerStore:
         for vm_number, index, place, offsets in blocks:
             where = vm_number, position(index, place)
             if offsets is None:
-                self._batch.add(_DELETE_PLACE, [where])
-            else:
-                rows = [(*where, offset) for offset in offsets]
-                self._batch.add(f"{_DELETE_PLACE} AND place = ?", rows)
+                self._content.delete(where)
+            elif offsets:
+                self._content.delete_offsets(where, offsets)
 
     def _move(self, moved: Moved) -> None:
         vm_number, index, from_place, to_place, replace = moved
         source, target = position(index, from_place), position(index, to_place)
-        conflict = "REPLACE" if replace else "IGNORE"
-        self._batch.add(
-            f"UPDATE OR {conflict} blocks SET position = ? WHERE vm = ? AND position = ?",
-            [(target, vm_number, source)],
-        )
-        self._batch.add(_DELETE_PLACE, [(vm_number, source)])
+        self._content.move((vm_number, source), (vm_number, target), replace=replace)
 
     def _copy(self, copied: Copied) -> None:
         volume, source = copied
-        target = volume.vm_number, position(volume.disk.index, volume.place)
-        self._batch.add(
-            "INSERT OR REPLACE INTO blocks SELECT ?, ?, place, size_bytes, data FROM blocks "
-            "WHERE vm = ? AND position = ?",
-            [(*target, *_where(node)) for node in reversed(list(chain(source)))],
-        )
+        for node in reversed(list(chain(source))):
+            self._content.copy(stored_at(node), stored_at(volume), replace=True)
 
     def _fill(self, filled: Filled) -> None:
         volume, layers = filled
-        target = volume.vm_number, position(volume.disk.index, volume.place)
-        self._batch.add(
-            "INSERT OR IGNORE INTO blocks SELECT ?, ?, place, size_bytes, data FROM blocks "
-            "WHERE vm = ? AND position = ?",
-            [(*target, *layer) for layer in layers],
-        )
+        for layer in layers:
+            self._content.copy(layer, stored_at(volume), replace=False)
 
     def drop(self, vm_number: int, snapshot: int) -> None:
         """Write that the number of a snapshot was dropped."""
@@ -175,31 +161,17 @@ class LayerStore:
         rows = self._connection.execute("SELECT * FROM volume_snapshots")
         return [(VolumeId(number, place), last) for number, place, last in rows]
 
-    def blocks(
-        self, nodes: Iterable[Node], from_offset: int, at_most: int
-    ) -> list[tuple[int, int, bytes]]:
-        """Return the blocks of layers, as (offset, bytes, data) in order.
+    def blocks(self, nodes: Iterable[Node], from_offset: int, at_most: int) -> list[StoredBlock]:
+        """Return the blocks of layers, in the order of their offsets.
 
         Of several at one offset, the first of ``nodes`` has the one that can be read.
         """
-        return list(islice(self._visible(nodes, from_offset), at_most))
-
-    def _visible(self, nodes: Iterable[Node], from_offset: int) -> Iterator[tuple[int, int, bytes]]:
-        self._batch.flush()  # so that earlier writes of the transaction are visible
-        own = [
-            self._connection.execute(
-                "SELECT place, size_bytes, data FROM blocks "
-                "WHERE vm = ? AND position = ? AND place >= ? ORDER BY place",
-                (*_where(each), from_offset),
-            )
-            for each in nodes
-        ]
-        # Of equal offsets, the one of the nearest layer comes first.
-        merged = heapq.merge(*own, key=itemgetter(0))
-        return map(partial(next), (same for _, same in groupby(merged, key=itemgetter(0))))
+        layers = [stored_at(node) for node in nodes]
+        return list(islice(self._content.blocks(layers, from_offset), at_most))
 
 
-def _where(node: Node) -> tuple[int, int]:
+def stored_at(node: Node) -> Where:
+    """Return where the blocks of a layer are stored."""
     return node.vm_number, position(node.disk.index, node.place)
 
 

@@ -8,7 +8,7 @@ from functools import partial
 
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.controller import Controller
-from cluster.roles.storage.store import StoredBlock, Write
+from cluster.roles.storage.store import Write
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import storage_pb2, volume_moves_pb2_grpc
 from cluster.rpc.v1 import volume_moves_pb2 as pb
@@ -19,6 +19,7 @@ from fusion.storage.changed_blocks import ChangedBlocks
 from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 
 #: Most blocks in one answer, and their size unless it is a single one. Operations of guests may
 #: wait for the transfer.

@@ -11,10 +11,12 @@ import numpy as np
 import structlog
 
 from cluster.roles.storage.black_boxes import ArrayBlackBoxes
+from cluster.roles.storage.block_store import Piece
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.guest_loads import GuestLoads, nearly_full
-from cluster.roles.storage.store import StoredBlock, Write
+from cluster.roles.storage.store import Write
+from cluster.roles.storage.write_order import Sender
 from cluster.rpc.columns import check_lengths
 from cluster.rpc.errors import streaming, unary
 from cluster.rpc.v1 import storage_pb2 as pb
@@ -26,6 +28,7 @@ from fusion.errors import InvalidInput, Refused
 from fusion.storage.locks import LockClaim
 from fusion.storage.queue import ServiceQueue
 from fusion.storage.volumes import Disk
+from fusion.vms.guest.block_ranges import BlockRange, StoredBlock
 from fusion.vms.states import vm_id
 
 log = structlog.get_logger()
@@ -277,26 +280,28 @@ class StorageService(storage_pb2_grpc.StorageArrayServicer):
 
     @streaming
     async def Read(self, request: pb.ReadRequest, _: Any) -> AsyncIterator[pb.ReadReply]:
+        reader = Sender(request.vm_number, request.index, request.epoch, request.attachment)
         from_offset = request.from_offset
 
-        def read() -> list[StoredBlock]:
-            return self._controller.read(
-                request.vm_number,
-                request.index,
-                request.epoch,
-                from_offset,
-                BLOCKS_PER_READ,
-                attachment=request.attachment,
-            )
+        def read() -> list[Piece]:
+            return self._controller.read_folded(reader, from_offset, BLOCKS_PER_READ)
 
         while True:
             self._counts.count(Operation.READ)
-            blocks = await self._channels.serve((request.vm_number,), read)
-            if blocks:
-                yield pb.ReadReply(blocks=[pb.Block(**block._asdict()) for block in blocks])
-            if len(blocks) < BLOCKS_PER_READ:
+            pieces = await self._channels.serve((request.vm_number,), read)
+            if pieces:
+                yield pb.ReadReply(blocks=map(piece_to_message, pieces))
+            if len(pieces) < BLOCKS_PER_READ:
                 return
-            from_offset = blocks[-1].offset + 1
+            last = pieces[-1]
+            from_offset = last.end if isinstance(last, BlockRange) else last.offset + 1
+
+
+def piece_to_message(piece: Piece) -> pb.Block:
+    if isinstance(piece, StoredBlock):
+        return pb.Block(**piece._asdict())
+    size_bytes = piece.end - piece.offset
+    return pb.Block(offset=piece.offset, size_bytes=size_bytes, data=piece.packed(), folded=True)
 
 
 def _locks_of(vm_number: Sequence[int], epoch: Sequence[int]) -> tuple[Ints, Ints]:

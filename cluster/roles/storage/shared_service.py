@@ -8,13 +8,13 @@ import structlog
 
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.controller import Controller
-from cluster.roles.storage.service import BLOCKS_PER_READ
+from cluster.roles.storage.service import BLOCKS_PER_READ, piece_to_message
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.roles.storage.write_order import Sender
 from cluster.rpc.errors import unary
 from cluster.rpc.reservations import command_from_message, reservation_to_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
-from cluster.rpc.v1 import shared_volumes_pb2_grpc, storage_pb2, volumes_pb2
+from cluster.rpc.v1 import shared_volumes_pb2_grpc, volumes_pb2
 from cluster.runtime.clock import Clock
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.storage.attachments import Attachment, Attachments
@@ -69,17 +69,16 @@ class SharedService(shared_volumes_pb2_grpc.ArraySharedVolumesServicer):
 
     def _look(self, request: pb.LookRequest) -> pb.LookReply:
         vm_number, index, epoch = request.vm_number, request.index, request.epoch
-        shared = self._shared.member(Sender(vm_number, index, epoch, request.attachment))
+        reader = Sender(vm_number, index, epoch, request.attachment)
+        shared = self._shared.member(reader)
         reply = pb.LookReply(
             reservation=reservation_to_message(shared.reservation, shared.members),
             unreadable=not shared.reservation.may_read(vm_number),
         )
         if request.blocks and not reply.unreadable:
             at_most = min(request.blocks, BLOCKS_PER_READ)
-            blocks = self._controller.read(
-                vm_number, index, epoch, request.from_offset, at_most, attachment=request.attachment
-            )
-            reply.blocks.extend(storage_pb2.Block(**block._asdict()) for block in blocks)
+            blocks = self._controller.read_folded(reader, request.from_offset, at_most)
+            reply.blocks.extend(map(piece_to_message, blocks))
         return reply
 
     @unary

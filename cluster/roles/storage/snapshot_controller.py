@@ -8,13 +8,14 @@ from typing import NamedTuple
 import numpy as np
 
 from cluster.roles.storage.memory_image_controller import MemoryImageController
-from cluster.roles.storage.store import ArrayStore, StoredBlock
+from cluster.roles.storage.store import ArrayStore
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.blocks import Blocks
 from fusion.storage.layers import Layer, Node, chain, written_since
 from fusion.storage.locks import Locks
 from fusion.storage.memory_images import MemoryImage, MemoryImageKey
 from fusion.storage.snapshots import LayerRow, Snapshots
+from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
 
@@ -182,7 +183,7 @@ class SnapshotController:
 
     def read(self, node: Node, from_offset: int, at_most: int) -> list[StoredBlock]:
         """Return blocks that can be read through a layer, in the order of their offsets."""
-        return [StoredBlock(*row) for row in self._store.blocks(chain(node), from_offset, at_most)]
+        return self._store.blocks(chain(node), from_offset, at_most)
 
     def read_changes(
         self, layer: Node, since: Layer, from_offset: int, at_most: int
@@ -192,7 +193,7 @@ class SnapshotController:
         Raises ``Refused`` if the later one does not come from the earlier one.
         """
         nodes = written_since(layer, since)
-        return [StoredBlock(*row) for row in self._store.blocks(nodes, from_offset, at_most)]
+        return self._store.blocks(nodes, from_offset, at_most)
 
     # --- consequences of other operations
 

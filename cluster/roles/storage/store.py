@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from itertools import islice
 from typing import NamedTuple, Self
 
 from cluster.roles.storage.attachment_store import ATTACHMENT_TABLES, AttachmentStore
+from cluster.roles.storage.block_store import RANGE_TABLES, BlockStore
 from cluster.roles.storage.layer_store import LAYER_TABLES, VOLUME_SNAPSHOT_TABLES, LayerStore
 from cluster.roles.storage.layout_store import LAYOUT_TABLES, LayoutStore
 from cluster.roles.storage.memory_image_store import (
@@ -20,6 +22,7 @@ from cluster.roles.storage.write_batch import WriteBatch
 from cluster.runtime.stores import Stores, opening
 from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume
+from fusion.vms.guest.block_ranges import StoredBlock
 
 _TABLES = """
 CREATE TABLE volumes (
@@ -43,18 +46,9 @@ _STEPS = (
     SHARED_TABLES,
     LAYOUT_TABLES,
     SWAP_TABLES,
+    RANGE_TABLES,
 )
 SCHEMA = len(_STEPS)
-
-_WRITE_BLOCK = "INSERT OR REPLACE INTO blocks VALUES (?, ?, ?, ?, ?)"
-
-
-class StoredBlock(NamedTuple):
-    """Block that occupies ``size_bytes`` at ``offset`` of a volume; ``data`` may be shorter."""
-
-    offset: int
-    size_bytes: int
-    data: bytes
 
 
 class Write(NamedTuple):
@@ -86,7 +80,8 @@ class ArrayStore:
         self.swap_files = SwapStore(connection, self._transaction)
         self.images = MemoryImageStore(connection, self._transaction)
         self.layout = LayoutStore(connection, self._transaction)
-        self.layers = LayerStore(connection, self._transaction)
+        self.content = BlockStore(connection, self._transaction)
+        self.layers = LayerStore(connection, self._transaction, self.content)
         self.attachments = AttachmentStore(connection, self._transaction)
         self.shared = SharedStore(connection, self._transaction)
 
@@ -121,17 +116,16 @@ class ArrayStore:
             [(vm, d.index, d.datastore, d.size_bytes, d.thin) for vm, d in volumes],
         )
 
-    def delete_volumes(self, vm_numbers: Iterable[int]) -> None:
+    def delete_volumes(self, vm_numbers: Sequence[int]) -> None:
         """Delete the volumes of VMs with all their blocks; the epochs stay."""
         rows = [(number,) for number in vm_numbers]
-        self._transaction.add("DELETE FROM blocks WHERE vm = ?", rows)
+        self.content.delete_of_vms(vm_numbers)
         self._transaction.add("DELETE FROM volumes WHERE vm = ?", rows)
 
     def delete_each(self, volumes: Sequence[Volume]) -> None:
         """Delete single volumes with all their blocks; those that were created with them stay."""
         rows = [volume.id for volume in volumes]
-        same = "position & 4294967295 = ?"  # the blocks of all layers
-        self._transaction.add(f"DELETE FROM blocks WHERE vm = ? AND {same}", rows)
+        self.content.delete_of_volumes(rows)
         self._transaction.add("DELETE FROM volumes WHERE vm = ? AND position = ?", rows)
         for volume in volumes:
             self.attachments.delete(volume)
@@ -158,8 +152,7 @@ class ArrayStore:
         """Write blocks; existing ones are replaced."""
         if self.layers.positions or self.attachments.moved:
             writes = map(self._placed, writes)
-        self._transaction.add(
-            _WRITE_BLOCK,
+        self.content.write(
             # sqlite3 searches for an adapter for bytes, but accepts a bytearray as it is.
             [
                 (vm_number, index, offset, size_bytes, bytearray(data))
@@ -172,8 +165,7 @@ class ArrayStore:
         """Write blocks to a volume by its identity."""
         number, index = volume_id
         where = number, self.layers.position_of(number, index)
-        self._transaction.add(
-            _WRITE_BLOCK,
+        self.content.write(
             [(*where, offset, size_bytes, bytearray(data)) for offset, size_bytes, data in blocks],
         )
 
@@ -196,39 +188,16 @@ class ArrayStore:
         )
         return [(vm, Disk(index, where, size, bool(thin))) for vm, index, where, size, thin in rows]
 
-    def block_sizes(self) -> Iterator[tuple[int, int, int, int]]:
-        """Iterate over all blocks as (VM number, position, offset, bytes), in this order.
-
-        The position is the index of the volume, except for volumes with layers.
-        """
-        return self._connection.execute(
-            "SELECT vm, position, place, size_bytes FROM blocks ORDER BY vm, position, place"
-        )
-
     def blocks(
         self, vm_number: int, index: int, from_offset: int, at_most: int
     ) -> list[StoredBlock]:
         """Return the blocks of a volume from an offset on, in the order of their offsets."""
-        self._transaction.flush()  # so that earlier writes of the transaction are visible
-        rows = self._connection.execute(
-            "SELECT place, size_bytes, data FROM blocks "
-            "WHERE vm = ? AND position = ? AND place >= ? ORDER BY place LIMIT ?",
-            (vm_number, index, from_offset, at_most),
-        )
-        return [StoredBlock(*row) for row in rows]
+        return list(islice(self.content.blocks([(vm_number, index)], from_offset), at_most))
 
     def data(self, vm_number: int, index: int, offset: int) -> bytes | None:
         """Return the data at ``offset`` of a volume, or ``None``."""
-        row = self._connection.execute(
-            "SELECT data FROM blocks WHERE vm = ? AND position = ? AND place = ?",
-            (vm_number, index, offset),
-        ).fetchone()
-        return None if row is None else bytes(row[0])
-
-    def entries(self, index: int) -> list[tuple[int, bytes]]:
-        """Return the data on the ``index``-th volumes, each after the number of its VM."""
-        rows = self._connection.execute("SELECT vm, data FROM blocks WHERE position = ?", (index,))
-        return rows.fetchall()
+        found = self.blocks(vm_number, index, offset, 1)
+        return found[0].data if found and found[0].offset == offset else None
 
     def close(self) -> None:
         self._connection.close()

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from cluster.roles.storage.controller import Controller
-from cluster.roles.storage.store import ArrayStore, StoredBlock
+from cluster.roles.storage.store import ArrayStore
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.storage.layers import visible
 from fusion.storage.memory_images import MemoryImage
@@ -14,6 +14,7 @@ from fusion.storage.volume_id import VolumeId
 from fusion.storage.volume_snapshots import VolumeSnapshots, clear, fill
 from fusion.storage.volumes import Disk, Volume
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 
 
 class VolumeSnapshotUse(NamedTuple):

@@ -8,7 +8,6 @@ from functools import partial
 import structlog
 
 from cluster.roles.storage.channels import Channels
-from cluster.roles.storage.store import StoredBlock
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import storage_pb2, volumes_pb2_grpc
@@ -19,6 +18,7 @@ from fusion.storage.attachments import Attachment
 from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
 log = structlog.get_logger()

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import islice
 
 from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
 from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
+from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.availability.guest_clusters.roles import Role
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.errors import NotFound
 from fusion.spec import Datacenter
 from fusion.storage.volume_id import VolumeId
-from fusion.vms.guest.ledger import encoded
+from fusion.vms.guest.ledger import EntrySet
 
 
 class ClusterEntries(Invariant):
@@ -29,8 +31,8 @@ class ClusterEntries(Invariant):
     def __init__(self) -> None:
         self._position = 0
         self._facts: dict[str, ArrayInspection] = {}
-        self._written: set[bytes] = set()  # entries contain the names of their clients
-        self._acknowledged: dict[VolumeId, dict[bytes, Acknowledged]] = {}
+        self._written = EntrySet()  # entries contain the names of their clients
+        self._acknowledged: dict[VolumeId, dict[str, Acknowledgements]] = {}  # by client
         self._volumes: dict[str, VolumeId] = {}  # by guest cluster
 
     def applies(self, datacenter: Datacenter) -> bool:
@@ -44,7 +46,7 @@ class ClusterEntries(Invariant):
                 self._facts[name] = facts
                 facts.follow(self._note_writes)
                 for volume in facts.shared():
-                    self._written |= facts.volume_data(volume) or set()
+                    self._written.update(facts.ledger(volume) or EntrySet())
                 self._compare(scene, facts, report)
         self._note_acknowledged(scene, report)
 
@@ -57,7 +59,8 @@ class ClusterEntries(Invariant):
     def _note_writes(self, writes: Sequence[Write]) -> None:
         for write in writes:
             if write.attachment:  # the first block is a sign of life
-                self._written.update(block.data for block in write.blocks[1:])
+                for block in write.blocks[1:]:
+                    self._written.add(block.data)
 
     def _note_acknowledged(self, scene: Scene, report: Report) -> None:
         facts = scene.world.gateway.facts if scene.world.gateway is not None else None
@@ -68,11 +71,14 @@ class ClusterEntries(Invariant):
         for one in facts.acknowledged(since):
             if one.client not in cluster_of:
                 continue
-            data = encoded(one.client, one.number)
-            if data not in self._written:
+            if not self._written.has(one.client, one.number):
                 _report_missing(one, report)
             elif (volume := self._volume(scene, cluster_of[one.client])) is not None:
-                self._acknowledged.setdefault(volume, {})[data] = one
+                of_client = self._acknowledged.setdefault(volume, {})
+                if one.client not in of_client:
+                    every_s = facts.interval_s(one.client)
+                    of_client[one.client] = Acknowledgements(one.client, every_s)
+                of_client[one.client].add(one)
 
     def _volume(self, scene: Scene, cluster: str) -> VolumeId | None:
         if cluster not in self._volumes and scene.facts is not None:
@@ -85,8 +91,12 @@ class ClusterEntries(Invariant):
     def _compare(self, scene: Scene, facts: ArrayInspection, report: Report) -> None:
         """Check the volumes that an array has, unless an operator has replaced their content."""
         for volume, entries in self._acknowledged.items():
-            there = facts.volume_data(volume) if volume in facts.shared() else None
-            missing = [] if there is None else [entries[data] for data in entries.keys() - there]
+            there = facts.ledger(volume) if volume in facts.shared() else None
+            if there is None:
+                continue
+            missing = [
+                one for each in entries.values() for one in islice(each.missing_in(there), 1)
+            ]
             tasks = scene.facts.tasks() if missing and scene.facts is not None else ()
             if missing and not any(t.kind == COPY and t.entity == str(volume) for t in tasks):
                 _report_missing(min(missing, key=lambda one: (one.at_s, one.client)), report)

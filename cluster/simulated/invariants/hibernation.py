@@ -20,7 +20,7 @@ from fusion.errors import FusionError
 from fusion.spec import VmSpec
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.client_log import Outcome
-from fusion.vms.guest.ledger import Ledger, encoded, unpack
+from fusion.vms.guest.ledger import EntrySet, Ledger, unpack
 from fusion.vms.states import VmState, vm_id
 
 #: Kinds of tasks that take a VM from its image.
@@ -75,9 +75,9 @@ class HibernatedMemory(Invariant):
                 report(vm_id(number), home, text=f"VM {vm_id(number)} cannot wake: {why}")
             elif ledger is not None and facts.snapshots.image_epoch(number) != epoch:
                 ordered_s = _ordered_s(facts, number)
-                written = dict.fromkeys(array.entries(spec.volumes[0].index))
+                written = array.ledgers(spec.volumes[0].index).get(number, EntrySet())
                 for client, entry in last_entries(scene, number, ordered_s, spec.boot_s):
-                    on_disk = (number, encoded(client, entry)) in written
+                    on_disk = written.has(client, entry)
                     if not on_disk and (client, entry) not in ledger.pending:
                         text = f"entry {entry} of client {client} is neither on disk nor in the"
                         report(vm_id(number), client, text=f"{text} image of VM {vm_id(number)}")
@@ -141,6 +141,7 @@ def last_entries(
     """Return the entries that the guest acknowledged without a boot before ``until_s``.
 
     Those on other volumes than the first are left out, and those that overwrite each other.
+    So are those that the gateway has summed: they were written long ago.
 
     With ``epoch``, only those of that epoch up to ``until_s``.
     """

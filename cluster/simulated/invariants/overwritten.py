@@ -54,7 +54,7 @@ class OverwrittenBlocks(Invariant):
                 if dropped != self._dropped.get(name, 0):
                     self._dropped[name] = dropped
                     self._forget_unacknowledged(name)
-                for vm_number, data in facts.entries(LEDGER):
+                for vm_number, data in facts.single_blocks(LEDGER):
                     self._note(name, vm_number, data)
         found, self._found = self._found, []
         for vm_number, client, text in found:

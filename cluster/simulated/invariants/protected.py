@@ -6,9 +6,9 @@ import math
 from collections import defaultdict
 
 from cluster.roles.agent.vms.ledgers.writer import FLUSH_S
-from cluster.roles.gateway.inspection import Acknowledged
+from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.vms.guest.ledger import encoded
+from fusion.vms.guest.ledger import EntrySet
 from fusion.vms.states import VmState, vm_id
 
 #: Time after which an entry in memory is on its volume, if the array serves it.
@@ -32,7 +32,7 @@ class ProtectedEntries(Invariant):
         self._position = 0
         self._epochs: defaultdict[int, set[int]] = defaultdict(set)  # of pairs, by VM
         self._booted_s: dict[int, float] = {}  # last boot of each guest
-        self._acknowledged: dict[tuple[int, bytes], Acknowledged] = {}
+        self._acknowledged: dict[tuple[int, str], Acknowledgements] = {}  # by VM and client
 
     def check(self, scene: Scene, report: Report) -> None:
         pairs = scene.facts.pairs() if scene.facts is not None else ()
@@ -50,7 +50,11 @@ class ProtectedEntries(Invariant):
         others = {one.name for one in scene.datacenter.clients if not one.fills_first_volume}
         for one in facts.acknowledged(since):
             if one.client not in others and one.epoch in self._epochs.get(one.vm_number, ()):
-                self._acknowledged[one.vm_number, encoded(one.client, one.number)] = one
+                key = one.vm_number, one.client
+                if key not in self._acknowledged:
+                    every_s = facts.interval_s(one.client)
+                    self._acknowledged[key] = Acknowledgements(one.client, every_s)
+                self._acknowledged[key].add(one)
 
     def _note_boot(self, scene: Scene, number: int) -> None:
         """Note the last boot of a guest; one that continues on its standby did not boot there."""
@@ -65,20 +69,26 @@ class ProtectedEntries(Invariant):
 
     def finish(self, scene: Scene, report: Report) -> None:
         self.check(scene, report)
-        there = set[tuple[int, bytes]]()
+        there = defaultdict[int, EntrySet](EntrySet)
         for name, array in scene.world.arrays.items():
             if scene.world.array_process(name) is None or array.facts is None:
                 return  # it cannot be asked
-            there.update(array.facts.entries(LEDGER))
+            for number, entries in array.facts.ledgers(LEDGER).items():
+                there[number].update(entries)
         assert scene.facts is not None
         running = {
             vm.number: self._booted_s.get(vm.number, -math.inf)
             for vm in scene.facts.vms()
             if vm.state is VmState.RUNNING and not scene.facts.snapshots.restores(vm.number)
         }
-        for key, one in self._acknowledged.items():
+        for one in (
+            one
+            for (number, _), acknowledged in self._acknowledged.items()
+            if number in running
+            for one in acknowledged.missing_in(there[number])
+        ):
             recent = one.at_s > scene.now_s - WRITTEN_S
-            if key in there or recent or running.get(one.vm_number, math.inf) > one.at_s:
+            if recent or running[one.vm_number] > one.at_s:
                 continue
             vm = vm_id(one.vm_number)
             report(

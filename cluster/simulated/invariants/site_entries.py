@@ -4,30 +4,21 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Collection
-from typing import NamedTuple
 
-from cluster.roles.gateway.inspection import GatewayInspection
+from cluster.roles.gateway.inspection import Acknowledged, GatewayInspection
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.rpc.v1.copies_pb2 import StoredCopy
+from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.durable import LEDGER, has_own_first
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import groups_at, periods_at_risk, restores_at
 from fusion.errors import NotFound
 from fusion.policy.sites import SiteRole
-from fusion.spec import ClientSpec, Datacenter, Durability
-from fusion.vms.guest.ledger import encoded
-
-
-class _Answer(NamedTuple):
-    """Acknowledgement of the entry ``number``, by the second site if it is ``elsewhere``."""
-
-    number: int
-    at_s: float
-    elsewhere: bool
+from fusion.spec import Datacenter, Durability
+from fusion.vms.guest.ledger import EntrySet
 
 
 class CopiedEntries(Invariant):
@@ -44,7 +35,7 @@ class CopiedEntries(Invariant):
         self._gateway: GatewayInspection | None = None
         self._position = 0
         self._exact_since_s = -math.inf  # before that, clients may have sent entries again
-        self._answers = defaultdict[str, dict[ClientSpec, list[_Answer]]](dict)  # by VM
+        self._answers = defaultdict[str, dict[str, Acknowledgements]](dict)  # by VM
         self._checked: dict[tuple[bool, str], float] = {}  # instant of a copy, by site and group
         self._changed = set[str]()
 
@@ -81,7 +72,7 @@ class CopiedEntries(Invariant):
                     array = _array_of(site, vm)
                     volume = None if array is None else array.volume_at(vm.number, LEDGER)
                     if array is not None and volume is not None and not restores_at(site, vm.name):
-                        there = set(array.volume_blocks(volume).values())
+                        there = array.ledger(volume) or EntrySet()
                         self._compare(scene, vm.name, there, math.inf, report)
 
     def _read_answers(self, scene: Scene) -> None:
@@ -95,8 +86,11 @@ class CopiedEntries(Invariant):
         self._gateway, self._position = facts, facts.position
         for client, number, at_s, elsewhere in facts.answered(since):
             if client.durability is Durability.DISK and client.fills_first_volume:
-                answers = self._answers[client.vm].setdefault(client, [])
-                answers.append(_Answer(number, at_s, elsewhere))
+                answers = self._answers[client.vm]
+                if client.name not in answers:
+                    answers[client.name] = Acknowledgements(client.name, client.every_s)
+                site = -1 if elsewhere else 1  # in place of the number of the VM
+                answers[client.name].add(Acknowledged(site, client.name, number, 0, at_s))
 
     def _check_copy(self, first: Scene, site: Scene, copy: StoredCopy, report: Report) -> None:
         assert site.facts is not None
@@ -107,14 +101,14 @@ class CopiedEntries(Invariant):
             if vm is None or array is None or vm.name not in self._answers:
                 continue
             try:
-                there = set(array.snapshot_data(vm.number, each.snapshot, LEDGER).values())
+                there = array.snapshot_content(vm.number, each.snapshot, LEDGER).entries
             except NotFound:
                 report(vm.name, text=f"the copy of {vm.name} is not on its array")
                 continue
             self._compare(first, vm.name, there, copy.id.taken_s, report)
 
     def _compare(
-        self, first: Scene, vm: str, there: Collection[bytes], instant_s: float, report: Report
+        self, first: Scene, vm: str, there: EntrySet, instant_s: float, report: Report
     ) -> None:
         """Compare the entries of a VM as of an instant with the answers that its clients got."""
         assert first.other is not None
@@ -123,22 +117,18 @@ class CopiedEntries(Invariant):
         at_risk = periods_at_risk(first, vm), periods_at_risk(first.other, vm)
         where = f"the copy of {instant_s:.3f} s" if math.isfinite(instant_s) else "its volume"
         for client, answers in self._answers[vm].items():
-            for number, at_s, elsewhere in answers:
+            for site, _, number, _, at_s in answers.missing_in(there):
                 if at_s > instant_s:
-                    # The next entry was sent after this answer.
-                    if (
-                        instant_s > self._exact_since_s
-                        and encoded(client.name, number + 1) in there
-                    ):
-                        text = f"{where} has entry {number + 1} of {client.name}, which came later"
-                        report(vm, client.name, text=f"{vm}: {text}")
                     break
-                if encoded(client.name, number) in there:
-                    continue
-                if not any(period.has(at_s) for period in at_risk[elsewhere]):
-                    text = f"entry {number} of {client.name}, acknowledged at {at_s:.3f} s"
-                    report(vm, client.name, text=f"{vm}: {text}, is not in {where}")
+                if not any(period.has(at_s) for period in at_risk[site < 0]):
+                    text = f"entry {number} of {client}, acknowledged at {at_s:.3f} s"
+                    report(vm, client, text=f"{vm}: {text}, is not in {where}")
                     break
+            # The entry after this one was sent after the instant.
+            later = next((one.number for one in answers.recent if one.at_s > instant_s), None)
+            if later and instant_s > self._exact_since_s and there.has(client, later + 1):
+                text = f"{where} has entry {later + 1} of {client}, which came later"
+                report(vm, client, text=f"{vm}: {text}")
 
 
 def _array_of(site: Scene, vm: Vm) -> ArrayInspection | None:

@@ -9,7 +9,7 @@ from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.hibernation import first_ledger, last_entries
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.errors import FusionError
-from fusion.vms.guest.ledger import decoded
+from fusion.vms.guest.ledger import Runs, decoded
 
 
 class SnapshotMemory(Invariant):
@@ -56,12 +56,16 @@ def _problem(scene: Scene, array: ArrayInspection, snapshot: VmSnapshot) -> str:
         ledger = first_ledger(reader.guest().ledger)
         if ledger is None:
             return ""  # the guest had not read it back
-        written = {
-            decoded(data, 0)[:2] for data in array.snapshot_data(vm.number, number, 0).values()
-        }
+        content = array.snapshot_content(vm.number, number, 0)
+        others = [decoded(data, 0) for data in content.others.values()]
     except FusionError as damage:
         return str(damage)
-    for client, entry in written:
+    written = content.entries
+    for client in written.clients():
+        unknown = Runs.of(*written.runs(client)).first_outside(Runs.of(*ledger.runs(client)))
+        if unknown:
+            return f"its volume has entry {unknown} of client {client}, which its memory has not"
+    for client, entry, _, _ in others:
         if not ledger.knows(client, entry):
             return f"its volume has entry {entry} of client {client}, which its memory has not"
     for client, entry in last_entries(
@@ -69,6 +73,6 @@ def _problem(scene: Scene, array: ArrayInspection, snapshot: VmSnapshot) -> str:
     ):
         if not ledger.knows(client, entry):
             return f"entry {entry} of client {client} is missing in its memory"
-        if (client, entry) not in written and (client, entry) not in ledger.pending:
+        if not written.has(client, entry) and (client, entry) not in ledger.pending:
             return f"entry {entry} of client {client} is not on its volume, and was to be"
     return ""

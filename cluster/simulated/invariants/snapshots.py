@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 from typing import TypeAlias
 
 from cluster.roles.storage.inspection import ArrayInspection
@@ -32,12 +31,18 @@ class Snapshots(Invariant):
 
     def __init__(self) -> None:
         self._content: dict[_Piece, bytes] = {}  # digests of pieces, when first seen
+        self._most = 100
         self._restoring: dict[int, VmSnapshot] = {}
 
     def check(self, scene: Scene, report: Report) -> None:
         if scene.facts is None or not scene.vrm_up:
             return
-        for snapshot in scene.facts.snapshots.all():
+        snapshots = scene.facts.snapshots.all()
+        if len(self._content) > self._most:  # forget those that were deleted
+            numbers = {snapshot.number for snapshot in snapshots}
+            self._content = {key: one for key, one in self._content.items() if key[0] in numbers}
+            self._most = 2 * len(self._content) + 100
+        for snapshot in snapshots:
             number, vm = snapshot.number, snapshot.vm
             if snapshot.state is SnapshotState.RESTORING:
                 self._restoring[number] = snapshot
@@ -78,16 +83,16 @@ class Snapshots(Invariant):
             if facts is None:
                 continue
             try:
-                piece = facts.snapshot_data(vm.number, snapshot.number, index)
+                piece = facts.snapshot_content(vm.number, snapshot.number, index)
             except NotFound:
                 text = f"{snapshot.title} is {snapshot.state}, and array {array} has no piece of it"
                 report(vm.id, array, text=text)
                 continue
-            digest = hashlib.sha256(repr(piece).encode()).digest()
+            digest = piece.digest()
             key = snapshot.number, id_of(vm.number, index, volume)
             if self._content.setdefault(key, digest) != digest:
                 report(vm.id, array, text=f"{snapshot.title} has changed on array {array}")
-            if restored and set(facts.offsets(vm.number, index)) != set(piece):
+            if restored and set(facts.offsets(vm.number, index)) != set(piece.blocks):
                 text = f"VM {vm.title} was returned to {snapshot.title}, and differs on {array}"
                 report(vm.id, array, text=text)
 

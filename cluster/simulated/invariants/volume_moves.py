@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from functools import partial
 
@@ -14,7 +15,7 @@ from cluster.roles.vrm.volumes.volume_log import FoundVolume
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
-from fusion.vms.guest.ledger import decoded, encoded
+from fusion.vms.guest.ledger import Runs, decoded
 from fusion.vms.states import vm_id
 
 
@@ -32,6 +33,8 @@ class MovedEntries(Invariant):
         self._arrays: dict[str, ArrayInspection] = {}
         #: Volumes that have left entries behind, by the number of the VM and the entry.
         self._left: dict[tuple[int, bytes], str] = {}
+        self._position = 0
+        self._durable = defaultdict[tuple[int, str], Runs](Runs)  # entries, by VM and client
 
     def applies(self, datacenter: Datacenter) -> bool:
         return len(datacenter.arrays) > 1 and bool(datacenter.clients)
@@ -42,6 +45,14 @@ class MovedEntries(Invariant):
             scene.facts.part(VolumeMoves).moved.follow(partial(self._compare, scene))
         if self._left:
             self._follow_arrays(scene)
+        self._read_acknowledged(scene)
+
+    def _read_acknowledged(self, scene: Scene) -> None:
+        facts = scene.world.gateway.facts if scene.world.gateway is not None else None
+        if facts is not None and facts.position != self._position:
+            since, self._position = min(self._position, facts.position), facts.position
+            for one in facts.acknowledged_durable(since):
+                self._durable[one.vm_number, one.client].add(one.number)
 
     def _compare(self, scene: Scene, volume: FoundVolume, order: MoveOrder) -> None:
         world, names = scene.world, (order.array, order.to_array)
@@ -69,16 +80,15 @@ class MovedEntries(Invariant):
                 del self._left[vm_number, data]
 
     def finish(self, scene: Scene, report: Report) -> None:
-        gateway = scene.world.gateway
-        if not self._left or gateway is None or gateway.facts is None:
-            return
-        overwriting = {client.name for client in scene.datacenter.clients if client.overwrites}
-        for one in gateway.facts.acknowledged_durable():
-            data = encoded(one.client, one.number, overwrites=one.client in overwriting)
-            title = self._left.pop((one.vm_number, data), "")
-            if title:
-                text = f"entry {one.number} of client {one.client} was acknowledged as durable"
-                report(vm_id(one.vm_number), text=f"{text}, and volume {title} moved without it")
+        self._read_acknowledged(scene)
+        for (vm_number, data), title in self._left.items():
+            try:
+                client, number, _, _ = decoded(data, 0)
+            except FusionError:  # no entry of a client
+                continue
+            if number in self._durable.get((vm_number, client), ()):
+                text = f"entry {number} of client {client} was acknowledged as durable"
+                report(vm_id(vm_number), text=f"{text}, and volume {title} moved without it")
 
 
 def _covers(data: bytes | None, earlier: bytes) -> bool:

@@ -10,12 +10,13 @@ from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
 from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.volumes.volume_log import VolumeState
+from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import was_given_up
 from fusion.spec import indexed
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.volume_id import VolumeId
-from fusion.vms.guest.ledger import encoded
+from fusion.vms.guest.ledger import EntrySet
 from fusion.vms.states import VmState
 
 #: States in which a volume may stay, and those in which its array may have it or not.
@@ -37,8 +38,9 @@ class Volumes(Invariant):
         self._position = 0
         self._facts: dict[str, ArrayInspection] = {}
         self._foreign: list[str] = []  # findings about writes
-        self._written: dict[tuple[int, bytes], VolumeId] = {}  # volume of each entry of a VM
-        self._kept: dict[tuple[VolumeId, bytes], Acknowledged] = {}
+        #: Entries that each VM wrote, by volume; the one that it wrote to last is the last.
+        self._written: dict[int, dict[VolumeId, EntrySet]] = {}
+        self._kept: dict[tuple[VolumeId, int, str], Acknowledgements] = {}  # also by VM and client
 
     def check(self, scene: Scene, report: Report) -> None:
         for name, array in scene.world.arrays.items():
@@ -59,7 +61,10 @@ class Volumes(Invariant):
                 text = f"array {array} took a write for {volume} by its former attachment"
                 self._foreign.append(f"{text} {attachment}")
             else:
-                self._written |= {(vm_number, block.data): volume for block in blocks}
+                written = self._written.setdefault(vm_number, {})
+                entries = written[volume] = written.pop(volume, EntrySet())
+                for block in blocks:
+                    entries.add(block.data)
 
     def _note_acknowledged(self, scene: Scene, report: Report) -> None:
         gateway = scene.world.gateway
@@ -73,10 +78,13 @@ class Volumes(Invariant):
         clients -= others
         since, self._position = self._position, facts.position
         for one in facts.acknowledged_durable(since) if clients or self._written else ():
-            data = encoded(one.client, one.number)
-            volume = self._written.get((one.vm_number, data))
+            written = reversed(self._written.get(one.vm_number, {}).items())
+            volume = next((id_ for id_, has in written if has.has(one.client, one.number)), None)
             if volume is not None and one.client not in others:
-                self._kept[volume, data] = one
+                key = volume, one.vm_number, one.client
+                if key not in self._kept:
+                    self._kept[key] = Acknowledgements(one.client, facts.interval_s(one.client))
+                self._kept[key].add(one)
             elif one.client in clients:
                 self._report_missing(one, report)
 
@@ -99,18 +107,19 @@ class Volumes(Invariant):
         self, scene: Scene, alive: dict[str, ArrayInspection], report: Report
     ) -> None:
         """Check that volumes which still exist have all acknowledged entries."""
-        there: dict[VolumeId, set[bytes]] = {}
-        for volume in {volume for volume, _ in self._kept}:
+        there: dict[VolumeId, EntrySet] = {}
+        for volume in {volume for volume, _, _ in self._kept}:
             for facts in alive.values():
-                found = facts.volume_data(volume)
+                found = facts.ledger(volume)
                 if found is not None:
                     there[volume] = found
         tasks = scene.facts.tasks() if scene.facts is not None and there else ()
         replaced = {task.entity for task in tasks if task.kind == COPY}
-        for (volume, data), one in self._kept.items():
-            missing = volume in there and data not in there[volume]
-            if missing and str(volume) not in replaced and not was_given_up(scene, one):
-                self._report_missing(one, report)
+        for (volume, _, _), entries in self._kept.items():
+            if volume in there and str(volume) not in replaced:
+                for one in entries.missing_in(there[volume]):
+                    if not was_given_up(scene, one):
+                        self._report_missing(one, report)
 
     def _report_missing(self, one: Acknowledged, report: Report) -> None:
         text = (

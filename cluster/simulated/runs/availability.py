@@ -21,7 +21,6 @@ from fusion.availability.services.clients import own_clients
 from fusion.policy.availability.failover_times import failover_bound
 from fusion.spec import Datacenter
 from fusion.storage.attached_volumes import id_of
-from fusion.vms.guest.client_log import Attempts, Outcome, by_outcome
 
 #: Time limit for the check of all ledgers.
 READ_BACK_S = 60.0
@@ -63,19 +62,22 @@ def measure(world: SimulatedWorld, read_back: ReadBack) -> Availability:
     failovers = facts.failovers() if facts is not None else []
     ran = [failover for failover in failovers if failover.outcome == RUNNING]
     seen = world.gateway.facts if world.gateway is not None else None
-    clients, gaps_s = list[Attempts](), list[float]()
+    requests, answered, longest_s = 0, 0, 0.0
     if seen is not None:
         own = {client.name for client in own_clients(seen.clients)}
-        pairs = zip(seen.clients, seen.attempts(), strict=True)
-        clients = [attempts for client, attempts in pairs if client.name in own]
-        gaps_s = [seen.gaps(attempts, seen.now_s).longest_s for attempts in clients]
+        for client, summed, later in zip(seen.clients, seen.sums, seen.attempts(), strict=True):
+            if client.name in own:
+                requests += summed.sums.requests + len(later)
+                answered += summed.sums.answered(later)
+                gap_s = summed.sums.longest_gap_s(later, seen.session, seen.now_s)
+                longest_s = max(longest_s, gap_s)
     return Availability(
         failover_s=tuple(sum(spent_s for _, spent_s in each.phases()) for each in ran),
         gave_up=sum(not failover.ended for failover in failovers),
         bound_s=bound_s(world.datacenter),
-        requests=sum(map(len, clients)),
-        answered=sum(by_outcome(attempts)[Outcome.ANSWERED] for attempts in clients),
-        longest_gap_s=max(gaps_s, default=0.0),
+        requests=requests,
+        answered=answered,
+        longest_gap_s=longest_s,
         read_back=read_back,
     )
 

@@ -11,6 +11,7 @@ from typing import Any
 import grpc
 
 from cluster.files.datacenter_json import to_json
+from cluster.roles.gateway.log import KEPT_S
 from cluster.roles.gateway.service import attempts_answer
 from cluster.rpc.v1 import service_pb2
 from cluster.simulated.network.direct import DirectChannel, at_once, failure
@@ -27,6 +28,9 @@ from cluster.telemetry.state_history.settings import settings
 #: Most frames of a run. Longer runs have fewer in a second.
 MOST_FRAMES = 3600
 
+#: Requests of clients have to be read before the gateway sums them.
+_LONGEST_PERIOD_S = KEPT_S / 2
+
 
 class HistoryObserver:
     """Observer that writes the history file of a run.
@@ -39,7 +43,7 @@ class HistoryObserver:
     ) -> None:
         """Record the run of ``request``; the page gets ``more`` with its constant facts."""
         self._datacenter = request.datacenter
-        self._period_s = max(1.0, request.for_s / MOST_FRAMES)
+        self._period_s = min(max(1.0, request.for_s / MOST_FRAMES), _LONGEST_PERIOD_S)
         self._due_s = 0.0
         self._end_s = request.for_s
         facts = {

@@ -10,16 +10,16 @@ database updates a row.
 from __future__ import annotations
 
 import json
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 from typing import NamedTuple
 
 from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.vms.guest.block_ranges import NUMBER_BYTES, BlockRange, StoredBlock, appended_entry
 
-_NUMBER_BYTES = 8
-_OVERWRITES = 1 << 8 * _NUMBER_BYTES - 1  # part of the stored number
+_OVERWRITES = 1 << 8 * NUMBER_BYTES - 1  # part of the stored number
 _LAST_NUMBER = _OVERWRITES - 1
 
 
@@ -63,10 +63,68 @@ class Runs:
             self._last.insert(run + 1, number)
         return True
 
+    def add_run(self, first: int, last: int) -> None:
+        """Add the numbers from ``first`` to ``last``."""
+        begin, end = bisect_left(self._last, first - 1), bisect_right(self._first, last + 1)
+        if begin < end:
+            first, last = min(first, self._first[begin]), max(last, self._last[end - 1])
+        self._first[begin:end], self._last[begin:end] = [first], [last]
+
+    def __and__(self, other: Runs) -> Runs:
+        both = Runs()
+        for first, last in zip(self._first, self._last, strict=True):
+            for run in range(bisect_left(other._last, first), bisect_right(other._first, last)):
+                both._first.append(max(first, other._first[run]))
+                both._last.append(min(last, other._last[run]))
+        return both
+
+    def first_outside(self, other: Runs) -> int:
+        """Return the lowest number that ``other`` lacks, 0 if there is none."""
+        for first, last in zip(self._first, self._last, strict=True):
+            lacked = (
+                other._last[bisect_right(other._first, first) - 1] + 1 if first in other else first
+            )
+            if lacked <= last:
+                return lacked
+        return 0
+
     @property
     def runs(self) -> tuple[list[int], list[int]]:
         """First and last number of each run."""
         return list(self._first), list(self._last)
+
+
+class EntrySet:
+    """Appended entries of clients; any other data that is added is ignored."""
+
+    def __init__(self, pieces: Iterable[StoredBlock | BlockRange] = ()) -> None:
+        self._numbers: defaultdict[bytes, Runs] = defaultdict(Runs)  # by client
+        for piece in pieces:
+            if isinstance(piece, BlockRange):
+                for client, _, first, blocks in piece.series:
+                    self._numbers[client].add_run(first, first + blocks - 1)
+            else:
+                self.add(piece.data)
+
+    def add(self, data: bytes) -> bool:
+        """Add the entry in the data of a block; return whether it is new."""
+        entry = appended_entry(data)
+        return entry is not None and self._numbers[entry[0]].add(entry[1])
+
+    def update(self, other: EntrySet) -> None:
+        for client, numbers in other._numbers.items():
+            for first, last in zip(*numbers.runs, strict=True):
+                self._numbers[client].add_run(first, last)
+
+    def clients(self) -> list[str]:
+        return sorted(client.decode(errors="replace") for client in self._numbers)
+
+    def has(self, client: str, number: int) -> bool:
+        return number in self._numbers.get(client.encode(), ())
+
+    def runs(self, client: str) -> tuple[list[int], list[int]]:
+        """Return the numbers of the entries of ``client``, as the first and last of each run."""
+        return self._numbers.get(client.encode(), Runs()).runs
 
 
 class LedgerEntry(NamedTuple):
@@ -102,15 +160,15 @@ def encoded(client: str, number: int, *, overwrites: bool = False) -> bytes:
     """Return the stored part of an entry. Its size is that of its block."""
     if overwrites:
         number |= _OVERWRITES
-    return number.to_bytes(_NUMBER_BYTES, "little") + client.encode()
+    return number.to_bytes(NUMBER_BYTES, "little") + client.encode()
 
 
 def decoded(data: bytes, size_bytes: int) -> LedgerEntry:
     """Return the entry in a block. Raises ``FusionError`` if there is none."""
-    if len(data) <= _NUMBER_BYTES:
+    if len(data) <= NUMBER_BYTES:
         raise FusionError(f"a block of {len(data)} bytes of data is not an entry of a ledger")
-    number = int.from_bytes(data[:_NUMBER_BYTES], "little")
-    client, overwrites = data[_NUMBER_BYTES:].decode(errors="replace"), number >= _OVERWRITES
+    number = int.from_bytes(data[:NUMBER_BYTES], "little")
+    client, overwrites = data[NUMBER_BYTES:].decode(errors="replace"), number >= _OVERWRITES
     return LedgerEntry(client, number & _LAST_NUMBER, size_bytes, overwrites)
 
 
@@ -209,6 +267,13 @@ class Ledger:
         else:
             self._known[entry.client].add(entry.number)
         self.read_to = offset + size_bytes
+        self.next_offset = max(self.next_offset, self.read_to)
+
+    def restore_range(self, folded: BlockRange) -> None:
+        """Do the same for a range of blocks."""
+        for client, _, first, blocks in folded.series:
+            self._known[client.decode(errors="replace")].add_run(first, first + blocks - 1)
+        self.read_to = folded.end
         self.next_offset = max(self.next_offset, self.read_to)
 
     def packed(self) -> bytes:

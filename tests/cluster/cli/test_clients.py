@@ -196,6 +196,13 @@ def test_a_ledger_that_cannot_be_read_is_said(served: Served, fusion: Fusion) ->
     assert said.out.splitlines()[1].split()[-1] == "0"
 
 
+def test_figures_from_sums_are_marked(served: Served, fusion: Fusion) -> None:
+    served.gateway.clients = [a_client("shop", summed=100, gaps=[], gaps_since_s=126.0)]
+    assert fusion("client", "list", "--json").document["clients"][0]["summed"] == 100
+    assert "kept as sums" in fusion("client", "list").err
+    assert "gaps of clients in the first 2m" in fusion("failover", "list").err
+
+
 def test_a_datacenter_without_a_gateway_has_no_clients(
     without_gateway: Served, fusion: Fusion
 ) -> None:

@@ -10,6 +10,7 @@ import grpc
 
 from cluster.roles.agent.guest_clusters.guest import Guest
 from cluster.roles.agent.vms.ledgers.memory import GuestSilent, LedgerMemory
+from cluster.roles.agent.vms.ledgers.reader import restore_blocks
 from cluster.roles.agent.vms.ledgers.writer import order_at
 from cluster.rpc.reservations import command_to_message, reservation_from_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
@@ -59,8 +60,7 @@ class ClusterDisk:
         """Add the next entries to ``log``; return the reservation if there are no more."""
         reply = await self._read(log.read_to, PAGE)
         try:
-            for block in reply.blocks:
-                log.restore(block.offset, block.size_bytes, block.data)
+            restore_blocks(log, reply.blocks)
         except FusionError as damage:
             raise GuestSilent(f"volume {self._guest.cluster.name} is damaged: {damage}") from None
         return reservation_from_message(reply.reservation) if len(reply.blocks) < PAGE else None

@@ -165,7 +165,11 @@ class GuestService(service_pb2_grpc.GuestServicer):
                 first, last = (await member.read_volume()).runs(request.client)
                 return pb.ReadLedgerReply(epoch=await member.answer_epoch(), first=first, last=last)
             memory = await self._ledgers.requests.read(vm, request.volume)
-            first, last = memory.ledger.runs(request.client)
+            if request.stored:
+                first, last = (await self._ledgers.reader.stored_runs(memory, request.client)).runs
+                await self._ledgers.requests.check_may_answer(memory)
+            else:
+                first, last = memory.ledger.runs(request.client)
             if memory.copy.gate is not None:
                 await memory.copy.gate.pass_output(memory.copy.gate.next_checkpoint)
                 await self._ledgers.requests.check_may_answer(memory)

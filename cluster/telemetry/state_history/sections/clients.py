@@ -57,6 +57,8 @@ class Clients:
         self._position = answer.position
         if answer.new_clients:
             self._learn(answer, patch)
+        if answer.summed:  # the last answers are unknown, which is no gap
+            self._since_s[self._gap == 0] = np.nan
         gaps: dict[str, Any] = {}
         self._end_gaps(answer, gaps)
         self._begin_gaps(answer.now_s, gaps)

@@ -11,10 +11,11 @@ import pytest
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.clock import LiveClock
 from cluster.roles.storage.channels import Channels
-from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
+from cluster.roles.storage.store import ArrayStore, Write
 from fusion.base import seeds
 from fusion.errors import Refused
 from fusion.storage.queue import ServiceQueue
+from fusion.vms.guest.block_ranges import StoredBlock
 
 
 def channels(store: ArrayStore, service_s: float = 0.001) -> Channels:

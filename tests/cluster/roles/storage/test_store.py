@@ -13,11 +13,12 @@ import grpc
 import pytest
 
 from cluster.live.actors.stores import LiveStores
-from cluster.roles.storage.store import SCHEMA, ArrayStore, StoredBlock, Write
+from cluster.roles.storage.store import SCHEMA, ArrayStore, Write
 from cluster.simulated.time.loop import RunFailed
 from fusion.errors import FusionError, NotFound
 from fusion.spec import GIB
 from fusion.storage.volumes import Disk
+from fusion.vms.guest.block_ranges import StoredBlock
 from tests.support.array_world import ArrayWorld, running
 from tests.support.virtual_time import allow_handler_errors, in_virtual_time, until
 
@@ -54,7 +55,7 @@ def test_committed_data_is_there_after_opening_the_store_again(tmp_path: Path) -
     again = opened(tmp_path)
     assert again.volumes() == disks
     assert again.epochs() == [(1, 4), (7, 1)]
-    assert sorted(again.block_sizes()) == [(1, 0, 0, 30), (1, 0, 4096, 10)]
+    assert sorted(again.content.sizes()) == [((1, 0), 0, 30, 1), ((1, 0), 4096, 10, 1)]
     assert again.blocks(1, 0, 0, 9) == [StoredBlock(0, 30, b""), StoredBlock(4096, 10, b"b")]
     assert again.blocks(1, 0, 0, 1) == [StoredBlock(0, 30, b"")]
     assert again.data(1, 0, 0) == b""

@@ -10,7 +10,7 @@ import pytest
 
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.snapshot_controller import CloneOrder
-from cluster.roles.storage.store import ArrayStore, StoredBlock, Write
+from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.base.seeds import generator
@@ -20,6 +20,7 @@ from fusion.storage.attachments import Attachment
 from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.units import MAX_SIZE_BYTES
+from fusion.vms.guest.block_ranges import StoredBlock
 
 SPEC = ArraySpec("san-1", (DatastoreSpec("ds-1", GIB), DatastoreSpec("ds-2", GIB)))
 SIZE = 1 << 20

@@ -27,6 +27,7 @@ class Ledgers:
 
     memories: LedgerMemories
     limits: EntryLimits
+    reader: LedgerReader
     writer: LedgerWriter
     requests: LedgerRequests
     joint_appends: JointAppends
@@ -80,4 +81,4 @@ def build(
     transfer = LedgerTransfer(
         host_group=host_group, copies=copies, memories=memories, writer=writer, clock=clock
     )
-    return Ledgers(memories, limits, writer, requests, joint_appends, transfer)
+    return Ledgers(memories, limits, reader, writer, requests, joint_appends, transfer)
