@@ -9,6 +9,8 @@ from pathlib import Path
 import structlog
 from structlog.tracebacks import ExceptionDictTransformer
 
+from cluster.live.run.log_files import RotatedLog
+
 
 def write_to(folder: Path, process: str) -> Path:
     """Write all log lines of this process to ``<folder>/<process>.jsonl``, and return that file.
@@ -37,7 +39,7 @@ def write_to(folder: Path, process: str) -> Path:
         wrapper_class=structlog.stdlib.BoundLogger,
         cache_logger_on_first_use=True,
     )
-    handler = logging.FileHandler(file, encoding="utf-8")
+    handler = RotatedLog(file)
     handler.setFormatter(
         structlog.stdlib.ProcessorFormatter(
             foreign_pre_chain=shared,

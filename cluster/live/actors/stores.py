@@ -12,6 +12,10 @@ from fusion.errors import FusionError
 #: Pages that are copied at once.
 PAGES = 1000
 
+#: Size to which a write-ahead log shrinks after a large transaction. It is just above the size at
+#: which SQLite begins the log anew.
+WAL_BYTES = 4 << 20
+
 
 class LiveStores:
     """Each store is one SQLite file in ``folder``."""
@@ -30,6 +34,7 @@ class LiveStores:
             connection = sqlite3.connect(file)
             connection.execute("PRAGMA journal_mode=WAL")
             connection.execute("PRAGMA synchronous=NORMAL")
+            connection.execute(f"PRAGMA journal_size_limit={WAL_BYTES}")
         except (sqlite3.OperationalError, OSError) as error:
             raise FusionError(
                 f"{file} cannot be opened ({error}); databases need a local disk: if this folder "

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import json
+import logging
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
+
+from cluster.live.run.log_files import RotatedLog
 
 NAME = "api-audit.jsonl"
 
@@ -15,10 +18,9 @@ class AuditFile:
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir(parents=True, exist_ok=True)
-        self._opened = (folder / NAME).open("a", encoding="utf-8")
+        self._log = RotatedLog(folder / NAME)
 
     def add(self, entry: dict[str, Any]) -> None:
         """Write ``entry`` with the present time. Control characters are escaped."""
         timed = {"timestamp": datetime.now(UTC).isoformat(timespec="milliseconds"), **entry}
-        self._opened.write(json.dumps(timed) + "\n")
-        self._opened.flush()
+        self._log.handle(logging.makeLogRecord({"msg": json.dumps(timed)}))

@@ -17,6 +17,9 @@ from fusion.vms.states import VmState, vm_id
 #: States in which a VM may have an image: a restore wakes it in the instant in which it gets one.
 _WITH_IMAGE = [VM_STATES[state] for state in (VmState.HIBERNATED, VmState.RESUMING)]
 
+#: Migrations and images that are remembered, the latest ones.
+KEPT = 10_000
+
 
 class MemoryPreserved(Invariant):
     """A VM that arrives at a host was paused at its source, in the same migration and at an earlier
@@ -30,10 +33,10 @@ class MemoryPreserved(Invariant):
 
     def __init__(self) -> None:
         self._paused: dict[str, MemoryDigest] = {}  # by migration
-        self._arrived: set[str] = set()
+        self._arrived: dict[str, None] = {}
         self._last_left: dict[MemoryDigests, MemoryDigest] = {}
         self._last_arrived: dict[MemoryDigests, MemoryDigest] = {}
-        self._digests: dict[MemoryDigests, None] = {}  # of all processes so far
+        self._digests: dict[MemoryDigests, None] = {}  # also of processes that have ended
         self._images: dict[str, bytes] = {}  # digests of images without a pause, by name
 
     def check(self, scene: Scene, report: Report) -> None:
@@ -46,6 +49,8 @@ class MemoryPreserved(Invariant):
                 if digests.arrived:
                     for arrived in _new_digests(self._last_arrived, digests, digests.arrived):
                         self._check_arrival(arrived, report)
+        if len(self._digests) > 2 * len(scene.datacenter.hosts):
+            self._forget_ended(scene)
 
     def finish(self, scene: Scene, report: Report) -> None:
         self.check(scene, report)
@@ -73,7 +78,21 @@ class MemoryPreserved(Invariant):
                 f"{arrived.digest.hex()[:16]}, and had {paused.digest.hex()[:16]} when it paused "
                 "at its source",
             )
-        self._arrived.add(migration)
+        self._arrived[migration] = None
+        self._forget_oldest()
+
+    def _forget_oldest(self) -> None:
+        for known in (self._paused, self._arrived, self._images):
+            while len(known) > KEPT:
+                del known[next(iter(known))]
+
+    def _forget_ended(self, scene: Scene) -> None:
+        """Take the last digests of processes that have ended."""
+        self._read_sources()
+        self._digests = {one.agent.memory_digests: None for one in scene.processes() if one.agent}
+        for last in (self._last_left, self._last_arrived):
+            for ended in [digests for digests in last if digests not in self._digests]:
+                del last[ended]
 
     def _read_images(self, scene: Scene) -> None:
         """Read the digests of valid images that no host has written for their epochs."""

@@ -84,6 +84,7 @@ def _prometheus(folder: Path, port: int) -> Program | None:
         f"--config.file={folder / PROMETHEUS_YML}",
         f"--web.listen-address=127.0.0.1:{port}",
         f"--storage.tsdb.path={folder / 'prometheus-data'}",
+        "--storage.tsdb.retention.size=1GB",
     )
     return Program(PROMETHEUS, command, port)
 

@@ -170,6 +170,7 @@ class FaultRequests:
                 if name not in active and span.ended_s is None:
                     span.ended_s = self._now_s()
             self._table.read(self._spans, patch)
+            self._spans = {name: span for name, span in self._spans.items() if name in active}
 
 
 def _kind(kind: FaultKind) -> Json:

@@ -43,6 +43,8 @@ class Faults:
             if self._known.get(key) != (state := (span.ends_s, span.ended_s)):
                 self._known[key] = state
                 changed[key] = row(span)
+        if len(self._known) > len(spans):
+            self._known = {key: self._known[key] for key in spans}
         if changed:
             patch.tables["faults"] = changed
 

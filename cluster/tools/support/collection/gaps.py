@@ -11,7 +11,9 @@ import numpy as np
 
 from cluster.tools.support.collection.entries import Entry, Topic
 from cluster.tools.support.collection.folder import Folder
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, ByClient, Outcome, by_outcome, gaps
+from fusion.errors import FusionError
+from fusion.vms.guest.client_log import ATTEMPT, Attempts, ByClient, Outcome, by_outcome
+from fusion.vms.guest.client_sums import ClientSums, RequestSums
 
 #: Requests that are read, the latest ones; each takes two microseconds.
 MOST_ATTEMPTS = 500_000
@@ -21,26 +23,42 @@ _USUAL_LIMIT_S = 1.0
 
 
 class ClientAttempts(NamedTuple):
-    """Requests of all clients, and their names by number."""
+    """Requests of all clients; by their numbers, their names and the sums of earlier requests."""
 
     attempts: Attempts
     names: Mapping[int, str]
+    sums: Mapping[int, RequestSums]
 
 
 def read_attempts(store: sqlite3.Connection, folder: Folder) -> ClientAttempts | None:
     """Return the latest requests in the ``store`` of a gateway."""
     try:
-        (count,) = store.execute("SELECT coalesce(max(rowid), 0) FROM attempts").fetchone()
+        bounds = "SELECT coalesce(min(rowid), 1), coalesce(max(rowid), 0) FROM attempts"
+        first, last = store.execute(bounds).fetchone()
         select = f"SELECT {', '.join(ATTEMPT.names or ())} FROM attempts WHERE rowid > ?"
-        attempts = np.fromiter(store.execute(select, (count - MOST_ATTEMPTS,)), dtype=ATTEMPT)
+        attempts = np.fromiter(store.execute(select, (last - MOST_ATTEMPTS,)), dtype=ATTEMPT)
         names = dict(store.execute("SELECT number, name FROM clients").fetchall())
-    except (sqlite3.Error, ValueError, TypeError, OverflowError) as error:
+        sums = _read_sums(store)
+    except (FusionError, sqlite3.Error, ValueError, TypeError, OverflowError) as error:
         folder.miss("gaps of clients", error)
         return None
-    if count > MOST_ATTEMPTS:
+    if last - first >= MOST_ATTEMPTS:
         why = f"only the last {MOST_ATTEMPTS:,} requests were read"
         folder.miss(f"gaps of clients before {attempts['sent_s'][0]:.1f} s", why)
-    return ClientAttempts(attempts, names)
+        return ClientAttempts(attempts, names, {})
+    if sums:
+        before = f" before {attempts['sent_s'][0]:.1f} s" if len(attempts) else ""
+        folder.miss(f"single requests of clients{before}", "the gateway keeps only their sums")
+    if since_s := max((each.gaps_since_s for each in sums.values()), default=0.0):
+        folder.miss(f"some gaps of clients before {since_s:.1f} s", "the gateway keeps the latest")
+    return ClientAttempts(attempts, names, sums)
+
+
+def _read_sums(store: sqlite3.Connection) -> dict[int, RequestSums]:
+    if not store.execute("SELECT 1 FROM sqlite_master WHERE name = 'sums'").fetchone():
+        return {}  # the store of an older version
+    rows = store.execute("SELECT client, data FROM sums")
+    return {client: ClientSums.unpacked(data).sums for client, data in rows}
 
 
 def gap_entries(found: ClientAttempts, datacenter: Mapping[str, Any]) -> Iterator[Entry]:
@@ -51,7 +69,8 @@ def gap_entries(found: ClientAttempts, datacenter: Mapping[str, Any]) -> Iterato
         if not len(attempts := by_client[number]):
             continue
         last, spec = attempts[-1], specs.get(name, {})
-        all_gaps = gaps(attempts, int(last["session"]), float(last["ended_s"]))
+        sums = found.sums.get(number, RequestSums())
+        all_gaps = sums.gaps(attempts, int(last["session"]), float(last["ended_s"]))
         every_s = spec.get("every_s") or float(np.median(all_gaps.to_s - all_gaps.from_s))
         long = all_gaps.longer_than(every_s + spec.get("time_limit_s", _USUAL_LIMIT_S))
         who = f"client {name}" + (f" of {spec['vm']}" if "vm" in spec else "")

@@ -130,6 +130,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
 #: Tables and columns with passwords, data of guests, or texts that may have either.
 LEFT_OUT_TABLES = frozenset(
     {"users", "annotations", "definitions", "volume_labels", "blocks", "memory_parts"}
+    | {"block_ranges", "sums"}  # the gaps in the sums are in the summary
     | {"tasks.mode", "node.boot", "black_boxes.copy"}
 )
 

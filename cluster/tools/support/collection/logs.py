@@ -11,6 +11,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
+from cluster.live.run.log_files import OLDER
 from cluster.runtime.power import CUT_BY_OPERATOR
 from cluster.tools.support.collection import included
 from cluster.tools.support.collection.entries import Entry, Topic, without_clock
@@ -37,6 +38,8 @@ def collect_logs(run: Run, period: Period, folder: Folder, names: Collection[str
     entries: list[Entry] = []
     for file in sorted((run.folder / LOGS).glob("*")):
         name = f"{LOGS}/{file.name}"
+        if file.suffix == OLDER and file.with_suffix("").is_file():
+            continue  # it is read with the newer part
         try:
             if any(fnmatchcase(file.name, pattern) for pattern in included.OUTPUTS):
                 entries += _copy_output(file, name, period, folder)
@@ -66,15 +69,27 @@ def _copy_ray_errors(ray: Path, period: Period, folder: Folder) -> Iterator[Entr
 
 
 def _end_of(file: Path, name: str, folder: Folder) -> str:
-    if file.is_symlink() or not file.is_file():
-        raise OSError("not a regular file")
-    with file.open("rb") as opened:
-        skipped = opened.seek(max(0, opened.seek(0, os.SEEK_END) - MOST_BYTES))
-        raw = opened.read(MOST_BYTES)
+    """Return the end of a log, also from the part before its last rotation."""
+    raw, skipped = _last_bytes(file, MOST_BYTES)
+    older = Path(f"{file}{OLDER}")
+    if older.exists() and not skipped:
+        before, skipped = _last_bytes(older, MOST_BYTES - len(raw))
+        raw = before + raw
+        if not skipped:
+            folder.miss(name, "the log was rotated; its oldest lines may be gone")
     if skipped:
         folder.miss(name, f"only the last {format_size(MOST_BYTES)} are included")
         raw = raw.partition(b"\n")[2]
     return raw.decode(errors="replace")
+
+
+def _last_bytes(file: Path, at_most: int) -> tuple[bytes, bool]:
+    """Return the end of a file, and whether there is more before it."""
+    if file.is_symlink() or not file.is_file():
+        raise OSError("not a regular file")
+    with file.open("rb") as opened:
+        skipped = opened.seek(max(0, opened.seek(0, os.SEEK_END) - at_most))
+        return opened.read(at_most), skipped > 0
 
 
 def _copy_output(file: Path, name: str, period: Period, folder: Folder) -> list[Entry]:

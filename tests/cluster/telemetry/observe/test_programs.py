@@ -50,6 +50,7 @@ def test_prometheus_listens_on_loopback_and_stores_with_the_run(machine: Path) -
         f"--config.file={machine}/run/prometheus.yml",
         "--web.listen-address=127.0.0.1:17090",
         f"--storage.tsdb.path={machine}/run/prometheus-data",
+        "--storage.tsdb.retention.size=1GB",
     )
 
 

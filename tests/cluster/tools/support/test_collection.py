@@ -38,6 +38,8 @@ from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, add_PowerLogServicer
 from cluster.rpc.v1.storage_pb2 import ListDatastoresReply
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayServicer, add_StorageArrayServicer_to_server
 from cluster.tools.support.collection import collect, parties, places, summary
+from fusion.vms.guest.acknowledged_ranges import AcknowledgedRanges
+from fusion.vms.guest.client_sums import ClientSums, RequestSums
 from tests.cluster.tools.support.conftest import PASSWORD, WEBHOOK, change, log
 from tests.support.certificates import certificate
 
@@ -83,6 +85,22 @@ def test_the_summary_has_the_incident_in_order(run, collected):
     ]
     assert len(instants) > 3
     assert instants == sorted(instants)
+
+
+def test_a_rotated_log_and_summed_requests_are_collected_as_far_as_they_are_kept(run, collected):
+    log(run, "cna-01", 5.0, "before the rotation")
+    (run / "logs" / "cna-01.jsonl").rename(run / "logs" / "cna-01.jsonl.1")
+    log(run, "cna-01", 6.0, "after it")
+    sums = ClientSums(AcknowledgedRanges(1.0), sums=RequestSums(long_gaps=((0.5, 77.5),)))
+    change(run / "gateway.sqlite", "INSERT INTO sums VALUES (1, ?)", sums.packed())
+    folder = collected()
+    events = [row["event"] for row in rows(folder, "logs/cna-01.jsonl")]
+    assert events[-2:] == ["before the rotation", "after it"]
+    assert "no answer for 77.0 s" in section(folder, "Gaps of clients")
+    missing = text(folder, "missing.md")
+    assert "the log was rotated" in missing
+    assert "the gateway keeps only their sums" in missing
+    assert "not on the list" not in missing
 
 
 def test_the_archive_has_the_folder_and_both_are_private(run, collected):
