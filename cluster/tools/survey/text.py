@@ -76,13 +76,28 @@ def lines(result: SurveyResult, folder: str) -> Iterator[Line]:
 def _by_failure(singles: Sequence[SingleFailure]) -> Iterator[Line]:
     """Yield what becomes of the VMs in each failure, the most harmful first."""
     harmful = [single for single in singles if single.effects or single.problem]
+    shown = _worst_of_each_kind(harmful)
     yield "", "Failures that stop VMs"
-    for single in harmful[:MOST_SPOTS]:
+    for single in shown:
         more = f" ({single.equal - 1} more like it)" if single.equal > 1 else ""
         yield "  ", f"{single.failure}{more}: {fate_of_vms(single)}"
-    if len(harmful) > MOST_SPOTS:
-        yield "  ", f"and {len(harmful) - MOST_SPOTS} more; --report has all"
+    if len(harmful) > len(shown):
+        yield "  ", f"and {len(harmful) - len(shown)} more; --report has all"
     yield "", ""
+
+
+def _worst_of_each_kind(singles: Sequence[SingleFailure]) -> list[SingleFailure]:
+    """Return as many failures as are shown, in their order: the worst of each kind, then the second
+    worst, so that the isolation of many hosts does not hide their deaths.
+    """
+    seen, ranks = Counter[tuple[str, ...]](), []
+    for place, single in enumerate(singles):
+        role, *words = single.failure.split()
+        kind = role, *words[1:]  # without the name of the part
+        ranks.append((seen[kind], place))
+        seen[kind] += 1
+    chosen = sorted(place for _, place in sorted(ranks)[:MOST_SPOTS])
+    return [singles[place] for place in chosen]
 
 
 def _tally(services: Sequence[ServiceYear]) -> str:
@@ -134,7 +149,6 @@ def _spot(spot: WeakSpot) -> Iterator[Line]:
         for reason in reasons[:MOST_REASONS]:
             yield "       ", reason
         if len(reasons) > MOST_REASONS:
-            more = format_count(len(reasons) - MOST_REASONS, "other reason")
-            yield "       ", f"and {more}"
+            yield "       ", f"and {len(reasons) - MOST_REASONS:,} more"
     for remedy in remedies(spot)[:MOST_REASONS]:
         yield "       remedy: ", remedy

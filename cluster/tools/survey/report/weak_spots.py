@@ -69,7 +69,7 @@ def _effects(spot: WeakSpot) -> list[Child]:
         reasons = list(dict.fromkeys(each.why for each in effects))
         found += [element("p", reason, class_="note") for reason in reasons[:_MOST_REASONS]]
         if (more := len(reasons) - _MOST_REASONS) > 0:
-            found.append(element("p", f"and {format_count(more, 'other reason')}", class_="note"))
+            found.append(element("p", f"and {more:,} more", class_="note"))
     return found
 
 

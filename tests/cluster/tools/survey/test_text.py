@@ -8,6 +8,7 @@ import pytest
 
 from cluster.cli.terminal.text import wrapped
 from cluster.tools.survey.result import SurveyResult, Verdict, YearlyCause
+from cluster.tools.survey.services import Basis
 from cluster.tools.survey.text import lines
 from cluster.tools.survey.words import headline, often, share, span
 from tests.cluster.tools.survey.results import LONG, result, service
@@ -35,6 +36,14 @@ def test_of_many_services_the_first_are_shown_and_the_others_counted() -> None:
     assert "service-0: 99.99" in text
     assert "service-49:" not in text
     assert "and 42 other services: objective met for 42" in text
+
+
+def test_many_failures_of_one_kind_hide_no_other_kind() -> None:
+    found = result(["a", "b", "c"], failures=50)
+    last = replace(found.singles[-1], failure="host cna-0049 hangs")
+    text = printed(replace(found, singles=(*found.singles, last), services_from=Basis.VMS))
+    assert text[20].startswith("  host cna-0049 hangs")
+    assert text[21] == "  and 31 more; --report has all"
 
 
 def test_weak_spots_are_numbered_in_the_order_in_which_they_are_shown() -> None:
