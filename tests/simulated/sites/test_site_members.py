@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from cluster.roles.vrm.site_replication.copies import GroupCopies
-from cluster.rpc.v1 import pairs_pb2, vrm_pb2
+from cluster.rpc.v1 import network_pb2, pairs_pb2, vrm_pb2
 from cluster.rpc.v1 import sites_pb2 as pb
+from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
 from fusion.chaos.faults.kinds import FaultKind
 from tests.support.paired_sites import GROUP, SHOP, PairedSite, paired_sites, small_shop
@@ -75,6 +76,31 @@ def test_addresses_are_mapped_by_port_group() -> None:
         assert ports(lyon) == {"db": before["db"], "web-2": ("far", moved)}
         assert paris.end(paris.fail_over()).status == SUCCEEDED
         assert ports(paris) == before
+
+
+def test_a_vm_returns_to_its_address_though_it_had_another_one_at_the_other_site() -> None:
+    with paired_sites(small_shop(site_groups=[])) as (paris, lyon):
+        before = ports(paris)
+        for name in ("first", "second", "third"):
+            spec = paris.vms()["web-1"].spec
+            spec.name = name
+            del spec.volumes[:]
+            request = vrm_pb2.CreateVmRequest(request_id=name, spec=spec)
+            lyon.order(lambda request=request: lyon.vrm.CreateVm(request))
+        paris.call(paris.sites.ProtectGroup, protection("web-1"))
+        lyon.await_copy()
+        assert lyon.end(lyon.fail_over()).status == SUCCEEDED
+        assert ports(lyon)["web-1"] not in before.values()
+        assert paris.end(paris.fail_over()).status == SUCCEEDED
+        assert ports(paris) == before
+
+
+def test_a_start_waits_for_a_vm_whose_port_is_closed() -> None:
+    with paired_sites(checked=False) as (paris, lyon):
+        request = network_pb2.SetPortRequest(name="db", down=True)
+        lyon.call(NetworksStub(lyon.channel).SetPort, request)
+        assert "there is no answer of db" in lyon.end(lyon.fail_over()).reason
+        assert paris.finish(settled=True) == []
 
 
 def test_stopped_vms_stay_stopped_and_resting_ones_lose_nothing() -> None:

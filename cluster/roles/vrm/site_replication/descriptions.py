@@ -13,6 +13,7 @@ from cluster.rpc.v1 import copies_pb2 as pb
 from fusion.errors import InvalidInput
 from fusion.networks.card_numbers import by_number
 from fusion.networks.gateway import GATEWAY
+from fusion.networks.switching.config import Binding
 from fusion.networks.vm_cards import cards_of, group_of
 from fusion.policy.site_addresses import mapped_address
 from fusion.spec import VmSpec, Vnic, VolumeSpec
@@ -46,7 +47,7 @@ class Descriptions:
                 spec,
                 cluster=cluster,
                 volumes=tuple(map(self._volume, spec.volumes)),
-                vnics=self._cards(spec, (), places, taken),
+                vnics=self._cards(spec, (), vm.assigned, places, taken),
                 pinned_to="",
             )
             spec = self._with_arrays(complete_spec(spec, hosts))
@@ -76,7 +77,7 @@ class Descriptions:
             for index in [index for index in wanted if index not in kept]:
                 alone = replace(spec, volumes=(self._volume(wanted[index]),))
                 spec = with_volume(spec, index, self._with_arrays(alone).volumes[0])
-            cards = self._cards(spec, here.vnics, places, taken)
+            cards = self._cards(spec, here.vnics, vm.assigned, places, taken)
         except InvalidInput as problem:
             raise InvalidInput(f"VM {spec.name}: {problem}") from None
         return replace(spec, cluster=here.cluster, vnics=cards, pinned_to=here.pinned_to)
@@ -93,7 +94,12 @@ class Descriptions:
         return replace(spec, volumes=tuple(volumes))
 
     def _cards(
-        self, spec: VmSpec, before: Sequence[Vnic], places: pb.CopyPlaces, taken: set[str]
+        self,
+        spec: VmSpec,
+        before: Sequence[Vnic],
+        assigned: Sequence[int],
+        places: pb.CopyPlaces,
+        taken: set[str],
     ) -> tuple[Vnic, ...]:
         """Return the network cards of a VM, which had those ``before`` here."""
         if self.networks.switch is None:
@@ -103,10 +109,19 @@ class Descriptions:
             )
         former = by_number(before)
         cards = cards_of(spec) if spec.vnics or places.port_groups else {}
-        return tuple(self._card(card, former.get(k), places, taken) for k, card in cards.items())
+        return tuple(
+            self._card(card, former.get(k), places, taken, named=k not in assigned)
+            for k, card in cards.items()
+        )
 
     def _card(
-        self, card: Vnic, former: Vnic | None, places: pb.CopyPlaces, taken: set[str]
+        self,
+        card: Vnic,
+        former: Vnic | None,
+        places: pb.CopyPlaces,
+        taken: set[str],
+        *,
+        named: bool,
     ) -> Vnic:
         switch = self.networks.switch
         assert switch is not None
@@ -125,8 +140,10 @@ class Descriptions:
             if name not in config.security_groups:
                 raise InvalidInput(f"there is no security group {name!r}; create it first")
         address = former.address if former is not None and stays else ""
-        subnet = config.port_groups[group].subnet
-        if card.address and subnet:
+        subnet, binding = config.port_groups[group].subnet, config.port_groups[group].binding
+        # An address that the other datacenter has only assigned replaces none that the card has
+        # here. With dynamic binding, nothing would keep it free until the VM starts.
+        if card.address and subnet and (named or (not stays and binding is Binding.STATIC)):
             wanted = mapped_address(card.address, config.subnets[subnet].network)
             if wanted not in taken and not switch.ports.addresses.why_not(group, wanted):
                 taken.add(address := wanted)

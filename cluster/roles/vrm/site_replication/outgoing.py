@@ -174,7 +174,10 @@ class OutgoingCopies:
                 if volume.attachment > stored.snapshot:
                     spec = without_volume(spec, index)
             whole = [index for key, index in order.whole if key == stored.key]
-            request.vms.add(key=stored.key, spec=vm_to_message(spec), whole=whole)
+            assigned = [k for k, card in by_number(vm.spec.vnics).items() if not card.address]
+            request.vms.add(
+                key=stored.key, spec=vm_to_message(spec), whole=whole, assigned=assigned
+            )
         return request
 
     def _cards(self, vm: Vm) -> tuple[Vnic, ...]:
