@@ -33,7 +33,7 @@ BALANCING = ("vm.migrate", "host.power-on", "host.power-off")
 class Convergence(Invariant):
     """Settled state of a datacenter.
 
-    Every task has ended (but for the start of a group, which waits for a VM without the volume of
+    Every task has ended (but for the start of a group, which waits for a VM that cannot answer
     its client until an operator cancels it), every host with power is normal, every VM has the
     state and the host that its agent reports, and every agent has the VRM's settings of its VMs. No
     VM under high availability is stopped or frozen although it should run. No migration is under

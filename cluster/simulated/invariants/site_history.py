@@ -49,16 +49,20 @@ def copied_vms(site: Scene) -> set[int]:
 
 
 def cannot_answer(site: Scene, group: str) -> bool:
-    """Return whether a VM of a group lacks the volume of a client, which holds up its start."""
+    """Return whether an operator has taken the volume of a client from a VM of a group, or closed
+    its port. That holds up the start of the group.
+    """
     if site.facts is None or site.other is None or group not in groups_at(site):
         return False
-    clients = (*site.datacenter.clients, *site.other.datacenter.clients)
-    return any(
-        not any(client.volume in ("", str(at), each.name) for at, each in vm.spec.indexed_volumes())
-        for vm in site.facts.part(GroupLog).vms(groups_at(site)[group])
-        for client in clients
-        if client.vm == vm.name
-    )
+    vms = {vm.name: vm for vm in site.facts.part(GroupLog).vms(groups_at(site)[group])}
+    for client in (*site.datacenter.clients, *site.other.datacenter.clients):
+        if (vm := vms.get(client.vm)) is None:
+            continue
+        names = ({"", str(at), each.name} for at, each in vm.spec.indexed_volumes())
+        ports = site.facts.network.ports.of(vm) if site.facts.network else ()
+        if not (any(client.volume in each for each in names) and all(e.up for e in ports)):
+            return True
+    return False
 
 
 def changing_snapshots(site: Scene) -> set[int]:
@@ -94,7 +98,8 @@ def periods_at_risk(site: Scene, vm: str) -> list[Period]:
             is_member = vm in names or any(vm in step.vms for step in forced.steps)
             if forced.kind != RecoveryKind.FORCED or not is_member:
                 continue
-            later = [each for each in here if each.group == forced.group]
+            # A group that was ended and protected again counts its seats anew.
+            later = [e for e in here if e.group == forced.group and e.served_s >= forced.copy_s]
             ends_s = [each.served_s for each in later if each.seat >= forced.seat]
             periods.append(Period(forced.copy_s, min(ends_s, default=math.inf)))
     return periods
@@ -109,11 +114,12 @@ def was_given_up(site: Scene, one: Acknowledged) -> bool:
     restores = site.facts.snapshots.restores(one.vm_number)
     if any(one.at_s >= each.since_s and one.epoch < each.epoch for each in restores):
         return True
-    spec, _ = site.facts.configuration(one.vm_number)
-    if spec is None or site.other is None:
+    if site.other is None:
         return False
-    return any(period.has(one.at_s) for period in periods_at_risk(site, spec.name)) or any(
-        one.at_s >= each.since_s for each in restores_at(site.other, spec.name)
+    # The name that the client uses: a VM that is kept after the end of its group has another one.
+    vm = next((each.vm for each in site.datacenter.clients if each.name == one.client), "")
+    return any(period.has(one.at_s) for period in periods_at_risk(site, vm)) or any(
+        one.at_s >= each.since_s for each in restores_at(site.other, vm)
     )
 
 

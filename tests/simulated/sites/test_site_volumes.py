@@ -256,6 +256,24 @@ def test_a_forced_failover_may_lose_entries_on_any_volume():
         paris.wait(40.0)
         take_over(paris, discard=True)
         assert lost(paris)[0][0] > 0
+        snapshot(paris, "CreateSnapshot", "keep")  # so that the VM stays, under another name
+        take_over(lyon)
+        lyon.order(lambda: lyon.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
+
+
+def test_a_forced_failover_may_lose_entries_of_a_group_that_was_protected_anew():
+    with paired_sites(shop()) as (paris, lyon):
+        for site in (lyon, paris, lyon, paris):
+            take_over(site)
+        paris.order(lambda: paris.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
+        request = pb.ProtectGroupRequest(group=GROUP, vms=["db"], interval_s=10.0)
+        paris.call(paris.sites.ProtectGroup, request)
+        lyon.await_copy()
+        paris.wait(3.0)
+        paris.strike(FaultKind.SITE_LOSS, "paris", 30.0)
+        take_over(lyon, force=True)
+        paris.wait(40.0)
+        take_over(paris, discard=True)
 
 
 @pytest.mark.parametrize("volume", [0, 1])
