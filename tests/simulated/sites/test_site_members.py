@@ -90,9 +90,21 @@ def test_a_vm_returns_to_its_address_though_it_had_another_one_at_the_other_site
         paris.call(paris.sites.ProtectGroup, protection("web-1"))
         lyon.await_copy()
         assert lyon.end(lyon.fail_over()).status == SUCCEEDED
-        assert ports(lyon)["web-1"] not in before.values()
+        assert ports(lyon)["web-1"] == ("web", "10.0.10.5")
         assert paris.end(paris.fail_over()).status == SUCCEEDED
         assert ports(paris) == before
+
+
+def test_the_address_of_a_vm_that_was_just_created_is_not_free() -> None:
+    with paired_sites() as (paris, _):
+        spec = paris.vms()["web-1"].spec
+        spec.name = "first"
+        del spec.volumes[:]
+        request = vrm_pb2.CreateVmRequest(request_id="first", spec=spec)
+        paris.call(paris.vrm.CreateVm, request)
+        spec.name, spec.vnics[0].address = "second", "10.0.10.4"
+        request = vrm_pb2.CreateVmRequest(request_id="second", spec=spec)
+        assert "address of another port" in paris.refusal(paris.vrm.CreateVm, request)
 
 
 def test_a_start_waits_for_a_vm_whose_port_is_closed() -> None:

@@ -171,6 +171,11 @@ class Ports:
             if groups[port.group].subnet == subnet
         ]
 
+    def is_free(self, group: str, address: str) -> bool:
+        """Return whether a new port of ``group`` can have ``address``."""
+        self._update()
+        return not self.addresses.why_not(group, address)
+
     def check_card(self, port: Port, card: Vnic) -> None:
         """Raise ``InvalidInput`` if the network card at ``port`` cannot be replaced by ``card``."""
         self._release_unused()
@@ -183,6 +188,8 @@ class Ports:
         They are those of a new VM, or new ones of ``vm``.
         """
         own = () if vm is None else self.of(vm)
+        if any(card.address for card in spec.vnics):
+            self._update()  # earlier VMs may not have taken their addresses yet
         self._release_unused()
         for mistake in card_violations(spec, own, self._configuration.config, self.addresses):
             raise InvalidInput(f"vm.{mistake}")

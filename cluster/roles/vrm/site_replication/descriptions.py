@@ -145,7 +145,7 @@ class Descriptions:
         # here. With dynamic binding, nothing would keep it free until the VM starts.
         if card.address and subnet and (named or (not stays and binding is Binding.STATIC)):
             wanted = mapped_address(card.address, config.subnets[subnet].network)
-            if wanted not in taken and not switch.ports.addresses.why_not(group, wanted):
+            if wanted not in taken and switch.ports.is_free(group, wanted):
                 taken.add(address := wanted)
         return replace(card, port_group=group, address=address)
 
