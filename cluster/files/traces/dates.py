@@ -12,9 +12,12 @@ from cluster.files.traces.zones import without_zone
 _CLOCK = r"(?:,?[ T]+([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})(?:[.,][0-9]+)?)?(?: ?([AP])\.?M\.?)?)?"
 _YEAR = r"([0-9]{4}|[0-9]{2})"
 _WITH_DOTS = re.compile(r"([0-9]{1,2})\.([0-9]{1,2})\." + _YEAR + _CLOCK, re.ASCII)
-_WITH_SLASHES = re.compile(r"([0-9]{1,2})/([0-9]{1,2})/" + _YEAR + _CLOCK, re.ASCII)
+#: Also with dashes, unless the year is short: then it could be the first part.
+_WITH_SLASHES = re.compile(
+    r"([0-9]{1,2})[/-]([0-9]{1,2})(?:/|-(?=[0-9]{4}))" + _YEAR + _CLOCK, re.ASCII
+)
 _YEAR_FIRST = re.compile(r"([0-9]{4})/([0-9]{1,2})/([0-9]{1,2})" + _CLOCK, re.ASCII)
-_DAY_NAMED = re.compile(r"([0-9]{1,2})[ -]([A-Z]{3,9})[ -]([0-9]{4})" + _CLOCK, re.ASCII)
+_DAY_NAMED = re.compile(r"([0-9]{1,2})[ -]([A-Z]{3,9})[ -]" + _YEAR + _CLOCK, re.ASCII)
 _MONTH_NAMED = re.compile(r"([A-Z]{3,9}) ([0-9]{1,2}),? ([0-9]{4})" + _CLOCK, re.ASCII)
 _FORMS = _WITH_DOTS, _WITH_SLASHES, _YEAR_FIRST, _DAY_NAMED, _MONTH_NAMED
 #: Clock before its date, as in ``12:30 AM 29 November 2026``.
