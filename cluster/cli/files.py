@@ -33,7 +33,7 @@ def validate(
 
     Nothing is launched.
     """
-    from cluster.files.datacenter import check_pair_speed, load
+    from cluster.files.datacenter import check_heartbeat_speed, check_pair_speed, load
     from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
     from cluster.tools.chaos.file import is_experiment
     from fusion.base.shared_reasons import grouped, sentences
@@ -59,9 +59,10 @@ def validate(
     for sentence in sentences(crowded_out, "will not start"):
         output.warning(sentence)
     try:
+        check_heartbeat_speed(found.speed, found.heartbeat_interval_s)
         check_pair_speed(found)
-    except InvalidInput as error:  # simulations have no limit
-        output.warning(f"'fusion up' will refuse this file: {error}")
+    except InvalidInput as error:  # on one machine, such a speed is only not reached
+        notes.append(f"a launch on several machines will be refused: {error}")
     for note in notes:
         output.note(note)
     if json:

@@ -1,9 +1,14 @@
 """Seam to time."""
 
-from asyncio import TimerHandle
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 from typing import Protocol
+
+
+class Timer(Protocol):
+    """Callback that a clock calls later."""
+
+    def cancel(self) -> None: ...
 
 
 class Clock(Protocol):
@@ -21,6 +26,6 @@ class Clock(Protocol):
         """Limit a block: ``TimeoutError`` ends it after ``duration_s`` emulated seconds."""
         ...
 
-    def call_later(self, duration_s: float, callback: Callable[[], object]) -> TimerHandle:
+    def call_later(self, duration_s: float, callback: Callable[[], object]) -> Timer:
         """Call ``callback`` after ``duration_s`` emulated seconds, unless cancelled."""
         ...

@@ -19,7 +19,7 @@ from typing import Any
 import grpc
 
 from cluster.files import datacenter as datacenter_file
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.shared_clock import clock_of
 from cluster.rpc.methods import method_of
 from cluster.simulated.runs.changes import AddedFault, Change, SentRequest
 from tests.support.live_course import random_course
@@ -55,7 +55,7 @@ def lived(file: str, speed: float, seed: int, until_s: float) -> dict[str, Any]:
     datacenter = datacenter_file.load(file)
     with tempfile.TemporaryDirectory() as folder:
         with brought_up(Path(folder), file, "--speed", f"{speed:g}") as up:
-            clock = LiveClock(up.state.launched_at, speed)
+            clock = clock_of(up.state)
             began_s = clock.now() + CALM_S
             course = random_course(datacenter, seed, until_s - began_s)
             with ThreadPoolExecutor() as operators:

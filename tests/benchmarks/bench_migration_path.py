@@ -27,9 +27,9 @@ import structlog
 
 from cluster.live.actors.allocator import keep_freed_memory
 from cluster.live.actors.stores import LiveStores
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import CHANNEL_OPTIONS, LiveNetwork
 from cluster.live.network.server import SERVER_OPTIONS
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.agent.agent import Agent
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.roles.agent.migration.pages import MESSAGE_BYTES

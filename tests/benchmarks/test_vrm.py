@@ -16,7 +16,7 @@ from typing import Any
 import numpy as np
 
 from cluster.live.actors.stores import LiveStores
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.vrm.vrm import Vrm
 from cluster.rpc.convert import host_to_message
 from cluster.rpc.enumerations import VM_STATES

@@ -6,6 +6,8 @@ import asyncio
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import grpc
@@ -139,7 +141,7 @@ class SimulatedFaults:
     def under_way(self) -> list[WrittenFault]:
         """Return all faults of the world, also those that tests have begun."""
         return [
-            WrittenFault(f"fault-{n}", span.fault, None, began=span.began_s)
+            WrittenFault(f"fault-{n}", replace(span.fault, at_s=span.began_s), None)
             for n, span in enumerate(self._world.faults)
             if span.ended_s is None
         ]
@@ -157,5 +159,6 @@ def _fields(parameters: Any) -> dict[str, Any]:
 
 def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
-    faults = FaultRequests(SimulatedFaults(world), 0.0, 1.0, world.loop.time)  # type: ignore[arg-type]
+    clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
+    faults = FaultRequests(SimulatedFaults(world), clock)  # type: ignore[arg-type]
     return RequestDispatcher(WorldChannel(world), faults), faults

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.shared_clock import clock_of
 from cluster.telemetry.black_boxes.run_folder import FOLDER
 from tests.support.live_launch import brought_up, eventually, power
 
@@ -29,7 +29,7 @@ vms:
 def test_boxes_outlive_a_hang_a_crash_the_vrm_and_their_machine(tmp_path):
     (tmp_path / "boxes.yaml").write_text(FILE, encoding="utf-8")
     with brought_up(tmp_path, str(tmp_path / "boxes.yaml")) as up:
-        now = LiveClock.since(up.state.origin, 1.0).now
+        now = clock_of(up.state).now
 
         def shown(host, *options):
             return up.told("host", "black-box", host, *options)

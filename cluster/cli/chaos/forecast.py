@@ -7,8 +7,9 @@ import math
 from collections.abc import Sequence
 from typing import Any
 
-from cluster.cli.chaos.by_hand import faults_of, running
+from cluster.cli.chaos.by_hand import faults_of
 from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.client import find_living
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.text import paragraph
@@ -39,7 +40,7 @@ def show_forecast(
     json: bool,
 ) -> int:
     """Print what a fault of ``kind`` would do now, without starting it."""
-    run = running(datacenter)
+    run = find_living(datacenter)
 
     async def read() -> tuple[Present, Fault]:
         async with faults_of(run) as faults:

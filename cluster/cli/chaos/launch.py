@@ -16,12 +16,15 @@ from cluster.cli.launch.launcher_process import LauncherProcess
 from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.terminal import output
+from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.files import datacenter as datacenter_file
 from cluster.live.launch import ray_address
 from cluster.live.run import processes
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.live.clients import choose_clients
 from cluster.tools.chaos.live.experiment import carry_out, difference
@@ -64,8 +67,8 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
     other = difference(loaded, load_datacenter(Path(run.folder)))
     if other:
         why = f"has other {other} than the experiment"
-    elif speed is not None and speed != run.speed:
-        why = f"runs at speed {run.speed:g}"
+    elif speed is not None and speed != (present := status_of(clock_of(run)).speed):
+        why = f"runs at speed {present:g}"
     elif netns and run.cabling is None:
         why = "runs without namespaces"
     else:
@@ -138,7 +141,8 @@ def carry_out_live(
                     else f"{len(choice.missing)} clients are"
                 )
                 note(f"{more} added to it until the experiment ends")
-            with ExperimentRegistry(Path(run.folder)).running(loaded.experiment.name):
+            registry = ExperimentRegistry(Path(run.folder))
+            with registry.running(loaded.experiment.name), noting_pauses(run):
                 evidence = await carry_out(
                     loaded,
                     run,

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from cluster.cli.chaos.by_hand import running
 from cluster.cli.terminal import output
+from cluster.cli.terminal.client import find_living
 from cluster.files.datacenter.resolved import resolved_text
 from cluster.files.output_files import write_text
 from cluster.tools.fault_forecast.running import read_running
@@ -25,7 +25,7 @@ def file_of_now(name: str, folder: Path | None) -> Iterator[str]:
     It stays in ``folder``, if given: the experiments of a report begin with it. Raises ``Refused``
     if no VM runs.
     """
-    datacenter, notes = survey_start(asyncio.run(read_running(running(name))))
+    datacenter, notes = survey_start(asyncio.run(read_running(find_living(name))))
     for note in notes:
         output.note(f"note: {note}")
     if not services_of(datacenter).services:

@@ -16,6 +16,7 @@ from cluster.cli.terminal import options, output
 from cluster.cli.terminal.client import STREAM_PATIENCE_S, VrmClient, connect
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.writable_places import check_file
+from cluster.live.timing.shared_clock import clock_of
 from cluster.rpc.v1 import capture_pb2 as pb
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
 from fusion.base.calendar import DEFAULT_START
@@ -120,7 +121,7 @@ async def _capture(
             written = _Written(file)
             written.add(first, count)
             try:
-                async with asyncio.timeout(limit_s and limit_s / client.run.speed):
+                async with clock_of(client.run).timeout(limit_s):
                     while not count or written.frames < count:
                         written.add(await anext(messages), count)
             except TimeoutError:

@@ -13,6 +13,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.timing.shared_clock import clock_of
 from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply, ReadBlackBoxesRequest
 from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesStub
 from cluster.runtime.parties import VRM
@@ -35,7 +36,9 @@ def search(run: RunState, host: str) -> ReadBlackBoxesReply:
     if host not in names:
         hint = suggestion(host, names, "see 'fusion host list'")
         raise NotFound(f"there is no host {host}; {hint}")
-    [found] = asyncio.run(_ask_all(run, [VRM], host, ANSWER_S + datacenter.renewal_s / run.speed))
+    [found] = asyncio.run(
+        _ask_all(run, [VRM], host, ANSWER_S + datacenter.renewal_s / clock_of(run).speed)
+    )
     if found is None:
         found = ReadBlackBoxesReply(missing=["the VRM does not answer"])
         for database in sorted(folder.rglob("vrm.sqlite")):  # two, with a standby

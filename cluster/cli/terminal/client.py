@@ -6,15 +6,20 @@ import asyncio
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Any, TypeVar
 
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.cli.terminal.exits import Unreachable
+from cluster.cli.terminal.time_rows import why_time_waits
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
+from cluster.live.run.disk import has_room
 from cluster.live.run.run_state import RunState, find, launched_by_other_version
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import common_pb2 as common
@@ -252,7 +257,7 @@ class VrmClient:
             return NothingRuns(f"datacenter {name} is still being launched; try again in a moment")
         return Unreachable(
             f"the VRM of {name} at {self.run.vrm_address} does not answer; "
-            f"see {self.run.folder}/logs/vrm.jsonl"
+            f"{remedy_of_silence(self.run, VRM)}"
         )
 
 
@@ -264,10 +269,27 @@ def killed(run: RunState) -> NothingRuns:
             f"once a node of its Ray ({run.ray_address}) runs here; if that Ray has ended, clean "
             f"up with 'fusion down -d {run.datacenter}'"
         )
+    full = "" if has_room(Path(run.folder)) else f", and the disk of {run.folder} is full"
     return NothingRuns(
         f"datacenter {run.datacenter} is not running: its launcher (pid {run.launcher.pid}) "
-        f"was killed; clean up with 'fusion down -d {run.datacenter}'"
+        f"was killed{full}; clean up with 'fusion down -d {run.datacenter}'"
     )
+
+
+def find_living(datacenter: str | None) -> RunState:
+    """Return the datacenter of that name, or the only one. Raises ``NothingRuns``."""
+    run = find(datacenter)
+    if not processes.alive(run.launcher):
+        raise killed(run)
+    return run
+
+
+def remedy_of_silence(run: RunState, log: str) -> str:
+    """Return why a party of ``run`` does not answer, as far as time shows it, or else its log."""
+    status = status_of(clock_of(run))
+    if status.is_behind:
+        return f"{status.hindrance}; try again"
+    return why_time_waits(run) or f"see {run.folder}/logs/{log}.jsonl"
 
 
 @asynccontextmanager
@@ -276,9 +298,7 @@ async def connect(datacenter: str | None) -> AsyncIterator[VrmClient]:
 
     Raises ``NothingRuns`` where there is none, ``Unreachable`` where the VRM does not answer.
     """
-    run = find(datacenter)
-    if not processes.alive(run.launcher):
-        raise killed(run)
+    run = find_living(datacenter)
     address = run.vrm_address
     network = LiveNetwork(lambda _: address)
     try:

@@ -6,7 +6,7 @@ import asyncio
 
 import grpc
 
-from cluster.cli.terminal.client import CONNECT_TIMEOUT_S, killed
+from cluster.cli.terminal.client import CONNECT_TIMEOUT_S, killed, remedy_of_silence
 from cluster.cli.terminal.exits import Unreachable
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
@@ -63,5 +63,5 @@ async def _read(
 def _unreachable(run: RunState, address: str) -> Unreachable:
     return Unreachable(
         f"the gateway of {run.datacenter} at {address} does not answer; "
-        f"see {run.folder}/logs/{GATEWAY}.jsonl"
+        f"{remedy_of_silence(run, GATEWAY)}"
     )

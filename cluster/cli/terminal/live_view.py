@@ -12,7 +12,9 @@ from rich.text import Text
 from cluster.cli.terminal.live_feed import NOT_RUNNING, ReceivedState, keep_current, picture_of
 from cluster.cli.terminal.rows import host_state
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
+from cluster.cli.terminal.time_rows import after_age
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.status import status_of
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration, format_mhz, format_size
 
@@ -66,10 +68,11 @@ def frame(picture: ReceivedState, width: int, height: int, *, ascii_only: bool =
 
 
 def _header(picture: ReceivedState, width: int) -> list[Text]:
+    time = status_of(picture.clock)
     title = Text.assemble(
         (f" {picture.datacenter} ", "bold reverse"),
-        f"  up {format_duration(picture.now_s)}",
-        ("" if picture.speed == 1 else f" at speed {picture.speed:g}", "bold"),
+        f"  up {format_duration(time.now_s)}",
+        (after_age(time), "bold yellow" if time.hindrance else "bold"),
     )
     where = Text(f"VRM {picture.vrm_address}", "dim")
     gap = max(2, width - title.cell_len - where.cell_len)

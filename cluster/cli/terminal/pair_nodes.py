@@ -9,9 +9,9 @@ from typing import Any, TypeVar
 
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.active_standby.switchover import PairClient, PairState
 from cluster.rpc.v1 import replicas_pb2 as pb
 from fusion.policy.active_standby import ACTIVE, PairRole

@@ -15,6 +15,7 @@ from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
 from cluster.cli.terminal.options import DatacenterName, Json, NoWait
 from cluster.cli.terminal.rows import ENDED, Row, task_row, task_status
+from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError, Refused
 
@@ -170,7 +171,7 @@ async def _send_all(
 
 async def watch(client: VrmClient, tasks: Sequence[vrm.Task]) -> list[vrm.Task]:
     """Show the progress of ``tasks`` until all have ended; return their final states."""
-    with _display(tasks) as shown:
+    with _display(tasks) as shown, noting_pauses(client.run):
 
         async def until_ended(task: vrm.Task) -> vrm.Task:
             last = task

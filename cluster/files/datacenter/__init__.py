@@ -6,7 +6,11 @@ values, ``checks`` compares entries with each other, and ``expansion`` turns gro
 hosts and VMs.
 """
 
-from cluster.files.datacenter.checks.checks import MIN_HEARTBEAT_WALL_S, check_speed
+from cluster.files.datacenter.checks.checks import (
+    MIN_HEARTBEAT_WALL_S,
+    check_heartbeat_speed,
+    check_speed,
+)
 from cluster.files.datacenter.checks.fault_tolerance_checks import check_pair_speed
 from cluster.files.datacenter.loader import load, scenarios
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
@@ -14,6 +18,7 @@ from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 __all__ = [
     "MIN_HEARTBEAT_WALL_S",
     "DatacenterFileError",
+    "check_heartbeat_speed",
     "check_pair_speed",
     "check_speed",
     "load",

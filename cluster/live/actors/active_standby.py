@@ -11,15 +11,15 @@ from prometheus_client.registry import Collector
 from cluster.live.actors.actors import ProcessSettings, RoleActor
 from cluster.live.actors.datastore_faults import DatastoreFaults
 from cluster.live.actors.network_faults import PortFaults, PortSettings
-from cluster.live.actors.role_thread import start_role
 from cluster.live.actors.stores import LiveStores
+from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.layout import NodeLayout
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.timing.shared_clock import changeable_speed
 from cluster.roles.active_standby.gate import Gate
 from cluster.roles.active_standby.gated_seams import GatedNetwork
 from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
@@ -83,7 +83,7 @@ class _NodeActor(RoleActor):
             network = setting.network(faults)
             own = LiveNetwork(
                 lambda _: role_address,
-                setting.speed,
+                setting.clock(),
                 setting.tls,
                 behind_relay=setting.behind_relay,
             )
@@ -101,7 +101,7 @@ class _NodeActor(RoleActor):
                 boot=boot_identity(),
             )
 
-        node = start_role(setting.name, make)
+        node = self._start_role(setting, make)
         collectors = [node.collector(setting.datacenter), self._role]
         setting.serve_metrics(collectors, self._role.discovery)
 
@@ -131,7 +131,8 @@ class VrmNodeActor(_NodeActor):
                 world="live",
                 clock=setting.clock(),
                 network=held,
-                power=LivePower(held, speed=setting.speed),
+                power=LivePower(held),
+                speed=changeable_speed(setting.clock()),
                 stores=self._stores,
                 policies=policies,
                 neighbours=self._neighbours,

@@ -6,15 +6,15 @@ A process has ``<process>.<number of its start>.box``, and each host that lost i
 
 from __future__ import annotations
 
-import asyncio
 import glob
 from contextlib import closing, suppress
 from pathlib import Path
 
 import structlog
 
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.clock import LiveClock
 from cluster.runtime.black_box_files import Recording
+from cluster.runtime.clock import Timer
 from cluster.telemetry.black_boxes.journal import INCARNATIONS
 from cluster.telemetry.black_boxes.mapped_file import MappedFile, read_journal
 from cluster.telemetry.black_boxes.run_folder import ENDING, FOLDER
@@ -46,7 +46,7 @@ class LiveBoxFiles:
         self._path = self._next_file(f"{name}.")
         self._file = MappedFile(self._path)
         self._recording: Recording | None = None
-        self._timer: asyncio.TimerHandle | None = None
+        self._timer: Timer | None = None
         self._soon = self._failing = False
         self._ran_s = clock.now()
 

@@ -10,32 +10,33 @@ import time
 import structlog
 
 from cluster.live.run.fault_registry import FaultRegistry
-from cluster.live.run.fault_watch import POLL_S
+from cluster.live.timing.clock import POLL_S
+from cluster.runtime.clock import Clock
 from fusion.chaos.faults.kinds import ROLE_CRASHES
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
 
 
-def wait_for_crash_faults(book: FaultRegistry, name: str) -> None:
+def wait_for_crash_faults(book: FaultRegistry, name: str, clock: Clock) -> None:
     """Block until no active crash fault targets the process ``name``."""
     logged = False
-    while _is_crashed(book, name):
+    while is_kept_down(book, name, clock):
         if not logged:
             log.warning("start delayed until a fault ends")
             logged = True
         time.sleep(POLL_S)
 
 
-def _is_crashed(book: FaultRegistry, name: str) -> bool:
+def is_kept_down(book: FaultRegistry, name: str, clock: Clock) -> bool:
+    """Return whether an active crash fault targets the process ``name``."""
     try:
-        written = book.faults()
+        written = book.active(clock.now())
     except FusionError as damage:
         log.error("faults cannot be read; the start is not delayed", reason=str(damage))
         return False
     return any(
         each.fault.kind in ROLE_CRASHES
-        and not each.over
         and (name in each.fault.targets or any(victim.what == name for victim in each.victims))
         for each in written
     )

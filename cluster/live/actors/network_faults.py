@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cached_property
 from typing import Protocol
 
 from cluster.live.run.fault_registry import WrittenFault
+from cluster.runtime.clock import Clock
 from cluster.runtime.parties import ARBITER, GATEWAY, VRM
 from fusion.chaos.faults.guests import StruckTargets
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
@@ -34,17 +34,17 @@ class RecordedLinks:
     ``load`` returns the datacenter, which is read when such a fault first occurs.
     """
 
-    def __init__(self, load: Callable[[], Datacenter], speed: float) -> None:
+    def __init__(self, load: Callable[[], Datacenter], clock: Clock) -> None:
         self._load = load
-        self._speed = speed
+        self._clock = clock
 
     def state(self, in_force: Sequence[WrittenFault]) -> LinkState:
         """Return the state of the links under the active faults."""
         ours = [each for each in in_force if each.fault.kind.spec.sort is FaultSort.UPLINK]
         if not ours:
             return LinkState()
-        network, now = self._datacenter.network, time.time()
-        faults = ((each.fault, (now - each.began) * self._speed) for each in ours)
+        network, now_s = self._datacenter.network, self._clock.now()
+        faults = ((each.fault, now_s - each.fault.at_s) for each in ours)
         wiring = Wiring() if network is None else network.wiring
         return link_state(faults, self._uplinks, wiring)
 

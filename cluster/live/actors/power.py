@@ -16,7 +16,7 @@ class LivePower:
     """Switches hosts through the power service of ``peer``, by default the launcher.
 
     Without ``timeout_s``, a call waits as long as a process takes to start. All methods raise
-    ``FusionError`` with the reason where the request failed. Emulated time passes at ``speed``.
+    ``FusionError`` with the reason where the request failed.
     """
 
     def __init__(
@@ -24,12 +24,10 @@ class LivePower:
         network: Network,
         peer: str = BMC,
         timeout_s: float | None = None,
-        speed: float = 1.0,
     ) -> None:
         self._network = network
         self._peer = peer
         self._timeout_s = timeout_s
-        self._speed = speed
 
     async def on(self, host: str, incarnation: int = 0) -> int:
         return await self._call(self._stub().On, host, incarnation)
@@ -47,7 +45,7 @@ class LivePower:
             loss = await log.ReadLoss(request, timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
             raise error_of(failure) from failure
-        return loss.ago_s * self._speed if loss.HasField("ago_s") else None
+        return loss.ago_s if loss.HasField("ago_s") else None
 
     async def without_power(self) -> Sequence[str]:
         """Return all hosts that have no power."""

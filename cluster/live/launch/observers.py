@@ -12,11 +12,12 @@ import structlog
 from cluster.live.launch import ray_token
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.timing.stopwatch import ProcessStopwatch
 from cluster.telemetry.observe.programs import Program
 
 log = structlog.get_logger()
 
-#: Grafana first creates its database, which is slow on a busy machine.
+#: Grafana first creates its database. Waits for a processor do not count.
 _ANSWERS_WITHIN_S = 60.0
 _POLL_S = 0.1
 
@@ -42,15 +43,14 @@ def _environment() -> dict[str, str]:
 
 async def wait_until_listening(program: Program, process: RecordedProcess) -> bool:
     """Wait until ``program`` listens; return False if it ended or the time limit has passed."""
-    try:
-        async with asyncio.timeout(_ANSWERS_WITHIN_S):
-            while alive(process):
-                if await _listens(program.address, program.port):
-                    return True
-                await asyncio.sleep(_POLL_S)
-    except TimeoutError:
-        log.error("does not answer", program=program.name, within_s=_ANSWERS_WITHIN_S)
-        return False
+    watch = ProcessStopwatch(process.pid)
+    while alive(process):
+        if await _listens(program.address, program.port):
+            return True
+        if watch.read_s() > _ANSWERS_WITHIN_S:
+            log.error("does not answer", program=program.name, within_s=_ANSWERS_WITHIN_S)
+            return False
+        await asyncio.sleep(_POLL_S)
     log.error("ended unexpectedly", program=program.name)
     return False
 

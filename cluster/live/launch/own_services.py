@@ -1,4 +1,4 @@
-"""Services of the launcher itself: power control, arbiter, cables of namespaces, and metrics."""
+"""Services of the launcher itself: power, time, arbiter, cables of namespaces, and metrics."""
 
 from __future__ import annotations
 
@@ -9,20 +9,23 @@ from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import PowerService, PowerSupply
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.time_service import TimeService
 from cluster.live.network.cables import Cables
+from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.server import LiveServer
 from cluster.live.run.cabling import CABLES
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.fault_registry import FaultRegistry
-from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
+from cluster.live.timing.status import status_of
 from cluster.roles.active_standby.witness import WitnessService
 from cluster.roles.agent.isolation.peer_service import answer_pings
 from cluster.roles.storage.vrm_generation import VrmGeneration
 from cluster.rpc.services import add_services
 from cluster.runtime.network import Plane, Registration
 from cluster.runtime.parties import ARBITER, BMC
+from cluster.telemetry.metrics.emulated_time import TimeMetrics
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
 
 
@@ -37,10 +40,15 @@ class OwnServices:
         self._servers: list[LiveServer] = []  # gRPC ends servers without a reference
 
     async def serve_power(self, supply: PowerSupply) -> None:
-        """Serve power control of all hosts."""
-        register: Registration = PowerService(supply).register
+        """Serve power control of all hosts, and the control of time."""
+        power: Registration = PowerService(supply).register
         if self._layout.vrm.nodes:
-            register = VrmGeneration.open(LiveStores(self._record.folder), BMC).checking(register)
+            power = VrmGeneration.open(LiveStores(self._record.folder), BMC).checking(power)
+
+        def register(server: grpc.aio.Server) -> None:
+            power(server)
+            add_services(server, TimeService(self._record.state.datacenter, self._record.clock))
+
         network = self._placement.serving_network(BMC, self._layout.bmc_port)
         self._servers.append(await network.serve(BMC, register, Plane.BMC))
 
@@ -58,13 +66,18 @@ class OwnServices:
     def watch_cables(self, cables: Cables | None) -> None:
         """Apply faults to the links of namespaces, if there are any, until the launch ends."""
         if cables is not None:
-            self._fault_watch = FaultWatch(FaultRegistry(self._record.folder), CABLES)
+            self._fault_watch = FaultWatch(
+                FaultRegistry(self._record.folder), CABLES, self._record.clock
+            )
             self._fault_watch.follow(cables.apply)
             self._fault_watch.start()
 
 
 def serve_metrics(layout: ProcessLayout, record: RunRecord) -> None:
-    """Serve metrics on the experiments of this machine, from a process that no fault affects."""
-    book = ExperimentRegistry(record.folder)
-    metrics = ExperimentMetrics(record.state.datacenter, book.names)
-    Exporter(f"{LOOPBACK}:{layout.launcher_metrics_port}", [metrics])
+    """Serve metrics on time and experiments, from a process that no fault affects."""
+    book, name, clock = ExperimentRegistry(record.folder), record.state.datacenter, record.clock
+    metrics = [
+        ExperimentMetrics(name, lambda: book.names(clock.now())),
+        TimeMetrics(name, lambda: status_of(clock)),
+    ]
+    Exporter(f"{LOOPBACK}:{layout.launcher_metrics_port}", metrics)

@@ -15,6 +15,7 @@ from cluster.live.network.tls import Tls
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.patience import Patience
 from cluster.runtime.parties import ARBITER
 from fusion.spec import Datacenter
 
@@ -33,7 +34,7 @@ class Placement(Protocol):
         ...
 
     def network(self) -> LiveNetwork:
-        """Return the network of this process, whose time limits are in wall seconds."""
+        """Return the network of this process, whose time limits are those of ``Patience``."""
         ...
 
     def serving_network(self, name: str, port: int) -> LiveNetwork:
@@ -116,7 +117,11 @@ class LauncherPlacement:
         state = self._record.state
         book = AddressBook(state.file, state.addresses)
         return LiveNetwork(
-            book, tls=self._tls, public_address=public_address, cabling=state.cabling
+            book,
+            Patience(self._record.clock),
+            tls=self._tls,
+            public_address=public_address,
+            cabling=state.cabling,
         )
 
     def serving_network(self, name: str, port: int) -> LiveNetwork:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
-import time
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -26,7 +25,7 @@ from fusion.spec import HostSpec
 
 log = structlog.get_logger()
 
-_FORWARDED_S = 10.0  # wall time limit for a request to a running process
+_FORWARDED_S = 10.0  # time limit for a request to a running process
 
 
 class ChassisProcess(Protocol):
@@ -103,7 +102,9 @@ class PowerSupply:
         start: StartChassis,
         network: Network,
         incarnations: Incarnations,
+        now_s: Callable[[], float],
     ) -> None:
+        self._now_s = now_s
         slots = [_Slot(one) for one in chassis]
         self._slots = {host.name: slot for slot in slots for host in slot.chassis.hosts}
         self._start = start
@@ -159,9 +160,9 @@ class PowerSupply:
             return await self._switch_on(slot, host)
 
     def lost_ago_s(self, host: str, incarnation: int) -> float | None:
-        """Return the wall time since an incarnation lost its power, ``None`` if unknown."""
+        """Return the emulated time since an incarnation lost its power, ``None`` if unknown."""
         self._slot(host)
-        return self._losses.ago_s(host, incarnation, time.monotonic())
+        return self._losses.ago_s(host, incarnation, self._now_s())
 
     @property
     def without_power(self) -> list[str]:
@@ -233,13 +234,13 @@ class PowerSupply:
         log.error("process died", process_name=name, hosts_lost=sorted(slot.on))
         slot.process = None
         for host, incarnation in slot.on.items():
-            self._losses.add(host, incarnation, time.monotonic())
+            self._losses.add(host, incarnation, self._now_s())
         slot.on.clear()
 
     async def _switch_off(self, slot: _Slot, host: str) -> int:
         self._incarnations.end(host)
         if host in slot.on:
-            self._losses.add(host, slot.on[host], time.monotonic())
+            self._losses.add(host, slot.on[host], self._now_s())
         last = slot.on.pop(host, 0) or self._incarnations.last(host)
         process = slot.process
         if process is None:

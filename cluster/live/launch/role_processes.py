@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -13,12 +13,17 @@ import structlog
 
 from cluster.live.actors.active_standby import ArrayNodeActor, VrmNodeActor
 from cluster.live.actors.actors import ArrayActor, ChassisActor, GatewayActor, VrmActor
+from cluster.live.actors.crash_delay import is_kept_down
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import ChassisProcess
 from cluster.live.launch.ray_connection import LiveActor, RayConnection, last_ray_error
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess, ProcessLayout
+from cluster.live.run.process_table import alive, parent
+from cluster.live.timing.members import member_name
+from cluster.live.timing.patience import Patience
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.runtime.parties import GATEWAY, LAUNCHER
 from cluster.telemetry.metrics.discovery import Target
@@ -94,7 +99,8 @@ class RoleProcesses:
             datacenter.heartbeat_interval_s,
             Surroundings.of(datacenter),
         )
-        actor = await self._ray.create(chassis.name, ChassisActor, args, node)
+        with self._starting(chassis.name):
+            actor = await self._ray.create(chassis.name, ChassisActor, args, node)
         self._record.add_actor(actor.start)
         self.watch_death(actor, died)
         return actor
@@ -170,22 +176,33 @@ class RoleProcesses:
 
         Raises ``FusionError`` when Ray cannot.
         """
+        await actor.wait_until_restarted()
         while True:
-            await actor.wait_until_restarted()
+            raylet = actor.process and parent(actor.process, "raylet")
             self._record.add_actor(actor.start)
             self._served[actor.name].set()
             log.info(f"{actor.name} serves", pid=actor.start and actor.start.process.pid)
             reason = await actor.wait_until_ended()
             log.error(f"the process of {actor.name} died; Ray restarts it", reason=reason)
             self._record.remove_actor(actor.start)
+            is_node_lost = raylet is not None and not alive(raylet)  # then no start is under way
+            with nullcontext() if is_node_lost else self._starting(actor.name):
+                await actor.wait_until_restarted()
+
+    def _starting(self, name: str) -> AbstractContextManager[object]:
+        """Have time wait for the start of a process, so that a slow start is no outage."""
+        clock, faults = self._record.clock, FaultRegistry(self._record.folder)
+        member = member_name(self._datacenter.name, name)
+        return clock.wait_for_start(member, lambda: is_kept_down(faults, name, clock))
 
     async def _start_one(self, wanted: _PinnedActor) -> LiveActor:
         node, setting = await self._placement.place_pinned(wanted.pinned, wanted.node)
         try:
-            async with asyncio.timeout(_START_S):
-                return await self._ray.create(
-                    wanted.name, wanted.actor_class, (setting, *wanted.args), node, restarts=-1
-                )
+            async with Patience(self._record.clock).timeout(_START_S):
+                with self._starting(wanted.name):
+                    return await self._ray.create(
+                        wanted.name, wanted.actor_class, (setting, *wanted.args), node, restarts=-1
+                    )
         except TimeoutError:
             raise FusionError(self._start_timeout_message(wanted.name)) from None
 

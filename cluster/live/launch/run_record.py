@@ -2,14 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
+import errno
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import structlog
+
 from cluster.live.actors.actors import ActorStart
 from cluster.live.run.machine import process_space
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.shared_clock import clock_at
 from cluster.runtime.hooks import Event
+
+log = structlog.get_logger()
+
+_AGAIN_S = 1.0
 
 
 class RunRecord:
@@ -17,6 +27,7 @@ class RunRecord:
 
     def __init__(self, state: RunState) -> None:
         self.state = state
+        self._is_stale = False
         #: Called after each change.
         self.changed = Event[[]]()
 
@@ -24,6 +35,12 @@ class RunRecord:
     def folder(self) -> Path:
         """The folder of the run."""
         return Path(self.state.folder)
+
+    @property
+    def clock(self) -> LiveClock:
+        """The clock of the run, once its time has begun."""
+        assert self.state.origin is not None
+        return clock_at(self.folder, self.state.origin, self.state.speed)
 
     def log_of(self, name: str) -> Path:
         """Return the file for the output of program ``name``."""
@@ -36,7 +53,20 @@ class RunRecord:
         self.changed()
 
     def _save(self) -> None:
-        self.state.save()
+        """Save the state. On a full disk, that is repeated until there is room."""
+        try:
+            self.state.save()
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+                raise
+            if not self._is_stale:
+                log.error("the record of the run cannot be saved", reason=str(error))
+                self._is_stale = True
+                asyncio.get_running_loop().call_later(_AGAIN_S, self._save_again)
+
+    def _save_again(self) -> None:
+        self._is_stale = False
+        self._save()
 
     def add_actor(self, start: ActorStart | None) -> None:
         """Record the process of an actor, if it is on this machine."""

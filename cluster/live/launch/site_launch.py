@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import asdict, replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import grpc
@@ -12,6 +13,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.site_record import other_site, update_site_record
+from cluster.live.timing.page import TimePage
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from cluster.runtime.parties import VRM
@@ -60,6 +62,17 @@ def record_second_site(datacenter: Datacenter, folder: str) -> None:
     site = datacenter.second_site
     if site is not None:
         update_site_record(folder, other=site.datacenter.name, **asdict(site.line))
+
+
+def page_of_other_site(datacenter: Datacenter, *, second: bool) -> TimePage | None:
+    """Return the time of the running other site of the same file, which ``datacenter`` shares.
+
+    Otherwise the slower site would seem cut off to the other.
+    """
+    other = waiting_site(datacenter.name) if second or datacenter.second_site else None
+    if other is None or not TimePage.exists(Path(other.folder)):
+        return None
+    return TimePage(Path(other.folder))
 
 
 def waiting_site(name: str) -> RunState | None:

@@ -12,11 +12,15 @@ import structlog
 from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.launch.ray_connection import Node, RayConnection
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.site_launch import page_of_other_site
 from cluster.live.network import tls
-from cluster.live.network.clock import LiveClock
 from cluster.live.run.origin import Origin
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.keeper import keep_time
+from cluster.live.timing.members import member_name
+from cluster.live.timing.page import TimePage
+from cluster.live.timing.shared_clock import SharedClock, clock_at
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import Datacenter
 
@@ -54,18 +58,42 @@ def needed_tls(prepared: PreparedLaunch, nodes: Sequence[Node]) -> tls.Tls | Non
     return tls.needed_beyond_this_machine(ray_asks_for_token=asks_for_token)
 
 
-def start_time(prepared: PreparedLaunch, record: RunRecord) -> Datacenter:
-    """Record that emulated time begins now, and return the datacenter with its date."""
-    origin = Origin.now()
+def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: bool) -> Datacenter:
+    """Record that emulated time begins now, and return the datacenter with its date.
+
+    Raises ``InvalidInput`` for a speed that several machines cannot keep.
+    """
+    datacenter, origin = prepared.datacenter, Origin.now()
+    if not on_one_machine:
+        if prepared.too_fast:
+            raise InvalidInput(prepared.too_fast)
+    elif (first := page_of_other_site(datacenter, second=prepared.second_site)) is not None:
+        first.share_with(record.folder)
+    else:
+        TimePage.create(record.folder, datacenter.speed)
     record.update(launched_at=origin.unix_s, origin=origin)
     if prepared.starts_now:  # the file was read before Ray started
-        return replace(prepared.datacenter, starts_at=origin.date())
-    return prepared.datacenter
+        return replace(datacenter, starts_at=origin.date())
+    return datacenter
 
 
 def now_s(state: RunState) -> float:
-    """Return the present instant on the clock of the VRM; 0 before it runs."""
-    return LiveClock.since(state.origin, state.speed).now() if state.origin else 0.0
+    """Return an instant that no process of the run has passed; 0 before its time has begun."""
+    if state.origin is None:
+        return 0.0
+    clock = clock_at(Path(state.folder), state.origin, state.speed)
+    return clock.page.granted_s if isinstance(clock, SharedClock) else clock.now()
+
+
+async def keep_time_of(datacenter: Datacenter, record: RunRecord, name: str) -> None:
+    """Have time wait for this loop, and keep it if no other process does; run until cancelled."""
+    clock = record.clock
+    if not isinstance(clock, SharedClock):
+        await asyncio.Event().wait()
+        return
+    silence_s = min(datacenter.heartbeat_interval_s, datacenter.renewal_s)
+    with clock.join(member_name(datacenter.name, name), silence_s=lambda: silence_s):
+        await keep_time(clock.page, lambda: record.state.phase != "up")
 
 
 def report_of_up(shortfall: str, elapsed_s: float) -> LaunchProgress:

@@ -43,6 +43,7 @@ class Supervision:
             self._processes.start_chassis,
             placement.network(),
             Incarnations(LiveStores(record.folder).open("power")),
+            record.clock.now,
         )
 
     async def adopt_hosts(self, running: Mapping[str, LiveActor]) -> None:
@@ -73,7 +74,9 @@ class Supervision:
         await self.wait_for_pinned()
         where = self._record.state.vrm_address
         report(LaunchProgress(LaunchStep.VRM, 1, 1, f"the VRM answers at {where}"))
-        watch = LaunchWatch(self._datacenter, self._placement.network(), self.supply, report)
+        watch = LaunchWatch(
+            self._datacenter, self._placement.network(), self.supply, report, self._record.clock
+        )
         await watch.wait_for_hosts()
         return await watch.wait_for_vms()
 

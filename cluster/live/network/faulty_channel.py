@@ -4,6 +4,7 @@ The effects are those of ``cluster.simulated.network.wires``. Messages on a cut 
 is healed, and a connection without a response is closed after the keepalive time. A lost call gets
 no response. Latency and limited bandwidth delay messages. A stream can be lost when it is opened or
 when it ends; its messages are not lost and stay in order. An idle stream does not detect a cut.
+Time limits are kept by the channel around this one, which cancels late calls.
 """
 
 from __future__ import annotations
@@ -15,14 +16,11 @@ from typing import Any
 import grpc
 
 from cluster.live.network.link_direction import LinkDirection, PeerLink
-from cluster.live.network.links import KEEPALIVE_S, deadline_exceeded, keepalive_timeout
+from cluster.live.network.links import KEEPALIVE_S, keepalive_timeout
 from cluster.rpc.wrapped_channel import WrappedChannel
 
 #: Overhead of a call besides its message, as in ``cluster.simulated.network.wires``.
 FRAMING_BYTES = 200
-
-#: Returns the remaining seconds of a time limit, or None without one.
-Left = Callable[[], float | None]
 
 
 class FaultyChannel(WrappedChannel):
@@ -68,10 +66,9 @@ class FaultyChannel(WrappedChannel):
 
     def _stream(self, plain: Any) -> Any:
         def call(*request: Any, **options: Any) -> Any:
-            left_s = _countdown(options.get("timeout"))
             if self._link.out.draw_loss():
-                return LostStream(self._link, left_s)
-            return FaultyStream(plain(*request, **options), self._link, left_s)
+                return LostStream(self._link)
+            return FaultyStream(plain(*request, **options), self._link)
 
         return call
 
@@ -82,7 +79,7 @@ class FaultyChannel(WrappedChannel):
 
 
 class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
-    """Applies the faults of a link to a call and its response; time limits are wall seconds."""
+    """Applies the faults of a link to a call and its response."""
 
     def __init__(self, link: PeerLink) -> None:
         self._link = link
@@ -91,18 +88,16 @@ class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
     async def intercept_unary_unary(
         self, continuation: Any, client_call_details: Any, request: Any
     ) -> Any:
-        left_s = _countdown(client_call_details.timeout)
-        await _carry(self._link.out, _size(request), left_s, lost=self._link.out.draw_loss())
-        details = client_call_details._replace(timeout=left_s())
+        await _carry(self._link.out, _size(request), lost=self._link.out.draw_loss())
         if self._link.out.draw_duplicate():
-            double = asyncio.create_task(_forgotten(continuation(details, request)))
+            double = asyncio.create_task(_forgotten(continuation(client_call_details, request)))
             self._doubles.add(double)
             double.add_done_callback(self._doubles.discard)
-        call = await continuation(details, request)
+        call = await continuation(client_call_details, request)
         try:
             code = await call.code()  # waits for the end without raising an error
             answer = await call if code is grpc.StatusCode.OK else b""
-            await _carry(self._link.back, _size(answer), left_s, lost=self._link.back.draw_loss())
+            await _carry(self._link.back, _size(answer), lost=self._link.back.draw_loss())
         except BaseException:
             call.cancel()
             raise
@@ -112,10 +107,10 @@ class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
 class FaultyStream:
     """Streaming call over a link; other attributes are those of ``call``."""
 
-    def __init__(self, call: Any, link: PeerLink, left_s: Left) -> None:
+    def __init__(self, call: Any, link: PeerLink) -> None:
         self._call = call
         self._link = link
-        self._left_s = left_s
+        self._carrying: set[asyncio.Future[None]] = set()
         self._failure: grpc.aio.AioRpcError | None = None
 
     def __getattr__(self, name: str) -> Any:
@@ -146,18 +141,28 @@ class FaultyStream:
         details: str | None = await self._call.details()
         return self._failure.details() if self._failure is not None else details
 
+    def done(self) -> bool:
+        return not self._carrying and bool(self._call.done())
+
+    def cancel(self) -> bool:
+        """Cancel the call, and the messages that are on the link."""
+        return any([self._call.cancel(), *(step.cancel() for step in self._carrying)])
+
     async def _end(self) -> None:
         """Wait for the final status, which can be lost."""
         if self._link.back.draw_loss():
-            await self._carried(_carry(self._link.back, 0, self._left_s, lost=True))
+            await self._carried(_carry(self._link.back, 0, lost=True))
 
     async def _pass(self, way: LinkDirection, message: Any) -> None:
         if not way.healthy:
-            await self._carried(_carry(way, _size(message), lambda: None, lost=False))
+            await self._carried(_carry(way, _size(message), lost=False))
 
     async def _carried(self, carrying: Awaitable[None]) -> None:
+        step = asyncio.ensure_future(carrying)
+        self._carrying.add(step)
+        step.add_done_callback(self._carrying.discard)
         try:
-            await carrying
+            await step
         except grpc.aio.AioRpcError as failure:
             self._failure = failure
             self._call.cancel()
@@ -167,8 +172,8 @@ class FaultyStream:
 class LostStream:
     """Streaming call that never reaches its peer, and fails when its connection is closed."""
 
-    def __init__(self, link: PeerLink, left_s: Left) -> None:
-        self._end = asyncio.ensure_future(_carry(link.out, 0, left_s, lost=True))
+    def __init__(self, link: PeerLink) -> None:
+        self._end = asyncio.ensure_future(_carry(link.out, 0, lost=True))
 
     async def __aiter__(self) -> AsyncIterator[Any]:
         yield await self.read()
@@ -213,22 +218,13 @@ class LostStream:
         raise AssertionError("a lost call always fails")
 
 
-async def _carry(way: LinkDirection, size_bytes: int, left_s: Left, *, lost: bool) -> None:
-    """Wait until a message has arrived. Raises ``AioRpcError`` if it is lost or late."""
-    limit_s = left_s()
-    in_time = limit_s is not None and limit_s < KEEPALIVE_S
+async def _carry(way: LinkDirection, size_bytes: int, *, lost: bool) -> None:
+    """Wait until a message has arrived. Raises ``AioRpcError`` if its connection is closed."""
     try:
-        async with asyncio.timeout(limit_s if in_time else KEEPALIVE_S):
-            if lost:
-                await asyncio.Event().wait()
-            await way.wait_until_open()
+        await way.wait_until_open(KEEPALIVE_S, lost=lost)
     except TimeoutError:
-        raise (deadline_exceeded() if in_time else keepalive_timeout()) from None
-    try:
-        async with asyncio.timeout(left_s()):
-            await way.transmit(size_bytes + FRAMING_BYTES)
-    except TimeoutError:
-        raise deadline_exceeded() from None
+        raise keepalive_timeout() from None
+    await way.transmit(size_bytes + FRAMING_BYTES)
 
 
 def _size(message: Any) -> int:
@@ -236,15 +232,6 @@ def _size(message: Any) -> int:
     if hasattr(message, "ByteSize"):
         return int(message.ByteSize())
     return len(message) if isinstance(message, bytes) else 0
-
-
-def _countdown(limit_s: float | None) -> Left:
-    """Return a function for the remaining time of a limit that begins now."""
-    loop = asyncio.get_running_loop()
-    if limit_s is None:
-        return lambda: None
-    ends_s = loop.time() + limit_s
-    return lambda: max(0.0, ends_s - loop.time())
 
 
 async def _forgotten(starting: Any) -> None:

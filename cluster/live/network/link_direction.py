@@ -55,9 +55,13 @@ class LinkDirection:
         """Draw whether a call is sent twice."""
         return self._draw(1 - prod(1 - effect.duplication for effect in self._effects))
 
-    async def wait_until_open(self) -> None:
-        """Wait until this direction is not cut."""
-        await self._open.wait()
+    async def wait_until_open(self, limit_s: float, *, lost: bool) -> None:
+        """Wait until this direction is not cut; a ``lost`` message waits in vain.
+
+        Raises ``TimeoutError`` after ``limit_s``.
+        """
+        async with self._clock.timeout(limit_s):
+            await (asyncio.Event() if lost else self._open).wait()
 
     async def transmit(self, size_bytes: int) -> None:
         """Wait for the time that a message of ``size_bytes`` needs."""

@@ -6,17 +6,16 @@ than those at the two ends of the link.
 
 from __future__ import annotations
 
-import asyncio
 import math
-import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 import grpc
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.link_direction import PeerLink
 from cluster.live.run.fault_registry import WrittenFault
+from cluster.live.timing.clock import LiveClock
+from cluster.runtime.clock import Timer
 from cluster.runtime.network import Plane
 from fusion.chaos.faults.parameters import (
     BandwidthLimit,
@@ -44,15 +43,17 @@ Sharing = Callable[[str], Collection[str]]
 class ProcessLinks:
     """Links of one process to all peers that it has called."""
 
-    def __init__(self, name: str, sharing: Sharing, speed: float, rng: np.random.Generator) -> None:
+    def __init__(
+        self, name: str, sharing: Sharing, clock: LiveClock, rng: np.random.Generator
+    ) -> None:
         """``name`` is one of those that lead to the process."""
         self._name = name
         self._sharing = sharing
-        self._clock = LiveClock(time.time(), speed)
+        self._clock = clock
         self._rng = rng
         self._links: dict[tuple[str, Plane], PeerLink] = {}
         self._in_force: tuple[WrittenFault, ...] = ()
-        self._turn: asyncio.TimerHandle | None = None  # of links that flap
+        self._turn: Timer | None = None  # of links that flap
 
     def link(self, peer: str, plane: Plane) -> PeerLink:
         """Return the link to ``peer``, always the same object."""
@@ -105,7 +106,7 @@ class ProcessLinks:
 
     def _after_s(self, written: WrittenFault) -> float:
         """Return the time since the fault began, which all affected processes share."""
-        return (time.time() - written.began) * self._clock.speed
+        return self._clock.now() - written.fault.at_s
 
     def _sides(
         self, written: WrittenFault
@@ -153,13 +154,5 @@ _SEEN_BY_PEERS = {
 
 def keepalive_timeout() -> grpc.aio.AioRpcError:
     """Return the error of a call whose connection gets no response to keepalive pings."""
-    return _failure(grpc.StatusCode.UNAVAILABLE, "keepalive watchdog timeout")
-
-
-def deadline_exceeded() -> grpc.aio.AioRpcError:
-    """Return the error of a call at its deadline."""
-    return _failure(grpc.StatusCode.DEADLINE_EXCEEDED, "Deadline Exceeded")
-
-
-def _failure(code: grpc.StatusCode, details: str) -> grpc.aio.AioRpcError:
-    return grpc.aio.AioRpcError(code, grpc.aio.Metadata(), grpc.aio.Metadata(), details)
+    empty, code = grpc.aio.Metadata(), grpc.StatusCode.UNAVAILABLE
+    return grpc.aio.AioRpcError(code, empty, empty, "keepalive watchdog timeout")

@@ -4,22 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import grpc
 
 from cluster.live.network.addresses import is_loopback
+from cluster.live.network.limited_call import LimitedCall
 from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.timing.clock import LiveClock
 from cluster.rpc.callers import Identity, identity_of
 from cluster.rpc.wrapped_channel import WrappedChannel
+from cluster.runtime.clock import Clock
 from cluster.runtime.network import Plane, Registration
+from cluster.runtime.parties import GATEWAY
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:  # the command line needs none of them
+    from cluster.live.network.fault_watch import FaultWatch
     from cluster.live.network.links import ProcessLinks
     from cluster.live.network.server import LiveServer
     from cluster.live.run.cabling import Cabling
-    from cluster.live.run.fault_watch import FaultWatch
 
 #: A restarted peer is reconnected within half a second. ``min_reconnect_backoff`` limits the time
 #: for a new connection, including the TLS and HTTP/2 handshakes on a slow link.
@@ -50,50 +55,40 @@ class NetworkFaults:
     watch: FaultWatch
 
 
-class _ScaledCall:
-    """A multicallable whose ``timeout`` is in emulated seconds, and that sends an ``identity``."""
+class _OwnChannel(WrappedChannel):
+    """Channel whose calls send ``identity``, and whose time limits are those of ``clock``."""
 
-    def __init__(self, call: Any, speed: float, identity: Identity) -> None:
-        self._call = call
-        self._speed = speed
-        self._identity = identity
-
-    def __call__(self, *args: Any, timeout: float | None = None, **kwargs: Any) -> Any:
-        wall_s = None if timeout is None else timeout / self._speed
-        if self._identity:
-            kwargs["metadata"] = (*self._identity, *(kwargs.get("metadata") or ()))
-        return self._call(*args, timeout=wall_s, **kwargs)
-
-
-class _ScaledChannel(WrappedChannel):
-    """A channel whose calls take their time limits in emulated seconds, and send ``identity``."""
-
-    def __init__(self, plain: grpc.aio.Channel, speed: float, identity: Identity = ()) -> None:
+    def __init__(self, plain: grpc.aio.Channel, clock: Clock | None, identity: Identity) -> None:
         super().__init__(plain)
-        self._speed = speed
+        self._clock = clock
         self._identity = identity
 
     def unary_unary(self, *args: Any, **kwargs: Any) -> Any:
-        return self._scaled(self._plain.unary_unary(*args, **kwargs))
+        return partial(self._call, self._plain.unary_unary(*args, **kwargs))
 
     def unary_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return self._scaled(self._plain.unary_stream(*args, **kwargs))
+        return partial(self._call, self._plain.unary_stream(*args, **kwargs))
 
     def stream_unary(self, *args: Any, **kwargs: Any) -> Any:
-        return self._scaled(self._plain.stream_unary(*args, **kwargs))
+        return partial(self._call, self._plain.stream_unary(*args, **kwargs))
 
     def stream_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return self._scaled(self._plain.stream_stream(*args, **kwargs))
+        return partial(self._call, self._plain.stream_stream(*args, **kwargs))
 
-    def _scaled(self, call: Any) -> _ScaledCall:
-        return _ScaledCall(call, self._speed, self._identity)
+    def _call(self, method: Any, *args: Any, timeout: float | None = None, **kwargs: Any) -> Any:
+        if self._identity:
+            kwargs["metadata"] = (*self._identity, *(kwargs.get("metadata") or ()))
+        if timeout is None or self._clock is None:
+            return method(*args, timeout=timeout, **kwargs)
+        return LimitedCall(method(*args, **kwargs), timeout, self._clock)
 
 
 class LiveNetwork:
     """Channels and servers over TCP.
 
     ``address_of`` returns the ``host:port`` of a name; it is called for every channel, so that a
-    peer with a new address is found. Addresses beyond 127.0.0.1 require ``tls``.
+    peer with a new address is found. Time limits of calls are kept by ``clock``; without one, they
+    are deadlines of gRPC in wall seconds. Addresses beyond 127.0.0.1 require ``tls``.
     ``public_address`` is a second address of this party, for other machines or for the namespaces
     of ``cabling``. Outgoing calls are subject to ``faults``, whose watch starts with the first
     server. With ``names``, they send these as those of their caller. Servers listen at the host
@@ -103,7 +98,7 @@ class LiveNetwork:
     def __init__(
         self,
         address_of: Callable[[str], str],
-        speed: float = 1.0,
+        clock: Clock | None = None,
         tls: Tls | None = None,
         public_address: str = "",
         faults: NetworkFaults | None = None,
@@ -116,7 +111,7 @@ class LiveNetwork:
         self._cabling = cabling
         self._names = tuple(names)
         self._address_of = address_of
-        self._speed = speed
+        self._clock = clock
         self._tls = tls
         self._public_address = public_address
         self._faults = faults
@@ -131,19 +126,16 @@ class LiveNetwork:
         return channel
 
     def _made(self, address: str, peer: str, plane: Plane) -> grpc.aio.Channel:
-        def connect(*interceptors: grpc.aio.ClientInterceptor) -> grpc.aio.Channel:
-            identity = identity_of(self._names, plane) if self._names else ()
-            return _ScaledChannel(self._connect(address, interceptors), self._speed, identity)
+        channel = self._connect(address)
+        if self._faults is not None:
+            from cluster.live.network.faulty_channel import FaultyChannel
 
-        if self._faults is None:
-            return connect()
-        from cluster.live.network.faulty_channel import FaultyChannel
+            link = self._faults.links.link(peer, plane)
+            channel = FaultyChannel(channel, partial(self._connect, address), link)
+        identity = identity_of(self._names, plane) if self._names else ()
+        return _OwnChannel(channel, self._clock, identity)
 
-        return FaultyChannel(connect(), connect, self._faults.links.link(peer, plane))
-
-    def _connect(
-        self, address: str, interceptors: Sequence[grpc.aio.ClientInterceptor]
-    ) -> grpc.aio.Channel:
+    def _connect(self, address: str, *interceptors: grpc.aio.ClientInterceptor) -> grpc.aio.Channel:
         # Planes do not share connections, so that each can be cut separately.
         options: tuple[tuple[str, Any], ...] = (
             *CHANNEL_OPTIONS,
@@ -168,7 +160,9 @@ class LiveNetwork:
             for address in filter(None, (own, self._public_address)):
                 self._listen(server, name, address)
 
-        return await start_server(register, listen, self._speed)
+        # Only the gateway reads the deadlines of its callers, who are outside of the datacenter.
+        clock = self._clock if name == GATEWAY and isinstance(self._clock, LiveClock) else None
+        return await start_server(register, listen, clock)
 
     def _listen(self, server: grpc.aio.Server, name: str, address: str) -> None:
         try:

@@ -8,6 +8,8 @@ from typing import Any
 
 import grpc
 
+from cluster.live.timing.clock import LiveClock
+
 _KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")
 
 
@@ -29,8 +31,8 @@ class _Context:
 class ScaledTime(grpc.aio.ServerInterceptor):
     """Passes every handler a context that measures emulated time."""
 
-    def __init__(self, speed: float) -> None:
-        self._speed = speed
+    def __init__(self, clock: LiveClock) -> None:
+        self._clock = clock
 
     async def intercept_service(
         self,
@@ -38,10 +40,11 @@ class ScaledTime(grpc.aio.ServerInterceptor):
         handler_call_details: grpc.HandlerCallDetails,
     ) -> Any:
         handler = await continuation(handler_call_details)
-        if handler is None:
-            return None
+        speed = self._clock.speed
+        if handler is None or speed == 1.0:
+            return handler
         kind = next(kind for kind in _KINDS if getattr(handler, kind) is not None)
-        return handler._replace(**{kind: _scaled(getattr(handler, kind), self._speed)})
+        return handler._replace(**{kind: _scaled(getattr(handler, kind), speed)})
 
 
 def _scaled(behaviour: Callable[[Any, Any], Any], speed: float) -> Callable[[Any, Any], Any]:

@@ -10,6 +10,7 @@ from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
 from cluster.live.network.scaled_time import ScaledTime
+from cluster.live.timing.clock import LiveClock
 from cluster.runtime.network import Registration
 
 #: Without so_reuseport=0, two servers could share a port without an error. With ping strikes, a
@@ -19,6 +20,11 @@ SERVER_OPTIONS = (
     ("grpc.http2.max_ping_strikes", 0),
     ("grpc.keepalive_permit_without_calls", 1),
     ("grpc.max_receive_message_length", 64 << 20),
+    # By default, calls that wait for the event loop are cancelled after 30 s of wall time, and
+    # refused at random once there are 1,000.
+    ("grpc.server_max_unrequested_time_in_server", 1_000_000),
+    ("grpc.server.max_pending_requests", 1_000_000),
+    ("grpc.server.max_pending_requests_hard_limit", 1_000_000),
 )
 
 
@@ -48,11 +54,13 @@ class LiveServer:
 
 
 async def start_server(
-    register: Registration, listen: Callable[[grpc.aio.Server], None], speed: float
+    register: Registration, listen: Callable[[grpc.aio.Server], None], clock: LiveClock | None
 ) -> LiveServer:
-    """Start a server with the services that ``register`` adds; ``listen`` adds its ports."""
-    # Handlers see the remaining time of their callers in emulated seconds.
-    interceptors = () if speed == 1.0 else (ScaledTime(speed),)
+    """Start a server with the services that ``register`` adds; ``listen`` adds its ports.
+
+    With ``clock``, handlers see the remaining time of their callers in emulated seconds.
+    """
+    interceptors = () if clock is None else (ScaledTime(clock),)
     server = grpc.aio.server(options=SERVER_OPTIONS, interceptors=interceptors)
     services = _Services(server)
     register(services)  # type: ignore[arg-type]

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.link_direction import PeerLink
 from cluster.live.network.links import ProcessLinks, Sharing
 from cluster.live.run.fault_registry import FaultRegistry
-from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.run_state import read
 from cluster.live.run.site_record import other_site, site_record, update_site_record
+from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, SITE_MARK
 from fusion.chaos.faults.kinds import FaultKind
@@ -32,12 +31,13 @@ class LinksWithSiteLine(ProcessLinks):
     """
 
     def __init__(
-        self, name: str, sharing: Sharing, speed: float, rng: np.random.Generator, folder: Path
+        self, name: str, sharing: Sharing, clock: LiveClock, rng: np.random.Generator, folder: Path
     ) -> None:
-        super().__init__(name, sharing, speed, rng)
+        super().__init__(name, sharing, clock, rng)
         self._is_outside = name == GATEWAY
         self._folder = folder
-        self._line = PeerLink(rng, LiveClock(time.time(), speed))
+        self._line = PeerLink(rng, clock)
+        self._other: tuple[tuple[str, str], LiveClock] | None = None  # its run, and its clock
         self._watching: asyncio.Task[None] | None = None
 
     def link(self, peer: str, plane: Plane) -> PeerLink:
@@ -54,29 +54,31 @@ class LinksWithSiteLine(ProcessLinks):
 
     async def _watch_line(self) -> None:
         while True:
-            await asyncio.sleep(POLL_S)
+            await asyncio.sleep(self._clock.until_poll_s())
             self._update_line()
 
     def _update_line(self) -> None:
         record = site_record(self._folder)
-        cut = any(map(_is_cut, self._folders(record.other)))
+        cut = _is_cut(self._folder, self._clock) or self._is_cut_by(record.other)
         impairment = LinkImpairment(latency_s=record.delay_s, loss=record.loss)
         effects = [impairment] if record.delay_s or record.loss else []
         for way in (self._line.out, self._line.back):
             way.set_faults(cut, effects, record.bandwidth_bps or math.inf)
 
-    def _folders(self, other: str) -> list[Path]:
-        """Return the folders of the runs of both sites, since either may have recorded a cut."""
+    def _is_cut_by(self, other: str) -> bool:
+        """Return whether the other site has recorded a cut, which ends by its own clock."""
         try:
             run = read(self._folder.parent.parent / other / "run.json")
         except (OSError, FusionError):
-            return [self._folder]
-        return [self._folder, Path(run.folder)]
+            return False
+        if self._other is None or self._other[0] != (run.folder, run.phase):
+            self._other = (run.folder, run.phase), clock_of(run)
+        return _is_cut(Path(run.folder), self._other[1])
 
 
-def _is_cut(folder: Path) -> bool:
+def _is_cut(folder: Path, clock: LiveClock) -> bool:
     try:
-        faults = FaultRegistry(folder).faults()
+        faults = FaultRegistry(folder).active(clock.now())
     except FusionError:  # the watch of all other faults logs the damage
         return False
-    return any(each.fault.kind is FaultKind.SITE_PARTITION and not each.over for each in faults)
+    return any(each.fault.kind is FaultKind.SITE_PARTITION for each in faults)

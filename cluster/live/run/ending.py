@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 
 _FILE = "ended"
@@ -18,8 +19,11 @@ def end_is_requested(folder: Path) -> bool:
 
 
 def save_end(folder: Path, at_s: float) -> None:
-    """Write the instant to the ``folder`` of the run."""
-    (folder / _FILE).write_text(f"{at_s}\n", encoding="utf-8")
+    """Write the instant to the ``folder`` of the run. A full disk must not prevent the end."""
+    with suppress(OSError):
+        draft = folder / f"{_FILE}.new"
+        draft.write_text(f"{at_s}\n", encoding="utf-8")
+        draft.replace(folder / _FILE)
 
 
 def end_of(folder: Path) -> float | None:

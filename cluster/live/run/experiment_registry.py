@@ -42,12 +42,12 @@ class ExperimentRegistry:
         finally:
             file.unlink(missing_ok=True)
 
-    def names(self) -> list[str]:
+    def names(self, now_s: float) -> list[str]:
         """Return the names of running experiments, and entries such as ``host_hang by hand`` for
         faults that none of them started. Unreadable records are skipped.
         """
         running = self._running()
-        return [*running.values(), *self._by_hand(set(running))]
+        return [*running.values(), *self._by_hand(set(running), now_s)]
 
     def _running(self) -> dict[RecordedProcess, str]:
         found = {}
@@ -59,11 +59,11 @@ class ExperimentRegistry:
                     found[owner] = str(record["name"])
         return found
 
-    def _by_hand(self, runners: Set[RecordedProcess]) -> list[str]:
+    def _by_hand(self, runners: Set[RecordedProcess], now_s: float) -> list[str]:
         with suppress(OSError, FusionError):
             return [
                 f"{written.fault.kind} by hand"
-                for written in self._faults.faults()
-                if written.owner not in runners and not written.over
+                for written in self._faults.active(now_s)
+                if written.owner not in runners
             ]
         return []

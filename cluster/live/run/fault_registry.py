@@ -7,8 +7,8 @@ even if the process that started it was killed.
 from __future__ import annotations
 
 import json
+import math
 import os
-import time
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
@@ -35,17 +35,15 @@ class WrittenFault:
     processes that it stopped or killed.
 
     Only the process ``owner`` heals it, as long as it runs; without an owner, the fault lasts until
-    an operator heals it. ``began`` and ``until`` are Unix times. At ``until`` (0: never), affected
-    processes end the fault themselves, if they can. Repeated requests to begin it have the same
-    ``request``.
+    an operator heals it. At the instant ``until_s``, affected processes end the fault themselves,
+    if they can. Repeated requests to begin it have the same ``request``.
     """
 
     name: str
     fault: Fault
     owner: RecordedProcess | None
     victims: tuple[RecordedProcess, ...] = ()
-    until: float = 0.0
-    began: float = 0.0
+    until_s: float = math.inf
     request: str = ""
 
     @property
@@ -53,10 +51,9 @@ class WrittenFault:
         """Return whether its owner has ended without healing it."""
         return self.owner is not None and not alive(self.owner)
 
-    @property
-    def over(self) -> bool:
+    def is_over(self, now_s: float) -> bool:
         """Return whether affected processes no longer apply it."""
-        return self.left_behind or 0 < self.until <= time.time()
+        return self.left_behind or self.until_s <= now_s
 
 
 class FaultRegistry:
@@ -78,14 +75,13 @@ class FaultRegistry:
         lasts_s: float,
         request: str = "",
     ) -> WrittenFault:
-        """Record ``fault`` under a new name; it ends after ``lasts_s`` of wall time (0: never)."""
-        began = time.time()
-        until = began + lasts_s if lasts_s else 0.0
+        """Record ``fault`` under a new name; it ends ``lasts_s`` after its begin (0: never)."""
+        until_s = fault.at_s + lasts_s if lasts_s else math.inf
         self.folder.mkdir(mode=0o700, exist_ok=True)
         number = 1 + self._last()
         while True:
             name = f"{_PREFIX}{number}"
-            written = WrittenFault(name, fault, owner, tuple(victims), until, began, request)
+            written = WrittenFault(name, fault, owner, tuple(victims), until_s, request)
             draft = self._draft(written)
             try:
                 os.link(draft, self._file(written.name))  # atomic, and fails if the name is taken
@@ -105,6 +101,10 @@ class FaultRegistry:
         found = (self._read(file) for file in sorted(self._files(), key=_number))
         return [written for written in found if written is not None]
 
+    def active(self, now_s: float) -> list[WrittenFault]:
+        """Return the faults that affected processes apply at ``now_s``; raises as ``faults``."""
+        return [written for written in self.faults() if not written.is_over(now_s)]
+
     def fault(self, name: str) -> WrittenFault:
         """Return the fault of that name. Raises ``NotFound``."""
         written = self._read(self._file(name)) if name.startswith(_PREFIX) else None
@@ -114,7 +114,7 @@ class FaultRegistry:
 
     def end(self, written: WrittenFault) -> None:
         """End ``written`` for the affected processes; its record remains."""
-        self._put(replace(written, until=time.time()))
+        self._put(replace(written, until_s=0.0))
 
     def remove(self, name: str) -> None:
         """Remove the record of a healed fault; its name is not used again."""
@@ -171,6 +171,8 @@ class FaultRegistry:
         return max(given, *map(_number, self._files()), 0)
 
     def _files(self) -> list[Path]:
+        if not self.folder.exists():  # the usual case, which every process checks all the time
+            return []
         return [file for file in self.folder.glob(f"{_PREFIX}*.json") if _number(file)]
 
     def _file(self, name: str) -> Path:
@@ -196,8 +198,7 @@ def _record(written: WrittenFault) -> dict[str, object]:
         "fault": fault,
         "owner": asdict(written.owner) if written.owner else None,
         "victims": [asdict(process) for process in written.victims],
-        "until": written.until,
-        "began": written.began,
+        "until_s": written.until_s if written.until_s < math.inf else None,
         "request": written.request,
     }
 
@@ -205,16 +206,14 @@ def _record(written: WrittenFault) -> dict[str, object]:
 def _written(name: str, record: dict[str, object]) -> WrittenFault:
     (fault,) = from_records([record["fault"]])
     owner, victims = record["owner"], record["victims"]
-    until, began = record["until"], record["began"]
+    until_s = record.get("until_s")
     assert isinstance(victims, list)
-    assert isinstance(until, int | float)
-    assert isinstance(began, int | float)
+    assert isinstance(until_s, int | float | None)
     return WrittenFault(
         name=name,
         fault=fault,
         owner=RecordedProcess(**owner) if isinstance(owner, dict) else None,
         victims=tuple(RecordedProcess(**process) for process in victims),
-        until=float(until),
-        began=float(began),
+        until_s=math.inf if until_s is None else until_s,
         request=str(record.get("request", "")),
     )

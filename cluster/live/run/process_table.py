@@ -92,6 +92,14 @@ def _from_ps(*which: str) -> list[ListedProcess]:
     return found
 
 
+def waited_for_processor_s(pid: int, thread: int) -> float:
+    """Return how long a thread has been ready without a processor; 0 where that is not known."""
+    try:
+        return int((PROC / f"{pid}/task/{thread}/schedstat").read_text().split()[1]) / 1e9
+    except (OSError, ValueError, IndexError):
+        return 0.0
+
+
 def identify(pid: int, what: str) -> RecordedProcess:
     """Return the identity of the running process ``pid``. Raises ``ProcessLookupError``."""
     found = look_up(pid)

@@ -36,6 +36,7 @@ class Vrm:
     ``neighbours`` are further targets for service discovery, such as arrays and the gateway.
     With ``log_requests``, accepted changes are logged, so that they can be repeated.
     It continues open operations, whose time limits begin then, once ``may_begin`` returns.
+    ``speed`` is given where operators can change it, and where time waits for a slow machine.
     """
 
     def __init__(
@@ -53,6 +54,7 @@ class Vrm:
         log_requests: bool = False,
         open_store: OpenStore = VrmStore.open,
         may_begin: Callable[[], Awaitable[None]] | None = None,
+        speed: Callable[[], float] | None = None,
     ) -> None:
         self._datacenter = datacenter
         self._endpoint = endpoint
@@ -66,6 +68,7 @@ class Vrm:
         self._log_requests = log_requests
         self._open_store = open_store
         self._may_begin = may_begin
+        self._speed = speed
         self._view = VrmView()
         self._events: Events | None = None
         self._scraped = False
@@ -130,6 +133,7 @@ class Vrm:
             datacenter=self._datacenter,
             endpoint=self._endpoint,
             world=self._world,
+            speed=self._speed,
             clock=self._clock,
             network=self._network,
             power=self._power,

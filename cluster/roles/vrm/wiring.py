@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from cluster.roles.vrm import recovery
 from cluster.roles.vrm.accounts.service import AccountsService
 from cluster.roles.vrm.accounts.store import AccountStore
@@ -43,6 +45,7 @@ class Wiring:
         store: VrmStore,
         spawn: Spawn,
         policies: CustomPolicies,
+        speed: Callable[[], float] | None = None,
     ) -> None:
         core = self._core = Core.open(datacenter, store, clock, spawn)
         self.events = core.events
@@ -57,8 +60,10 @@ class Wiring:
         )
         self.liveness = compute.liveness
         live = world != "simulated"
+        follows_wall_clock = live and speed is None
+        speed = speed or (lambda: datacenter.speed)
         clones = storage.build(
-            core, datacenter, network, compute, speed=datacenter.speed if live else 1.0
+            core, datacenter, network, compute, speed=speed if live else lambda: 1.0
         )
         scheduling = self._scheduling = SchedulingParts(
             core,
@@ -66,7 +71,7 @@ class Wiring:
             network,
             compute,
             policies=policies,
-            speed=datacenter.speed if live else 0.0,
+            speed=datacenter.speed if follows_wall_clock else 0.0,
         )
         self._reports = Reports(
             core,
@@ -89,6 +94,7 @@ class Wiring:
                 network,
                 endpoint=endpoint,
                 world=world,
+                speed=speed,
                 compute=compute,
                 scheduling=scheduling,
                 clones=clones,

@@ -10,6 +10,7 @@ from contextvars import Context
 from pathlib import Path
 
 from cluster.files.output_files import Unwritten
+from cluster.runtime.clock import Timer
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.world.world import SimulatedWorld
@@ -42,7 +43,7 @@ def taken(
             return
 
         loop, tick_s = world.loop, world.datacenter.tick_s
-        timer: asyncio.TimerHandle
+        timer: Timer
 
         def take_sample() -> None:
             nonlocal timer

@@ -10,6 +10,7 @@ from typing import Any
 
 import structlog
 
+from cluster.runtime.clock import Clock
 from cluster.telemetry.state_history.sections.faults import Faults as FaultTable
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.chaos.fault_parameters import parameters
@@ -41,14 +42,9 @@ Json = dict[str, Any]
 class FaultRequests:
     """Starts, ends and lists faults for the page, and keeps their table."""
 
-    def __init__(
-        self, service: FaultService, launched_at: float, speed: float, now_s: Callable[[], float]
-    ) -> None:
-        """``launched_at`` is a Unix time, and ``now_s`` returns emulated seconds since then."""
+    def __init__(self, service: FaultService, clock: Clock) -> None:
         self._service = service
-        self._launched_at = launched_at
-        self._speed = speed
-        self._now_s = now_s
+        self._clock = clock
         self._table = FaultTable()
         self._spans: dict[str, FaultSpan] = {}
         self._starts: dict[str, asyncio.Task[StartedFault]] = {}  # by request
@@ -110,13 +106,13 @@ class FaultRequests:
     async def _start(self, fault: Fault, request: str) -> StartedFault:
         started = await self._service.start(fault, request)
         if fault.lasts_s:
-            ending = asyncio.create_task(self._end_after(started.name, fault.lasts_s / self._speed))
+            ending = asyncio.create_task(self._end_after(started.name, fault.lasts_s))
             self._ends.add(ending)
             ending.add_done_callback(self._ends.discard)
         return started
 
-    async def _end_after(self, name: str, wall_s: float) -> None:
-        await asyncio.sleep(wall_s)
+    async def _end_after(self, name: str, lasts_s: float) -> None:
+        await self._clock.sleep(lasts_s)
         for _ in range(ATTEMPTS):
             try:
                 await self._service.end(name)
@@ -162,13 +158,12 @@ class FaultRequests:
             active = {each.name: each for each in self._service.under_way()}
             for name, each in active.items():
                 if name not in self._spans:
-                    began_s = (each.began - self._launched_at) * self._speed
-                    lasts_s = each.fault.lasts_s
+                    began_s, lasts_s = each.fault.at_s, each.fault.lasts_s
                     ends_s = began_s + lasts_s if lasts_s else None
                     self._spans[name] = FaultSpan(each.fault, began_s, ends_s)
             for name, span in self._spans.items():
                 if name not in active and span.ended_s is None:
-                    span.ended_s = self._now_s()
+                    span.ended_s = self._clock.now()
             self._table.read(self._spans, patch)
             self._spans = {name: span for name, span in self._spans.items() if name in active}
 

@@ -22,14 +22,14 @@ from cluster.live.actors import logs
 from cluster.live.actors.power import LivePower
 from cluster.live.console import token
 from cluster.live.console.place import Place
-from cluster.live.network.addresses import AddressBook
-from cluster.live.network.clock import LiveClock
+from cluster.live.network.beside import network_beside
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.servers import login
 from cluster.live.servers.http_server import SETTINGS
+from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, VRM
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
@@ -62,13 +62,12 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     folder = Path(run.folder)
     datacenter, address = load_datacenter(folder), run.vrm_address
     vrm = LiveNetwork(lambda _: address).channel(VRM)
-    now_s = LiveClock(run.launched_at, speed=run.speed).now
-    everybody = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
-    faults = FaultRequests(FaultService(run, everybody), run.launched_at, run.speed, now_s)
+    clock, everybody = clock_of(run), network_beside(run)
+    faults = FaultRequests(FaultService(run, everybody), clock)
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
         Recorder(vrm, datacenter, _sections(run)),
-        now_s,
+        clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
     )

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import home, running
 from cluster.live.run.saved_datacenter import file_of
+from cluster.live.timing.shared_clock import clock_of
 from cluster.tools.live_replay.record import LiveRecord, read_live_record
 
 
@@ -23,7 +23,7 @@ def find_live_record(what: str) -> LiveRecord | None:
         return None
     for run in running():
         if (named and run.datacenter == what) or folder.absolute() == Path(run.folder):
-            now_s = LiveClock(run.launched_at, run.speed).now()
+            now_s = clock_of(run).now()
             return read_live_record(Path(run.folder), now_s)
     if folder.exists():
         return read_live_record(folder) if file_of(folder).is_file() else None

@@ -364,8 +364,8 @@ def test_what_is_drawn_is_always_valid(fusion: Fusion, folder: Path, seed: int) 
         (["run", "a-noisy-neighbour", "--netns"], "--netns: only with --world live"),
         (["run", "a-noisy-neighbour", "--speed", "2"], "--speed: only with --world live"),
         (
-            ["run", "a-noisy-neighbour", "--world", "live", "--speed", "99"],
-            "speed: 99 makes a heartbeat of 1 s last",
+            ["run", "a-noisy-neighbour", "--world", "live", "--speed", "0"],
+            "speed: 0 is not possible",
         ),
         (["run", "small.yaml"], "small.yaml is a datacenter file; an experiment names it by"),
         (["run", "a-noisy-neighbour", "--jobs", "2"], "--jobs: a single run uses one process"),

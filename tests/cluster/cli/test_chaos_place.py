@@ -26,7 +26,9 @@ def place(
     """Return the place of an experiment while ``running`` are up, at speed 1."""
     by_name = {each.name: each for each in running}
     states = [
-        SimpleNamespace(datacenter=name, folder=name, speed=1.0, cabling=None, launcher=None)
+        SimpleNamespace(
+            datacenter=name, folder=name, speed=1.0, launched_at=0.0, cabling=None, launcher=None
+        )
         for name in by_name
     ]
     monkeypatch.setattr(launch, "running", lambda: states)

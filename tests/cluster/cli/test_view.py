@@ -14,6 +14,7 @@ from cluster.cli.terminal.live_feed import ReceivedState
 from cluster.cli.terminal.live_view import frame
 from cluster.cli.terminal.rows import event_row
 from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.timing.clock import LiveClock
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.hosts.states import HostState
@@ -24,8 +25,7 @@ def a_picture(hosts: int, clusters: int = 1, events: int = 30) -> ReceivedState:
     picture = ReceivedState(
         observers={},
         datacenter="demo",
-        speed=60.0,
-        launched_at=time.time() - 10.0,
+        clock=LiveClock(time.time() - 10.0, 60.0),
         vrm_address="127.0.0.1:17000",
         discovery_url="http://127.0.0.1:17001/discovery",
     )

@@ -12,13 +12,14 @@ from pathlib import Path
 
 import pytest
 
+from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.link_direction import LinkDirection
 from cluster.live.network.links import ProcessLinks
 from cluster.live.network.network import LiveNetwork, NetworkFaults
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
-from cluster.live.run.fault_watch import FaultWatch
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.timing.clock import LiveClock
 from cluster.runtime.network import Plane
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
@@ -44,6 +45,7 @@ from tests.support.rpc_stage import NeverBegan, Stage, call, outcome
 from tests.support.virtual_time import allow_handler_errors, in_virtual_time, virtual_loop
 
 BOTH, OUT, IN = Direction.BOTH, Direction.OUT, Direction.IN
+CLOCK = LiveClock(time.time(), 1.0)
 PEERS = ("peer",)
 
 
@@ -120,7 +122,7 @@ async def play(stage: Stage, case: Case, heal: Callable[[], None]) -> object:
 
 
 def links_under(*faults: LinkFault) -> ProcessLinks:
-    links = ProcessLinks("client", lambda name: {name}, 1.0, seeds.generator(1, "links"))
+    links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
     links.apply([written(fault) for fault in faults])
     return links
 
@@ -142,7 +144,7 @@ async def over_tcp(tmp_path: Path, case: Case) -> object:
 async def over_tcp_within(tmp_path: Path, case: Case) -> object:
     address = free_address()
     links = links_under(case.fault)
-    client = LiveNetwork(lambda _: address, faults=faults_of(links, tmp_path))
+    client = LiveNetwork(lambda _: address, CLOCK, faults=faults_of(links, tmp_path))
     try:
         stage = Stage(client, LiveNetwork(lambda _: address), "peer", "stranger")
 
@@ -155,7 +157,7 @@ async def over_tcp_within(tmp_path: Path, case: Case) -> object:
 
 
 def faults_of(links: ProcessLinks, folder: Path) -> NetworkFaults:
-    return NetworkFaults(links, FaultWatch(FaultRegistry(folder), "client"))
+    return NetworkFaults(links, FaultWatch(FaultRegistry(folder), "client", CLOCK))
 
 
 @contextmanager
@@ -210,7 +212,7 @@ def test_calls_under_faults_come_to_the_same_in_both_worlds(name: str, tmp_path:
 def test_streams_over_a_calm_link_are_as_they_were(name: str, tmp_path: Path) -> None:
     async def plain(faults: NetworkFaults | None) -> object:
         addresses = {"peer": free_address(), "stranger": free_address()}
-        client = LiveNetwork(addresses.__getitem__, faults=faults)
+        client = LiveNetwork(addresses.__getitem__, faults and CLOCK, faults=faults)
         stage = Stage(client, LiveNetwork(addresses.__getitem__), "peer", "stranger", 2.0)
         await stage.serve()
         try:
@@ -228,7 +230,7 @@ def test_streams_over_a_calm_link_are_as_they_were(name: str, tmp_path: Path) ->
 
 def test_each_side_sees_its_own_directions() -> None:
     def sides(name: str, other: str, *faults: WrittenFault) -> tuple[bool, bool]:
-        links = ProcessLinks(name, lambda name: {name}, 1.0, seeds.generator(1, "links"))
+        links = ProcessLinks(name, lambda name: {name}, CLOCK, seeds.generator(1, "links"))
         link = links.link(other, Plane.STORAGE)
         links.apply(faults)
         assert links.link("somebody", Plane.STORAGE).healthy
@@ -265,15 +267,15 @@ def test_messages_of_one_way_share_its_bandwidth_whatever_becomes_of_it() -> Non
 
 def test_a_link_flaps_by_itself_and_is_whole_behind_the_fault() -> None:
     async def scenario() -> None:
-        links = ProcessLinks("client", lambda name: {name}, 1.0, seeds.generator(1, "links"))
+        links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
         way = links.link("peer", Plane.STORAGE).out
         flap = LinkFlapping(peers=PEERS, planes=("storage",), down_s=0.02, up_s=0.02)
-        links.apply([replace(written(flap), began=time.time())])
+        links.apply([written(flap)])
         async with asyncio.timeout(30):
             for _ in range(2):
                 while way.healthy:  # noqa: ASYNC110 - there is no event to wait for
                     await asyncio.sleep(0.001)
-                await way.wait_until_open()
+                await way.wait_until_open(30.0, lost=False)
         links.apply([])
         assert way.healthy
 
@@ -288,19 +290,19 @@ def test_hosts_of_one_process_share_its_links() -> None:
             raise NotFound(name)
         return processes.get(name, {name})
 
-    links = ProcessLinks("chassis-0", sharing, 1.0, seeds.generator(1, "links"))
+    links = ProcessLinks("chassis-0", sharing, CLOCK, seeds.generator(1, "links"))
     assert links.apply([written(LinkCut(peers=("vrm", "gone")), "cna-01")])
     assert not links.link("vrm", Plane.MANAGEMENT).healthy
-    vrm = ProcessLinks("vrm", sharing, 1.0, seeds.generator(1, "links"))
+    vrm = ProcessLinks("vrm", sharing, CLOCK, seeds.generator(1, "links"))
     vrm.apply([written(LinkCut(peers=("vrm",)), "cna-01")])
     assert not vrm.link("cna-02", Plane.MANAGEMENT).healthy
 
 
 def test_what_is_written_down_is_felt_until_it_is_over(tmp_path: Path) -> None:
     book = FaultRegistry(tmp_path)
-    links = ProcessLinks("client", lambda name: {name}, 1.0, seeds.generator(1, "links"))
+    links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
     link = links.link("peer", Plane.STORAGE)
-    watch = FaultWatch(book, "client")
+    watch = FaultWatch(book, "client", CLOCK)
     watch.follow(links.apply)
 
     def healthy() -> bool:

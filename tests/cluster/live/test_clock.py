@@ -11,11 +11,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.run import origin, run_state
 from cluster.live.run.origin import Origin
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.clock import LiveClock
 
 
 @dataclass

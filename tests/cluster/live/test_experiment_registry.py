@@ -28,7 +28,7 @@ with ExperimentRegistry(Path(sys.argv[1])).running("lossy"):
 
 
 def shown(folder: Path) -> list[str]:
-    text = page(ExperimentMetrics("lab", ExperimentRegistry(folder).names)).decode()
+    text = page(ExperimentMetrics("lab", lambda: ExperimentRegistry(folder).names(1.0))).decode()
     return [line for line in text.splitlines() if not line.startswith("#")]
 
 

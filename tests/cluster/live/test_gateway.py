@@ -10,8 +10,8 @@ from pathlib import Path
 import grpc
 
 from cluster.live.actors.stores import LiveStores
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.gateway.gateway import Gateway
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import service_pb2 as pb
@@ -31,8 +31,8 @@ class World:
 
     def __init__(self, folder: Path) -> None:
         addresses = {name: free_address() for name in (VRM, GATEWAY, "cna-01", "cna-02")}
-        self.network = LiveNetwork(addresses.__getitem__, SPEED)
         self.clock = LiveClock(time.time(), SPEED)
+        self.network = LiveNetwork(addresses.__getitem__, self.clock)
         self.vrm = LocatingVrm(self.clock)  # type: ignore[abstract]
         self.hosts = {name: Host(name) for name in ("cna-01", "cna-02")}
         self.gateway = Gateway(

@@ -6,8 +6,8 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.agent.networks.firewall import HostFirewall
 from cluster.runtime.network import Network
 from fusion.networks.switching.config import Direction, FirewallRule, NetworkConfig

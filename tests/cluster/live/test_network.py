@@ -15,8 +15,10 @@ from cluster.live.network import network as live_network
 from cluster.live.network.links import KEEPALIVE_S
 from cluster.live.network.network import CHANNEL_OPTIONS, LiveNetwork
 from cluster.live.network.tls import Tls, from_environment, needed_beyond_this_machine
+from cluster.live.timing.clock import LiveClock
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
+from cluster.runtime.parties import GATEWAY
 from cluster.simulated.network import wires
 from fusion.errors import FusionError, Refused
 from tests.support.certificates import certificate
@@ -48,7 +50,7 @@ def register(server: grpc.aio.Server) -> None:
 
 def with_server(network: LiveNetwork, play: Callable[[LiveNetwork], Awaitable[Any]]) -> Any:
     async def run() -> Any:
-        server = await network.serve("bmc", register)
+        server = await network.serve(GATEWAY, register)
         try:
             return await play(network)
         finally:
@@ -63,14 +65,15 @@ def address() -> str:
     return free_address()
 
 
-def test_handlers_see_emulated_seconds(address: str) -> None:
-    async def play(network: LiveNetwork) -> list[int]:
+def test_the_gateway_sees_deadlines_in_emulated_seconds(address: str) -> None:
+    async def play(_: LiveNetwork) -> list[int]:
+        outside = LiveNetwork(lambda _: address)
         return [
-            await LivePower(network).on("a"),
-            await LivePower(network, timeout_s=5000.0).on("a"),
+            await LivePower(outside).on("a"),
+            await LivePower(outside, timeout_s=100.0).on("a"),
         ]
 
-    unlimited, limited = with_server(LiveNetwork(lambda _: address, SPEED), play)
+    unlimited, limited = with_server(LiveNetwork(lambda _: address, LiveClock(0.0, SPEED)), play)
     assert unlimited == 0
     assert 4000 <= limited <= 5050  # on the wire, gRPC rounds 100 s and more up to whole seconds
 
@@ -81,7 +84,7 @@ def test_callers_wait_emulated_seconds(address: str) -> None:
             with pytest.raises(FusionError, match="deadline exceeded"):
                 await LivePower(network, timeout_s=25.0).off("a")
 
-    with_server(LiveNetwork(lambda _: address, SPEED), play)
+    with_server(LiveNetwork(lambda _: address, LiveClock(0.0, SPEED)), play)
 
 
 def test_refusals_pass_through_the_scaled_context(address: str) -> None:
@@ -89,7 +92,7 @@ def test_refusals_pass_through_the_scaled_context(address: str) -> None:
         with pytest.raises(FusionError, match="no such clock"):
             await LivePower(network).reset("a")
 
-    with_server(LiveNetwork(lambda _: address, SPEED), play)
+    with_server(LiveNetwork(lambda _: address, LiveClock(0.0, SPEED)), play)
 
 
 def test_whoever_asks_often_whether_a_server_lives_is_not_cut_off(address: str) -> None:
@@ -145,7 +148,7 @@ def test_a_call_ends_when_its_peer_falls_silent_however_late(
 def test_a_taken_port_is_told(address: str) -> None:
     async def play(network: LiveNetwork) -> None:
         with pytest.raises(FusionError, match=f"{address}: the port is taken"):
-            await network.serve("bmc", register)
+            await network.serve(GATEWAY, register)
 
     with_server(LiveNetwork(lambda _: address), play)
 
@@ -202,7 +205,7 @@ def test_a_stranger_with_a_certificate_of_another_authority_is_turned_away(
 def test_without_certificates_nothing_listens_beyond_loopback(elsewhere: str) -> None:
     network = LiveNetwork(lambda _: elsewhere)
     with pytest.raises(FusionError, match="needs mutual TLS"):
-        asyncio.run(network.serve("bmc", register))
+        asyncio.run(network.serve(GATEWAY, register))
 
 
 def test_the_vrm_can_listen_in_public_as_well(address: str, elsewhere: str, tls: Tls) -> None:

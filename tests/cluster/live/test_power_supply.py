@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
@@ -77,7 +78,7 @@ def supply(workshop: Workshop) -> PowerSupply:
 
 def supply_with(workshop: Workshop, store: sqlite3.Connection) -> PowerSupply:
     network = LiveNetwork(lambda name: f"nowhere for {name}")
-    return PowerSupply(CHASSIS, workshop.start, network, Incarnations(store))
+    return PowerSupply(CHASSIS, workshop.start, network, Incarnations(store), time.monotonic)
 
 
 def test_on_starts_one_process_and_repeats_its_answer(

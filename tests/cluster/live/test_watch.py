@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
 from typing import Any
 
 import grpc
@@ -12,6 +11,7 @@ import pytest
 from cluster.files.datacenter import load
 from cluster.live.launch import watch
 from cluster.live.launch.watch import LaunchWatch
+from cluster.live.timing.clock import LiveClock
 from cluster.rpc.v1 import vrm_pb2
 from fusion.errors import FusionError
 
@@ -30,8 +30,8 @@ def watched(monkeypatch: pytest.MonkeyPatch, tasks: list[vrm_pb2.Task]) -> Launc
     monkeypatch.setattr(watch, "_STALL_S", 0.2)
     monkeypatch.setattr(watch, "_POLL_S", 0.01)
     datacenter = load("demo", speed=None, datasets=None, policy=None)
-    datacenter = replace(datacenter, speed=1e6)  # so that the test need not wait for boots
-    launch = LaunchWatch(datacenter, network, supply, lambda _: None)
+    clock = LiveClock(0.0, speed=1e6)  # so that the test need not wait for boots
+    launch = LaunchWatch(datacenter, network, supply, lambda _: None, clock)
 
     async def deployments() -> list[vrm_pb2.Task]:
         return tasks

@@ -9,7 +9,7 @@ from contextlib import closing
 import pytest
 
 from cluster.live.actors.black_box_files import LiveBoxFiles
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.clock import LiveClock
 from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy
 from cluster.telemetry.black_boxes import choice
 from cluster.telemetry.black_boxes.journal import INCARNATIONS, Journal

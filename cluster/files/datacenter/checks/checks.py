@@ -52,10 +52,14 @@ _VRM_NODES = re.compile(r"vrm-[12]", re.ASCII)
 MIN_HEARTBEAT_WALL_S = 0.25
 
 
-def check_speed(speed: float, heartbeat_interval_s: float) -> None:
-    """Raise ``InvalidInput`` if ``speed`` makes heartbeats too short in wall time."""
+def check_speed(speed: float) -> None:
+    """Raise ``InvalidInput`` unless time can pass at ``speed``."""
     if not (speed > 0 and math.isfinite(speed)):
         raise InvalidInput(f"speed: {speed:g} is not possible; write a number above 0")
+
+
+def check_heartbeat_speed(speed: float, heartbeat_interval_s: float) -> None:
+    """Raise ``InvalidInput`` if ``speed`` makes heartbeats too short for several machines."""
     wall_s = heartbeat_interval_s / speed
     if wall_s < MIN_HEARTBEAT_WALL_S:
         rounded_down = Context(prec=4, rounding=ROUND_FLOOR)
@@ -167,7 +171,7 @@ def _check_times(file: DatacenterFile, mistakes: Mistakes) -> None:
             "write a tick no longer than that",
         )
     try:
-        check_speed(file.speed, file.heartbeat.interval)
+        check_speed(file.speed)
     except InvalidInput as error:
         mistakes.add(*str(error).split(": ", 1))
 

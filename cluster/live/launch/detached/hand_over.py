@@ -118,7 +118,7 @@ class DetachedLaunch:
     def _plan(self, nodes: Sequence[Node]) -> Plan:
         prepared, record = self._prepared, RunRecord(self._prepared.state)
         files = needed_tls(prepared, nodes)
-        datacenter = start_time(prepared, record)
+        datacenter = start_time(prepared, record, on_one_machine=files is None)
         chosen = home() != usual_home()
         return Plan(
             place=RunPlace(

@@ -17,6 +17,7 @@ from cluster.live.launch.terms import Terms
 from cluster.live.network.network import LiveNetwork, at_host
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess
 from cluster.live.run.ports import LOOPBACK
+from cluster.live.timing.patience import Patience
 
 _POLL_S = 0.25
 
@@ -115,6 +116,7 @@ class SpreadPlacement:
     def network(self) -> LiveNetwork:
         return LiveNetwork(
             self._record.state.addresses.__getitem__,
+            Patience(self._record.clock),
             tls=self._plan.tls,
             behind_relay=self._listening_host(self._own),
         )

@@ -26,7 +26,7 @@ from cluster.live.launch.own_services import serve_metrics
 from cluster.live.launch.ray_connection import RayConnection
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.side_programs import SidePrograms
-from cluster.live.launch.steps import now_s
+from cluster.live.launch.steps import keep_time_of, now_s
 from cluster.live.network.forwarder import Forwarders
 from cluster.live.policies import policies
 from cluster.live.run.ending import end_is_requested, save_end
@@ -161,6 +161,9 @@ class Relay:
         serve_metrics(self._plan.layout, self._record)
         self._record.update()
         self._start_programs()
+        name = self.state.launcher.what
+        keeping = asyncio.create_task(keep_time_of(self._plan.datacenter, self._record, name))
+        self._work.append(keeping)
         serving()
         while not end_is_requested(self._record.folder):  # noqa: ASYNC110 - there is no notification
             await asyncio.sleep(_POLL_S)

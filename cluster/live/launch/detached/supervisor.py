@@ -22,7 +22,7 @@ from cluster.live.launch.detached.plan import SUPERVISOR, Plan, RunPlace
 from cluster.live.launch.detached.relays import Relays, SharedRecord
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.ray_connection import RayConnection
-from cluster.live.launch.steps import failure_of
+from cluster.live.launch.steps import failure_of, keep_time_of
 from cluster.live.launch.supervision import Supervision
 from cluster.live.launch.terms import Terms
 from cluster.live.run.progress import LaunchProgress, LaunchStep
@@ -119,7 +119,10 @@ class Supervisor:
                 self._report(LaunchProgress(LaunchStep.UP, 1, 1, shortfall))
 
         await first_failure(
-            supervision.run(running), launch(), self._follow_nodes(relays, placement, supervision)
+            keep_time_of(plan.datacenter, record, SUPERVISOR),
+            supervision.run(running),
+            launch(),
+            self._follow_nodes(relays, placement, supervision),
         )
 
     async def _follow_nodes(

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import math
-from asyncio import TimerHandle
 from collections.abc import Callable
 from contextvars import copy_context
 
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, Timer
 
 
 class InstantTimer:
@@ -25,7 +24,7 @@ class InstantTimer:
         self._clock = clock
         self._next_s = next_s
         self._fire = fire
-        self._timer: TimerHandle | None = None
+        self._timer: Timer | None = None
         self._ended: asyncio.Future[None] | None = None  # done once ``run`` has ended
         self._context = copy_context()  # of the owner, also where another process reschedules
         self._rescheduling = False

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import math
-from asyncio import TimerHandle
 from typing import TYPE_CHECKING
 
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, Timer
 from fusion.migration.goodput import goodput_bytes_s
 from fusion.networks.fair_share import FairShare
 
@@ -40,7 +39,7 @@ class MigrationLink:
         self._used = False  # since the last check
         self._infinite = math.isinf(capacity_bytes_s)
         self._share: FairShare[asyncio.Future[None]] = FairShare(capacity_bytes_s)
-        self._timer: TimerHandle | None = None
+        self._timer: Timer | None = None
         self._late_s = 0.0
 
     def change(self, capacity_bytes_s: float) -> None:

@@ -6,7 +6,7 @@ import asyncio
 import math
 from types import TracebackType
 
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, Timer
 from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.settings import Compression, MigrationSettings
 
@@ -43,7 +43,7 @@ class SharedTimeout:
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self._timer: asyncio.TimerHandle | None = None
+        self._timer: Timer | None = None
         self._fires_s = 0.0
         self._limit_s = self._until_s = 0.0
         self._task: asyncio.Task[object] | None = None  # inside a block

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from asyncio import TimerHandle
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -13,6 +12,7 @@ import structlog
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.snapshots.taking import PAUSE_S, SnapshotOrder, SnapshotTaker, too_long
 from cluster.roles.agent.vms.vm_copy import VmCopy
+from cluster.runtime.clock import Timer
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
@@ -23,7 +23,7 @@ class _Hold:
     """Guests that are paused together; ``timer`` ends the pause if nobody does."""
 
     paused: list[VmCopy] = field(default_factory=list)
-    timer: TimerHandle | None = None
+    timer: Timer | None = None
 
 
 class GuestHolds:

@@ -68,6 +68,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         core: Core,
         *,
         about: vrm_pb2.Status,
+        speed: Callable[[], float],
         lifecycle: VmLifecycle,
         configuration: VmConfiguration,
         hibernation: Hibernation,
@@ -80,6 +81,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         vm_lists: VmLists,
     ) -> None:
         self._about = about
+        self._speed = speed
         self._inventory = core.inventory
         self._tasks = core.tasks
         self._kinds = core.kinds
@@ -104,6 +106,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     async def GetStatus(self, request: vrm_pb2.GetStatusRequest) -> vrm_pb2.Status:
         status = vrm_pb2.Status()
         status.CopyFrom(self._about)
+        status.speed = self._speed()
         status.now_s = self._clock.now()
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(

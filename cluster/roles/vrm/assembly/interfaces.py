@@ -75,6 +75,7 @@ def build_service(
     *,
     endpoint: Endpoint,
     world: str,
+    speed: Callable[[], float],
     compute: ComputeParts,
     scheduling: SchedulingParts,
     clones: CloneParts,
@@ -83,7 +84,6 @@ def build_service(
     about = vrm_pb2.Status(
         datacenter=datacenter.name,
         world=world,
-        speed=datacenter.speed,
         vrm_address=endpoint.address,
         vrm_pid=endpoint.pid,
         vrm_metrics_url=endpoint.metrics_url,
@@ -93,6 +93,7 @@ def build_service(
     return VrmService(
         core,
         about=about,
+        speed=speed,
         lifecycle=compute.vms.lifecycle,
         configuration=compute.vms.configuration,
         hibernation=compute.hibernation.service,

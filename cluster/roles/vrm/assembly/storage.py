@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from cluster.roles.vrm.assembly.compute import ComputeParts
 from cluster.roles.vrm.clones import build as clones
 from cluster.roles.vrm.clones.parts import CloneParts
@@ -19,7 +21,12 @@ from fusion.spec import Datacenter
 
 
 def build(
-    core: Core, datacenter: Datacenter, network: Network, compute: ComputeParts, *, speed: float
+    core: Core,
+    datacenter: Datacenter,
+    network: Network,
+    compute: ComputeParts,
+    *,
+    speed: Callable[[], float],
 ) -> CloneParts:
     """Build snapshots, clones, volumes and the second site; later stages need only the clones."""
     snapshot_log = SnapshotLog(core)

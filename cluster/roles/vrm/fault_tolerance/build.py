@@ -45,7 +45,7 @@ def build(
     resync: HostResync,
     speed: float,
 ) -> PairParts:
-    """Return the parts. ``speed`` is that of the clock against real time, 0 in simulated time."""
+    """Return the parts. ``speed`` limits checkpoints; it is 0 where time waits for them."""
     placing = StandbyPlacing(core, migration.planner, migration.standby)
     keeper = PairKeeper(
         core,

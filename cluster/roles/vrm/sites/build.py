@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
@@ -47,7 +49,7 @@ def build(
     resolver: VmStateResolver,
     resync: HostResync,
     hibernation: Hibernation,
-    speed: float,
+    speed: Callable[[], float],
 ) -> None:
     """Build the parts. Without another site, they wait for one and send nothing."""
     log, recoveries, answers = GroupLog(core), RecoveryLog(core), ClientAnswers(core)

@@ -36,7 +36,7 @@ class Partner:
         clock: Clock,
         *,
         limit_s: float,
-        speed: float = 1.0,
+        speed: Callable[[], float] = lambda: 1.0,
     ) -> None:
         #: Name of this site.
         self.here = here
@@ -59,7 +59,7 @@ class Partner:
         reply: pb.CompareSeatsReply = await self._call(
             self._stubs, lambda stub: stub.CompareSeats, request
         )
-        self.pace = (reply.speed or self.speed) / self.speed
+        self.pace = (reply.speed or self.speed()) / self.speed()
         return reply
 
     async def store(self, request: pb.StoreGroupRequest) -> pb.StoreGroupReply:

@@ -152,7 +152,7 @@ class SitePeerService(SitePeerServicer):
         self.exchange.apply(request.seats)
         partner = self.exchange.partner
         return pb.CompareSeatsReply(
-            site=partner.here, seats=map(named_seat, self.log), speed=partner.speed
+            site=partner.here, seats=map(named_seat, self.log), speed=partner.speed()
         )
 
     @unary

@@ -52,7 +52,7 @@ def build(
     clones: CloneParts,
     vms: VmParts,
     lost: Callable[[Host, str], None],
-    speed: float,
+    speed: Callable[[], float],
 ) -> VolumeParts:
     """Build the parts; ``lost`` is called with a host that does not answer, and the reason.
 

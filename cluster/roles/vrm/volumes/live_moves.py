@@ -58,7 +58,7 @@ class LiveMoves:
     _: KW_ONLY
     hosts: MoveHosts
     arbiters: MoveArbiters
-    pause_s: float = PAUSE_S
+    pause_s: Callable[[], float]
 
     def __post_init__(self) -> None:
         self._undecided: dict[Vm, _Undecided] = {}
@@ -133,7 +133,7 @@ class LiveMoves:
     async def _request(self, vm: Vm, order: MoveOrder, there: VolumeSpec) -> Outcome | None:
         """Send the order; return the outcome if the host refuses it."""
         try:
-            await self.hosts.move(self._host(order), vm, order, there, self.pause_s)
+            await self.hosts.move(self._host(order), vm, order, there, self.pause_s())
         except AgentUnavailable:
             return None  # it may have begun: the next session of the host shows that
         except FusionError as refusal:

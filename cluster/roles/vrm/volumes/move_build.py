@@ -22,14 +22,14 @@ def build_live_moves(
     network: Network,
     *,
     lost: Callable[[Host, str], None],
-    speed: float,
+    speed: Callable[[], float],
 ) -> LiveMoves:
     """Return the part for running VMs. Messages are not faster at a higher ``speed``."""
     live = LiveMoves(
         core,
         hosts=MoveHosts(core, network=network, seed=datacenter.seed, lost=lost),
         arbiters=MoveArbiters(network, limit_s=datacenter.renewal_s),
-        pause_s=PAUSE_S * max(speed, 1.0),
+        pause_s=lambda: PAUSE_S * max(speed(), 1.0),
     )
     core.published.gauge(
         "fusion_vrm_volume_move_pause_max_seconds",

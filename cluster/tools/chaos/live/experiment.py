@@ -5,12 +5,15 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable
 from dataclasses import replace
+from pathlib import Path
 
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
-from cluster.live.network.clock import LiveClock
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
+from cluster.live.timing.calendar import calendar_of
+from cluster.live.timing.members import MemberKind
+from cluster.live.timing.shared_clock import clock_of
 from cluster.simulated.runs import provenance
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.blast_radius import blast_radius
@@ -79,13 +82,16 @@ async def carry_out(
     ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter.
     """
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
-    network = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
+    clock = clock_of(run)
+    network = LiveNetwork(AddressBook(run.file, run.addresses), clock)
+    # Otherwise its faults would last longer than planned while this process is starved or stopped.
+    membership = clock.join("the experiment", MemberKind.EXPERIMENT)
     choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
     try:
         async with added_clients(choice, network, _longest_s(loaded.experiment)) as rows:
             context = RunContext(
                 datacenter=replace(loaded.datacenter, clients=choice.clients),
-                clock=LiveClock(run.launched_at, run.speed),
+                clock=clock,
                 network=network,
                 injector=injector,
                 watcher=watcher,
@@ -105,11 +111,12 @@ async def carry_out(
                 disturbed = await _run_once(then, context, disturbed=True)
                 disturbed = replace(disturbed, alerts=await _alerts(run, disturbed))
     finally:
+        membership.close()
         await network.close()
     experiment = loaded.experiment
     command = ["fusion", "chaos", "run", loaded.source, "--world", "live"]
-    if run.speed != loaded.datacenter.speed:
-        command += ["--speed", f"{run.speed:g}"]
+    if clock.speed != loaded.datacenter.speed:
+        command += ["--speed", f"{clock.speed:g}"]
     if run.cabling is not None:
         command.append("--netns")
     return Evidence(
@@ -135,15 +142,15 @@ async def _alerts(state: RunState, run: Run) -> tuple[ObservedAlert, ...] | None
     url = state.observers.get(PROMETHEUS)
     if url is None or not run.looks:
         return None
-    began_at = state.launched_at + run.began_s / state.speed
-    ended_at = began_at + run.looks[-1].at_s / state.speed
+    calendar = calendar_of(Path(state.folder), state.launched_at, state.speed)
+    began_at, ended_at = map(calendar.unix_s, (run.began_s, run.began_s + run.looks[-1].at_s))
     try:
         found = await raised_alerts(url, state.datacenter, began_at, ended_at)
     except FusionError:
         return None
 
     def at_s(instant: float) -> float:
-        return (instant - began_at) * state.speed
+        return calendar.instant_s(instant) - run.began_s
 
     return tuple(
         ObservedAlert(

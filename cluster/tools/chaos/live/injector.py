@@ -8,12 +8,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from cluster.live.network.clock import LiveClock
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
-from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.timing.clock import POLL_S
+from cluster.live.timing.patience import Patience
+from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Network
 from cluster.tools.chaos.injector import Health
 from cluster.tools.chaos.live.active_standby import PairNodeLosses
@@ -59,12 +60,11 @@ class LiveInjector:
     """
 
     def __init__(self, run: RunState, network: Network, *, ownerless: bool = False) -> None:
-        self._speed = run.speed
         self._book = FaultRegistry.of(run)
         self._healed = HealedFaults(Path(run.folder))
         self._owner: RecordedProcess | None = None if ownerless else myself("fusion chaos")
-        self._clock = LiveClock(run.launched_at, speed=1.0)
-        self._vrm_clock = LiveClock(run.launched_at, run.speed)
+        self._vrm_clock = clock_of(run)
+        self._clock = Patience(self._vrm_clock)
         lookup = ProcessLookup(run.file, self._clock)
         self._sorts: dict[FaultSort, FaultHandler] = {
             FaultSort.LINK: LinkFaultHandler(lookup, self._book),
@@ -114,7 +114,7 @@ class LiveInjector:
 
     async def inject(self, fault: Fault, request: str = "") -> str:
         handler = self._handler(fault.kind)
-        lasts_s = fault.lasts_s / self._speed + GRACE_S if fault.lasts_s else 0.0
+        lasts_s = fault.lasts_s + GRACE_S * self._vrm_clock.speed if fault.lasts_s else 0.0
         victims = handler.victims(fault)
         dated = replace(fault, at_s=self._vrm_clock.now())
         written = self._book.write(dated, self._owner, victims, lasts_s, request)

@@ -16,7 +16,7 @@ _POLL_S = 0.05
 class ProcessLookup:
     """Looks up parties in the run-state file, which the launcher keeps up to date.
 
-    ``clock`` runs in wall time, as processes do.
+    ``clock`` is a ``Patience``: processes start and end in wall time.
     """
 
     def __init__(self, run_file: Path, clock: Clock) -> None:

@@ -6,8 +6,7 @@ from pathlib import Path
 
 import grpc
 
-from cluster.live.network.addresses import AddressBook
-from cluster.live.network.network import LiveNetwork
+from cluster.live.network.beside import network_beside
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.roles.gateway.sites import NetworkOfSite
@@ -28,7 +27,7 @@ async def check_sites(run: RunState) -> None:
     datacenter = load_datacenter(Path(run.folder))
     if datacenter.second_site is None:
         return
-    network = LiveNetwork(AddressBook(run.file, run.addresses))
+    network = network_beside(run)
     try:
         status = await _status(network)
     finally:

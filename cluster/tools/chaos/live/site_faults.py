@@ -9,14 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Protocol
 
-from cluster.live.network.addresses import AddressBook
-from cluster.live.network.clock import LiveClock
-from cluster.live.network.network import LiveNetwork
+from cluster.live.network.beside import network_beside
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.fault_watch import POLL_S
 from cluster.live.run.run_state import RecordedProcess, RunState, find
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.run.site_record import other_site
+from cluster.live.timing.clock import POLL_S
+from cluster.live.timing.patience import Patience
+from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Network
 from cluster.runtime.site_loss import faults_of_parts
 from cluster.tools.chaos.injector import Health
@@ -57,7 +57,7 @@ class SiteFaults:
         self, run: RunState, injector: Callable[[RunState, Network], PartInjector]
     ) -> None:
         self._run = run
-        self._clock = LiveClock(run.launched_at, speed=1.0)
+        self._clock = Patience(clock_of(run))
         self._injector = injector
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
@@ -110,7 +110,7 @@ class SiteFaults:
     @asynccontextmanager
     async def _at(self, site: str) -> AsyncIterator[tuple[RunState, PartInjector]]:
         run = find(site)
-        network = LiveNetwork(AddressBook(run.file, run.addresses), run.speed)
+        network = network_beside(run)
         try:
             yield run, self._injector(run, network)
         finally:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -11,6 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from cluster.live.run.ending import end_of
+from cluster.live.timing.calendar import Calendar, calendar_of
+from cluster.live.timing.shared_clock import clock_of
 from cluster.tools.support.runs import Run
 
 
@@ -18,18 +19,21 @@ from cluster.tools.support.runs import Run
 class Period:
     """Emulated seconds from ``from_s`` to ``to_s``, the present or the end of the run."""
 
-    launched_at: float
-    speed: float
+    calendar: Calendar
     from_s: float
     to_s: float
 
+    @property
+    def speed(self) -> float:
+        return self.calendar.speed
+
     def instant_s(self, unix_s: float) -> float:
-        return (unix_s - self.launched_at) * self.speed
+        return self.calendar.instant_s(unix_s)
 
     def date(self, at_s: float) -> str:
         """Return an instant as logs have it, in UTC."""
         with suppress(ValueError, OverflowError, OSError):
-            date = datetime.fromtimestamp(self.launched_at + at_s / self.speed, UTC)
+            date = datetime.fromtimestamp(self.calendar.unix_s(at_s), UTC)
             return f"{date:%Y-%m-%dT%H:%M:%S.%f}"[:-5] + "Z"
         return "unknown"
 
@@ -44,13 +48,13 @@ def period_of(run: Run, datacenter: dict[str, Any], last_s: float | None) -> Per
         launched_at, speed = _written_at(saved[0]), datacenter.get("speed", 1.0)
     if not (isinstance(speed, int | float) and speed > 0):
         speed = 1.0
-    to_s = None
+    calendar, to_s = calendar_of(run.folder, launched_at, speed), None
     with suppress(OSError, ValueError):
-        to_s = (time.time() - launched_at) * speed if run.running else end_of(run.folder)
+        to_s = clock_of(run.state).now() if run.state and run.running else end_of(run.folder)
     if to_s is None:  # it was killed
         files = [*run.folder.glob("logs/*"), *run.folder.rglob("*.sqlite-wal")]
-        to_s = (max(map(_written_at, files), default=launched_at) - launched_at) * speed
-    return Period(launched_at, speed, -math.inf if last_s is None else to_s - last_s, to_s)
+        to_s = calendar.instant_s(max(map(_written_at, files), default=launched_at))
+    return Period(calendar, -math.inf if last_s is None else to_s - last_s, to_s)
 
 
 def _written_at(file: Path) -> float:

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import DatacenterFileError, check_speed, load
+from cluster.files.datacenter import DatacenterFileError, check_heartbeat_speed, check_speed, load
 from cluster.files.datacenter.schema import fault_schema, mistakes, schema
 from cluster.files.datacenter.schema.entry import Entry
+from cluster.live.launch.speed_limits import excess_of_speed
 from fusion.errors import InvalidInput
 from fusion.networks.switching.vlans import parse_vlans
 from fusion.spec import (
@@ -920,28 +921,26 @@ SPEED_8 = (
 )
 
 
-def test_a_speed_that_heartbeats_cannot_follow(write: Write) -> None:
+def test_only_several_machines_limit_the_speed(write: Write) -> None:
     text = f"datacenter: d\nhosts: [{HOST}]\n"
-    assert write.mistakes(text + "speed: 8\n") == (SPEED_8,)
-    with pytest.raises(DatacenterFileError) as refused:
-        write.load(text, speed=8)
-    assert str(refused.value) == SPEED_8
-    assert write.load(text, speed=4).speed == 4
+    assert write.load(text + "speed: 8\n").speed == 8
     assert write.load(text + "speed: 8\n", speed=2).speed == 2
+    assert excess_of_speed(write.load(text, speed=8), p99_s=0.001) == SPEED_8
+    assert excess_of_speed(write.load(text, speed=4), p99_s=0.001) == ""
 
 
 @pytest.mark.parametrize("speed", [0.0, -1.0, math.nan, math.inf])
 def test_a_speed_is_a_number_above_0(speed: float) -> None:
     with pytest.raises(InvalidInput, match=r"speed: .* is not possible; write a number above 0"):
-        check_speed(speed, 1.0)
+        check_speed(speed)
 
 
 @pytest.mark.parametrize("interval_s", [0.1, 0.3, 1.0, 7.7777777, 300.0])
 def test_the_suggested_speed_is_accepted(interval_s: float) -> None:
     with pytest.raises(InvalidInput) as refused:
-        check_speed(1e6, interval_s)
+        check_heartbeat_speed(1e6, interval_s)
     named = float(str(refused.value).partition("at most ")[2].partition(" ")[0])
-    check_speed(named, interval_s)
+    check_heartbeat_speed(named, interval_s)
     assert named == pytest.approx(interval_s / 0.25, rel=1e-3)
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from cluster.live.actors.stores import LiveStores
-from cluster.live.network.clock import LiveClock
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.store import ArrayStore, Write
 from fusion.base import seeds

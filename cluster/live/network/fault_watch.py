@@ -12,12 +12,10 @@ from collections.abc import Callable, Sequence
 import structlog
 
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.live.timing.clock import LiveClock
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
-
-#: Wall time between two checks.
-POLL_S = 0.1
 
 #: Applies the active faults that affect this process, and returns them.
 FaultHandler = Callable[[Sequence[WrittenFault]], Sequence[WrittenFault]]
@@ -26,8 +24,9 @@ FaultHandler = Callable[[Sequence[WrittenFault]], Sequence[WrittenFault]]
 class FaultWatch:
     """Passes the active faults to the handlers of one process, at regular intervals."""
 
-    def __init__(self, book: FaultRegistry, name: str) -> None:
+    def __init__(self, book: FaultRegistry, name: str, clock: LiveClock) -> None:
         """``name`` is that of the process."""
+        self._clock = clock
         self.book = book
         self._name = name
         self._handlers: list[FaultHandler] = []
@@ -47,12 +46,12 @@ class FaultWatch:
     async def _watch(self) -> None:
         while True:
             self.look()
-            await asyncio.sleep(POLL_S)
+            await asyncio.sleep(self._clock.until_poll_s())
 
     def look(self) -> None:
         """Read the recorded faults, and apply the active ones."""
         try:
-            in_force = [each for each in self.book.faults() if not each.over]
+            in_force = self.book.active(self._clock.now())
         except FusionError as damage:
             log.error("faults cannot be read; nothing changes", reason=str(damage))
             return

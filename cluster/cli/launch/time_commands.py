@@ -1,0 +1,70 @@
+"""``time``: emulated time of a running datacenter, its pause and its speed."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Annotated, Any
+
+import typer
+
+from cluster.cli.terminal import output
+from cluster.cli.terminal.client import find_living
+from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.time_rows import time_lines, time_row
+from cluster.live.run.run_state import RunState
+from cluster.live.time_control import TimeControl
+from fusion.base.time_status import TimeStatus, check_new_speed
+
+time_commands = typer.Typer(invoke_without_command=True)
+
+Change = Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]]
+
+
+@time_commands.callback()
+def show(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Show the emulated time of a running datacenter, pause it, or set its speed."""
+    context.obj = datacenter, json
+    if context.invoked_subcommand is None:
+        run = find_living(datacenter)
+        _print(run, TimeControl(run).status(), json)
+
+
+@time_commands.command()
+def pause(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Stop the emulated time. Commands that read still answer."""
+    _change(context, datacenter, json, TimeControl.pause)
+
+
+@time_commands.command()
+def resume(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Let the emulated time go on after a pause."""
+    _change(context, datacenter, json, TimeControl.resume)
+
+
+@time_commands.command(context_settings={"ignore_unknown_options": True})
+def speed(
+    context: typer.Context,
+    factor: Annotated[
+        float, typer.Argument(metavar="N", help="Emulated seconds per second, 0.01 to 1000.")
+    ],
+    datacenter: DatacenterName = None,
+    json: Json = False,
+) -> None:
+    """Set the speed. It is an upper limit: time passes slower while this machine is behind."""
+    check_new_speed(factor)
+    _change(context, datacenter, json, lambda control: control.set_speed(factor))
+
+
+def _change(context: typer.Context, datacenter: str | None, json: bool, change: Change) -> None:
+    """Change the time and show it; the options may also stand before the subcommand."""
+    named_before, json_before = context.obj
+    run = find_living(datacenter or named_before)
+    _print(run, asyncio.run(change(TimeControl(run))), json or json_before)
+
+
+def _print(run: RunState, status: TimeStatus, json: bool) -> None:
+    if json:
+        output.document({"datacenter": run.datacenter, **time_row(status)})
+    else:
+        print("\n".join(time_lines(run.datacenter, status)))

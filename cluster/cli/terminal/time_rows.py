@@ -1,0 +1,95 @@
+"""State of a datacenter's time, as JSON and as sentences."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from cluster.cli.terminal import output
+from cluster.live.run.run_state import RunState
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
+from fusion.base.time_status import TimeStatus
+from fusion.units import format_duration
+
+#: Waits below this wall time are not worth a word.
+_LEAST_SHOWN_S = 1.0
+
+#: Wall time between two looks at the time while a command waits.
+_LOOK_S = 1.0
+
+
+def time_row(status: TimeStatus) -> dict[str, Any]:
+    return {
+        "now_s": status.now_s,
+        "speed": status.speed,
+        "reached_speed": status.reached_speed,
+        "paused": status.paused,
+        "behind": status.is_behind,
+        "waits_for": status.waits_for or None,
+        "waits_for_disk": status.waits_for_disk,
+        "follows_wall_clock": status.follows_wall_clock,
+        **{f"{cause}_s": waited_s for cause, waited_s in status.waited_s.items()},
+    }
+
+
+def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
+    """Yield the time, its state, and how long it has waited."""
+    speed = f"speed {status.speed:g}"
+    state = (
+        status.hindrance if status.is_behind else ", ".join(filter(None, (speed, status.hindrance)))
+    )
+    yield f"{datacenter} is at {format_duration(status.now_s)}; {state}"
+    if status.follows_wall_clock:
+        yield "its time follows the wall clock, since it runs on several machines"
+    if status.is_behind and status.waits_for:
+        yield f"the slowest process is {status.waits_for}"
+    waits = (
+        (status.paused_s, "in pauses"),
+        (status.behind_s + status.stalled_s, "for this machine"),
+        (status.starting_s, "for processes to start"),
+        (status.disk_s, "for free space"),
+    )
+    shown = [f"{format_duration(round(s))} {why}" for s, why in waits if s >= _LEAST_SHOWN_S]
+    if shown:
+        yield f"time has waited {', '.join(shown)}"
+
+
+def after_age(status: TimeStatus) -> str:
+    """Return the words on its time that follow the age of a datacenter."""
+    if status.hindrance:
+        return f", {status.hindrance}"
+    return "" if status.speed == 1 else f" at speed {status.speed:g}"
+
+
+def why_time_waits(run: RunState) -> str:
+    """Return a sentence if the time of ``run`` is paused or slow, and else nothing."""
+    status = status_of(clock_of(run))
+    if status.paused and not status.waits_for_disk:
+        if status.waits_for:
+            return "time is paused while the command of an experiment is stopped"
+        return f"time is paused; 'fusion time resume -d {run.datacenter}' lets it go on"
+    return status.hindrance
+
+
+@contextmanager
+def noting_pauses(run: RunState) -> Iterator[None]:
+    """Print a note whenever time comes to stand still during the block, which waits for it."""
+
+    async def watch() -> None:
+        clock, was_held = clock_of(run), False
+        while True:
+            await asyncio.sleep(_LOOK_S)
+            status = status_of(clock)
+            is_held = status.paused or status.waits_for_disk
+            if is_held and not was_held:
+                output.note(why_time_waits(run))
+            was_held = is_held
+
+    watching = asyncio.ensure_future(watch())
+    try:
+        yield
+    finally:
+        watching.cancel()

@@ -1,0 +1,64 @@
+"""Service by which operators pause the time of a datacenter, and set its speed."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import asdict
+
+from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.page import TimePage
+from cluster.live.timing.shared_clock import SharedClock
+from cluster.live.timing.status import follows_wall_clock, status_of
+from cluster.rpc.errors import unary
+from cluster.rpc.v1 import time_pb2 as pb
+from cluster.rpc.v1 import time_pb2_grpc
+from fusion.base.time_status import check_new_speed
+
+_POLL_S = 0.02
+
+
+class TimeService(time_pb2_grpc.TimeServicer):
+    """Passes requests to the time keeper, and answers once they have taken effect."""
+
+    def __init__(self, datacenter: str, clock: LiveClock) -> None:
+        self._datacenter = datacenter
+        self._clock = clock
+
+    @unary
+    async def GetTime(self, request: pb.GetTimeRequest) -> pb.TimeState:
+        return self._state()
+
+    @unary
+    async def PauseTime(self, request: pb.PauseTimeRequest) -> pb.TimeState:
+        page = self._page()
+        page.paused = True
+        return await self._once(lambda: page.stands_still() or not page.paused)
+
+    @unary
+    async def ResumeTime(self, request: pb.ResumeTimeRequest) -> pb.TimeState:
+        page = self._page()
+        if page.paused:
+            page.paused, turn = False, page.report
+            return await self._once(lambda: page.report != turn)
+        return self._state()
+
+    @unary
+    async def SetSpeed(self, request: pb.SetSpeedRequest) -> pb.TimeState:
+        page = self._page()
+        check_new_speed(request.speed)
+        page.speed = request.speed
+        return await self._once(lambda: page.grant.speed == page.speed or page.stands_still())
+
+    def _page(self) -> TimePage:
+        if not isinstance(self._clock, SharedClock):
+            raise follows_wall_clock(self._datacenter)
+        return self._clock.page
+
+    async def _once(self, has_effect: Callable[[], bool]) -> pb.TimeState:
+        while not has_effect():  # noqa: ASYNC110 - the keeper may be another process
+            await asyncio.sleep(_POLL_S)
+        return self._state()
+
+    def _state(self) -> pb.TimeState:
+        return pb.TimeState(**asdict(status_of(self._clock)))

@@ -1,0 +1,44 @@
+"""Free space on the disk of a datacenter's stores."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from fusion.errors import Refused
+from fusion.units import format_size
+
+#: With less free space, time stands still.
+LEAST_FREE_BYTES = 32 << 20
+
+#: Free space that a launch needs beyond that.
+_LAUNCH_BYTES = 8 << 20
+
+
+def free_bytes(path: Path) -> int | None:
+    """Return the free space where ``path`` is or will be; None where that is not known."""
+    for place in (path, *path.parents):
+        try:
+            status = os.statvfs(place)
+        except FileNotFoundError:
+            continue
+        except OSError:
+            break
+        return status.f_bavail * status.f_frsize if status.f_blocks else None
+    return None
+
+
+def has_room(path: Path) -> bool:
+    """Return whether stores at ``path`` can go on growing."""
+    free = free_bytes(path)
+    return free is None or free >= LEAST_FREE_BYTES
+
+
+def check_room(folder: Path, variable: str) -> None:
+    """Raise ``Refused`` unless a launch has room in ``folder``, which ``variable`` chooses."""
+    free, needed = free_bytes(folder), LEAST_FREE_BYTES + _LAUNCH_BYTES
+    if free is not None and free < needed:
+        raise Refused(
+            f"the disk of {folder} is full: {format_size(free)} are free, and a launch needs "
+            f"{format_size(needed)}; make room, or set {variable} to a folder on another disk"
+        )

@@ -1,0 +1,81 @@
+"""Client for the time of a running datacenter, for commands and the console."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import fields
+from typing import Any
+
+import grpc
+
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run.run_state import RunState, launched_by_other_version
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import time_pb2 as pb
+from cluster.rpc.v1.time_pb2_grpc import TimeStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import BMC
+from fusion.base.time_status import TimeStatus, check_new_speed
+from fusion.errors import FusionError, NothingRuns
+
+#: Wall time limit for a change; it takes a third of a second unless the launcher is starved.
+CHANGE_S = 30.0
+
+
+class TimeControl:
+    """Pauses time and sets its speed. Each change returns once it has taken effect.
+
+    Changes raise ``Refused`` on several machines, and ``FusionError`` without an answer.
+    """
+
+    def __init__(self, run: RunState) -> None:
+        self._run = run
+        self._clock = clock_of(run)
+
+    def status(self) -> TimeStatus:
+        return status_of(self._clock)
+
+    async def pause(self) -> TimeStatus:
+        return await self._change("PauseTime", pb.PauseTimeRequest())
+
+    async def resume(self) -> TimeStatus:
+        return await self._change("ResumeTime", pb.ResumeTimeRequest())
+
+    async def set_speed(self, speed: float) -> TimeStatus:
+        check_new_speed(speed)
+        return await self._change("SetSpeed", pb.SetSpeedRequest(speed=speed))
+
+    @asynccontextmanager
+    async def paused(self) -> AsyncIterator[TimeStatus]:
+        """Keep time paused within a block; afterwards it goes on, unless it was paused before."""
+        was_paused = self.status().paused
+        try:
+            yield await self.pause()
+        finally:
+            if not was_paused:
+                await self.resume()
+
+    async def _change(self, method: str, request: Any) -> TimeStatus:
+        name = self._run.datacenter
+        network = LiveNetwork(self._run.addresses.__getitem__)
+        try:
+            stub = TimeStub(network.channel(BMC, Plane.BMC))
+            state = await getattr(stub, method)(request, timeout=CHANGE_S)
+        except grpc.aio.AioRpcError as failure:
+            if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
+                raise launched_by_other_version(name) from failure
+            if failure.code() not in NO_ANSWER:
+                raise error_of(failure) from failure
+            if self._run.phase == "launching":
+                raise NothingRuns(
+                    f"datacenter {name} is still being launched; try again in a moment"
+                ) from failure
+            raise FusionError(
+                f"the launcher of {name} does not answer; 'fusion time' shows the present state"
+            ) from failure
+        finally:
+            await network.close()
+        return TimeStatus(**{each.name: getattr(state, each.name) for each in fields(TimeStatus)})

@@ -1,0 +1,159 @@
+"""Time keeper, which grants emulated time only as far as all processes have kept up."""
+
+from __future__ import annotations
+
+import asyncio
+import fcntl
+import time
+from collections import deque
+from collections.abc import Callable
+
+import structlog
+
+from cluster.live.run.disk import has_room
+from cluster.live.timing.calendar import MarkWriter
+from cluster.live.timing.clock import until_multiple_s
+from cluster.live.timing.members import MemberKind
+from cluster.live.timing.page import (
+    LASTING,
+    OF_THE_MACHINE,
+    RECENT_S,
+    STALL_S,
+    Cause,
+    Grant,
+    TimePage,
+)
+from cluster.live.timing.slowest import MemberWatch, Slowest
+
+log = structlog.get_logger()
+
+#: Time may be ahead of the slowest process by a window: this share of the shortest silence that
+#: counts as a failure, and at most this wall time.
+WINDOW_SHARE, MOST_WINDOW_WALL_S = 0.25, 0.25
+
+#: Interval of promises and of grants, as a share of the window.
+STEP_SHARE = 0.4
+
+#: Wall time between two turns during a pause, and between two attempts to become the keeper.
+_IDLE_S = 0.25
+
+#: Standstills of at least this wall time are logged.
+_LOGGED_S = 2.0
+
+
+async def keep_time(page: TimePage, is_launching: Callable[[], bool] = lambda: False) -> None:
+    """Grant time until cancelled, once no other process does.
+
+    Two sites share a page. When the launcher of one ends, that of the other takes over.
+    """
+    with page.marks_file.open("rb") as lock:
+        while not _try_to_lock(lock.fileno()):  # noqa: ASYNC110 - a wait would block the loop
+            await asyncio.sleep(until_multiple_s(_IDLE_S))
+        keeper = TimeKeeper(page, is_launching)
+        while True:  # noqa: ASYNC110 - it is periodic work
+            await asyncio.sleep(keeper.take_turn(time.monotonic(), time.time()))
+
+
+def _try_to_lock(descriptor: int) -> bool:
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
+
+
+class TimeKeeper:
+    """Only writer of grants. Without it, time stands still at the end of the last one."""
+
+    def __init__(self, page: TimePage, is_launching: Callable[[], bool] = lambda: False) -> None:
+        self._page = page
+        self._is_launching = is_launching
+        self._grant, self._report = page.grant, page.report
+        self._watch = MemberWatch(page.members)
+        self._marks = MarkWriter(page.marks_file, self._report.unix_s, self._report.now_s)
+        #: Wall time in which time could have passed, and in which it has, at recent turns.
+        self._recent = deque([(0.0, 0.0)])
+        self._possible_s = self._reached_s = 0.0
+
+    def take_turn(self, wall_s: float, unix_s: float) -> float:
+        """Extend the grant if possible, and return the wall time until the next turn."""
+        page, grant = self._page, self._grant
+        now_s, left_s = grant.instant_at(wall_s), grant.until_wall_s - wall_s
+        since_s = wall_s - self._report.wall_s
+        waited_for = self._count_standstill(wall_s)
+        self._marks.add(unix_s, now_s, grant.speed)
+        cause, slowest = Cause.NONE, None
+        if page.paused:
+            cause = Cause.PAUSED
+        elif not has_room(page.file):
+            cause = Cause.DISK  # a write that fails would crash its role
+        else:
+            slowest = self._watch.find_slowest(now_s, min(since_s, STALL_S))
+            cause = self._cause_of(slowest, now_s)
+            if left_s <= 0 or page.speed == grant.speed:
+                self._extend(wall_s, slowest, waited_for)
+        slot = slowest.member.slot if cause and slowest and slowest.member else -1
+        report = self._report._replace(wall_s=wall_s, unix_s=unix_s, now_s=now_s)
+        page.report = self._report = report._replace(cause=cause, slowest=slot)
+        if left_s > 0 and (slowest is None or page.speed != grant.speed):
+            return left_s
+        if cause in LASTING:
+            return _IDLE_S
+        # Half a step after the members, whose promises are fresh then.
+        step_s = self._grant.step_s / self._grant.speed
+        return step_s / 2 if cause else step_s - (wall_s + step_s / 2) % step_s
+
+    def _cause_of(self, slowest: Slowest, now_s: float) -> Cause:
+        if slowest.member is None or slowest.promise_s >= now_s:
+            return Cause.NONE
+        if slowest.is_stopped:
+            return Cause.PAUSED  # Ctrl-Z of an experiment
+        return Cause.STARTING if slowest.member.kind == MemberKind.START else Cause.BEHIND
+
+    def _extend(self, wall_s: float, slowest: Slowest, waited_for: Cause) -> None:
+        """Extend the grant, or begin the next one where it is used up."""
+        grant, speed = self._grant, self._page.speed
+        now_s = grant.instant_at(wall_s)
+        window_s = min(WINDOW_SHARE * slowest.silence_s, MOST_WINDOW_WALL_S * speed)
+        step_s = STEP_SHARE * window_s
+        until_s = max(min(now_s + step_s, slowest.promise_s) + window_s, grant.until_s)
+        if wall_s < grant.until_wall_s:
+            self._grant = grant._replace(until_s=until_s, step_s=step_s)
+        elif until_s > now_s or speed != grant.speed:
+            self._log_standstill(now_s, wall_s - grant.until_wall_s, waited_for)
+            self._grant = Grant(wall_s, now_s, speed, until_s, step_s, grant.passed_at(wall_s))
+        self._page.grant = self._grant
+
+    def _count_standstill(self, wall_s: float) -> Cause:
+        """Count the wall time since the last turn in which no time passed; return its cause."""
+        report = self._report
+        since_s = wall_s - report.wall_s
+        still_s = max(0.0, min(since_s, wall_s - self._grant.until_wall_s))
+        cause = report.cause_at(wall_s)
+        if cause in OF_THE_MACHINE and self._is_launching():
+            cause = Cause.STARTING
+        self._reached_s += since_s - still_s
+        self._possible_s += since_s if cause in OF_THE_MACHINE else since_s - still_s
+        self._report = report.with_standstill(cause, still_s)._replace(share=self._recent_share())
+        return cause
+
+    def _recent_share(self) -> float:
+        """Return the part of the recent wall time in which time has passed."""
+        recent = self._recent
+        if self._possible_s - recent[-1][0] > RECENT_S / 100:
+            recent.append((self._possible_s, self._reached_s))
+        while len(recent) > 1 and recent[1][0] < self._possible_s - RECENT_S:
+            recent.popleft()
+        possible_s, reached_s = self._possible_s - recent[0][0], self._reached_s - recent[0][1]
+        return 1.0 - (possible_s - reached_s) / max(possible_s, RECENT_S)
+
+    def _log_standstill(self, at_s: float, still_s: float, cause: Cause) -> None:
+        if still_s >= _LOGGED_S:
+            slot = int(self._report.slowest)
+            log.info(
+                "time stood still",
+                at_s=round(at_s - self._page.origin_s, 3),
+                wall_s=round(still_s, 1),
+                cause=cause.name.lower(),
+                slowest=self._page.members.name(slot) if slot >= 0 else "",
+            )

@@ -1,0 +1,91 @@
+"""Decision of the time keeper on the members that time waits for."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+import structlog
+
+from cluster.live.run.process_table import look_up, waited_for_processor_s
+from cluster.live.timing.members import Member, MemberKind, MemberTable
+
+log = structlog.get_logger()
+
+#: Wall time after which time goes on without a member. For a loop, waits for a processor do not
+#: count. For a start, it begins anew whenever any process joins.
+PATIENCE_S = {MemberKind.LOOP: 60.0, MemberKind.START: 120.0, MemberKind.EXPERIMENT: math.inf}
+
+
+@dataclass(slots=True)
+class _Delay:
+    """Overdue promise of a member."""
+
+    queued_s: float  # wait of its thread for a processor, as the delay began
+    waited_s: float = 0.0
+    is_given_up: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Slowest:
+    """Member with the earliest promise that counts, and the shortest silence of all members."""
+
+    member: Member | None
+    is_stopped: bool
+    silence_s: float
+
+    @property
+    def promise_s(self) -> float:
+        return math.inf if self.member is None else self.member.promise_s
+
+
+class MemberWatch:
+    """Finds the slowest member. Only those with an overdue promise are looked at."""
+
+    def __init__(self, members: MemberTable) -> None:
+        self._members = members
+        self._delays: dict[Member, _Delay] = {}
+        self._pids: set[float] = set()
+
+    def find_slowest(self, now_s: float, elapsed_s: float) -> Slowest:
+        """``elapsed_s`` is the wall time since the last call for which the keeper has run."""
+        members: list[Member] = list(self._members)
+        pids = {member.pid for member in members}
+        has_joined, self._pids = not pids <= self._pids, pids
+        earlier, self._delays = self._delays, {}
+        slowest, is_stopped = None, False
+        for member in members:
+            stopped = False
+            if member.promise_s < now_s:
+                process = look_up(int(member.pid))
+                if process is None:
+                    self._members.remove(member.slot)  # a crash is real
+                    continue
+                stopped = process.stopped
+                if stopped and member.kind != MemberKind.EXPERIMENT:
+                    continue  # so is a hang by a signal
+                delay = self._delays[member] = earlier.get(member) or _Delay(_queued_s(member))
+                is_progress = has_joined and member.kind == MemberKind.START
+                delay.waited_s = 0.0 if is_progress else delay.waited_s + elapsed_s
+                if self._hangs(member, delay):
+                    continue
+            if slowest is None or member.promise_s < slowest.promise_s:
+                slowest, is_stopped = member, stopped
+        silence_s = min((member.silence_s for member in members), default=math.inf)
+        return Slowest(slowest, is_stopped, silence_s)
+
+    def _hangs(self, member: Member, delay: _Delay) -> bool:
+        patience_s = PATIENCE_S[MemberKind(int(member.kind))]
+        if delay.is_given_up or delay.waited_s < patience_s:
+            return delay.is_given_up
+        if delay.waited_s - (_queued_s(member) - delay.queued_s) >= patience_s:
+            delay.is_given_up = True
+            name = self._members.name(member.slot)
+            log.error("time goes on without a process that hangs", process_name=name)
+        return delay.is_given_up
+
+
+def _queued_s(member: Member) -> float:
+    if member.kind != MemberKind.LOOP:
+        return 0.0
+    return waited_for_processor_s(int(member.pid), int(member.thread))

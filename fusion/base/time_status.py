@@ -1,0 +1,72 @@
+"""State of a datacenter's time, in the words that all commands and pages use for it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from fusion.errors import InvalidInput
+
+#: Speeds that operators can set.
+LEAST_SPEED, MOST_SPEED = 0.01, 1000.0
+
+#: A machine that reaches less than this share of the speed is behind.
+BEHIND_BELOW = 0.9
+
+
+def check_new_speed(speed: float) -> None:
+    """Raise ``InvalidInput`` unless operators can set ``speed``."""
+    if not LEAST_SPEED <= speed <= MOST_SPEED:
+        raise InvalidInput(
+            f"speed: {speed:g} is not possible; write {LEAST_SPEED:g} to {MOST_SPEED:g}"
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class TimeStatus:
+    """Time of a datacenter. ``speed`` is an upper limit, and ``reached_speed`` the recent mean.
+
+    The last fields are the wall time for which time has stood still since the launch, by cause.
+    """
+
+    now_s: float
+    speed: float
+    reached_speed: float
+    follows_wall_clock: bool = False  # on several machines
+    paused: bool = False
+    waits_for_disk: bool = False
+    waits_for: str = ""  # the slowest process, while time waits for it
+    folder: str = ""  # of the stores
+    paused_s: float = 0.0
+    disk_s: float = 0.0
+    starting_s: float = 0.0
+    behind_s: float = 0.0
+    stalled_s: float = 0.0
+
+    @property
+    def is_behind(self) -> bool:
+        """Whether the machine is too slow for the speed."""
+        is_held = self.paused or self.waits_for_disk
+        return not is_held and self.reached_speed < BEHIND_BELOW * self.speed
+
+    @property
+    def waited_s(self) -> dict[str, float]:
+        """Wall time for which time has stood still, by cause."""
+        causes = ("paused", "disk", "starting", "behind", "stalled")
+        return {cause: getattr(self, f"{cause}_s") for cause in causes}
+
+    @property
+    def hindrance(self) -> str:
+        """Why time does not pass at its speed; empty if it does."""
+        if self.waits_for_disk:
+            return f"time stands still: the disk of {self.folder} is full"
+        if self.paused:
+            return "paused"
+        if self.is_behind:
+            reached = float(f"{self.reached_speed:.2g}")
+            return f"speed {reached:g} of {self.speed:g}: this machine is behind"
+        return ""
+
+    @property
+    def summary(self) -> str:
+        """Hindrance or speed; empty while time passes like that of the wall clock."""
+        return self.hindrance or ("" if self.speed == 1 else f"speed {self.speed:g}")
