@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import grpc
 
 from cluster.live.network.addresses import is_loopback
-from cluster.live.network.limited_call import LimitedCall
+from cluster.live.network.limited_call import LimitedCall, LimitedReply, LimitedStream
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.timing.clock import LiveClock
 from cluster.rpc.callers import Identity, identity_of
@@ -64,23 +64,30 @@ class _OwnChannel(WrappedChannel):
         self._identity = identity
 
     def unary_unary(self, *args: Any, **kwargs: Any) -> Any:
-        return partial(self._call, self._plain.unary_unary(*args, **kwargs))
+        return partial(self._call, LimitedReply, self._plain.unary_unary(*args, **kwargs))
 
     def unary_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return partial(self._call, self._plain.unary_stream(*args, **kwargs))
+        return partial(self._call, LimitedStream, self._plain.unary_stream(*args, **kwargs))
 
     def stream_unary(self, *args: Any, **kwargs: Any) -> Any:
-        return partial(self._call, self._plain.stream_unary(*args, **kwargs))
+        return partial(self._call, LimitedReply, self._plain.stream_unary(*args, **kwargs))
 
     def stream_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return partial(self._call, self._plain.stream_stream(*args, **kwargs))
+        return partial(self._call, LimitedStream, self._plain.stream_stream(*args, **kwargs))
 
-    def _call(self, method: Any, *args: Any, timeout: float | None = None, **kwargs: Any) -> Any:
+    def _call(
+        self,
+        limited: type[LimitedCall],
+        method: Any,
+        *args: Any,
+        timeout: float | None = None,
+        **kwargs: Any,
+    ) -> Any:
         if self._identity:
             kwargs["metadata"] = (*self._identity, *(kwargs.get("metadata") or ()))
         if timeout is None or self._clock is None:
             return method(*args, timeout=timeout, **kwargs)
-        return LimitedCall(method(*args, **kwargs), timeout, self._clock)
+        return limited(method(*args, **kwargs), timeout, self._clock)
 
 
 class LiveNetwork:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -206,10 +207,17 @@ def test_calls_under_faults_come_to_the_same_in_both_worlds(name: str, tmp_path:
     assert asyncio.run(over_tcp(tmp_path, case)) == expected
 
 
+# Servers do not learn of a limit that the clock keeps.
 @pytest.mark.parametrize(
-    "name", [name for name in CASES if "unary_stream" in name or "stream_stream" in name]
+    "name",
+    [
+        name
+        for name in CASES
+        if re.search("unary_stream|stream_stream|deadline|time", name)
+        and "time remaining" not in name
+    ],
 )
-def test_streams_over_a_calm_link_are_as_they_were(name: str, tmp_path: Path) -> None:
+def test_a_calm_link_and_limits_by_the_clock_are_like_plain_grpc(name: str, tmp_path: Path) -> None:
     async def plain(faults: NetworkFaults | None) -> object:
         addresses = {"peer": free_address(), "stranger": free_address()}
         client = LiveNetwork(addresses.__getitem__, faults and CLOCK, faults=faults)
