@@ -69,6 +69,7 @@ def history(cluster: InCluster = "", datacenter: DatacenterName = None, json: Js
     """List all recommendations, oldest first, with what became of them."""
     found = _ask(datacenter, lambda client: client.recommendations(cluster, open_only=False))
     _list(found, json, "There were no recommendations yet.")
+    output.note_kept("recommendations", len(found))
 
 
 @balancing.command("run")

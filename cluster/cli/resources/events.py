@@ -11,6 +11,7 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.rows import Row, event_row
+from fusion.base.retention import KEPT_EVENTS
 
 
 def events(
@@ -33,9 +34,10 @@ def events(
 async def _show(follow: bool, last: int, datacenter: str | None, json: bool) -> None:
     console = output.console()
     rows: list[Row] = []
+    shown = 0
     async with connect(datacenter) as client:
         async for event in client.events(last, follow):
-            row = event_row(event)
+            row, shown = event_row(event), shown + 1
             if json and follow:
                 output.line(row)
             elif json:
@@ -44,6 +46,8 @@ async def _show(follow: bool, last: int, datacenter: str | None, json: bool) -> 
                 console.print(event_text(row), soft_wrap=True)
     if json and not follow:
         output.document({"events": rows})
+    if shown != last:
+        output.note_kept("events", shown, KEPT_EVENTS)
 
 
 def event_text(row: Row) -> str:

@@ -70,6 +70,7 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
         output.document({"failovers": rows})
     else:
         tables.show(output.console(), _columns(rows), _nothing(silent))
+    output.note_kept("failovers", len(rows))
     if since_s := gaps_unknown_until_s(found, clients):
         output.warning(
             f"some gaps of clients in the first {format_duration(since_s)} are no longer kept; "

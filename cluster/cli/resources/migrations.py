@@ -36,6 +36,7 @@ def list_migrations(
         output.document({"migrations": rows})
     else:
         tables.show(output.console(), _columns(rows), "There were no migrations.")
+    output.note_kept("migrations", len(rows))
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

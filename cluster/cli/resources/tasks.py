@@ -29,6 +29,7 @@ def list_tasks(datacenter: DatacenterName = None, json: Json = False) -> None:
         output.document({"tasks": rows})
     else:
         tables.show(output.console(), tables.task_columns(rows), "There are no tasks.")
+    output.note_kept("tasks", len(rows))
 
 
 @tasks.command("show")

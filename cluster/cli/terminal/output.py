@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal.exits import PlanRefused, TasksFailed, kind_of
 from cluster.cli.terminal.text import error_width, wrapped
+from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
@@ -48,6 +49,12 @@ def note(text: str) -> None:
     """Report something beside the result."""
     for each in wrapped(text, width=error_width()):
         print(each, file=sys.stderr, flush=True)
+
+
+def note_kept(what: str, shown: int, kept: int = KEPT_RECORDS) -> None:
+    """Report that a list may lack older records, where it has as many as are ``kept``."""
+    if shown >= kept:
+        note(f"Only the last {kept:,} {what} are kept.")
 
 
 def message(label: str, text: str, colour: str) -> None:

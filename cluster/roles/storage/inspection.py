@@ -7,6 +7,7 @@ import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from cluster.roles.storage.block_store import Piece
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import Sender
@@ -15,7 +16,7 @@ from fusion.storage.attachments import Attachment
 from fusion.storage.blocks import Blocks
 from fusion.storage.datastores import DatastoreUse
 from fusion.storage.image_use import DatastoreImages
-from fusion.storage.layers import Layer, chain, visible
+from fusion.storage.layers import Layer, Node, chain, visible
 from fusion.storage.load_sharing import ArrayLoad, Wanted
 from fusion.storage.memory_images import MemoryImageKey
 from fusion.storage.reservations import ReservationCommand
@@ -138,16 +139,15 @@ class ArrayInspection:
             if snapshots.index_of(layer) == index
             for piece in self._controller.pieces(layer)
         ]
-        blocks, others = Blocks(), {}
-        for piece in pieces:
-            if isinstance(piece, StoredBlock):
-                blocks.put(piece.offset, piece.size_bytes)
-                if appended_entry(piece.data) is None:
-                    others[piece.offset] = piece.data
-            else:
-                for run in piece.sizes():
-                    blocks.put_run(*run)
-        return Content(blocks, EntrySet(pieces), others)
+        return _content(pieces)
+
+    def volume_digest(self, volume_id: VolumeId, snapshot: int = 0) -> bytes:
+        """Return a hash of a volume, now or in a snapshot; empty if there is none."""
+        layers = self._controller.history.snapshots.of_volume(volume_id) if snapshot else ()
+        node: Node | None = next((layer for layer in layers if layer.snapshot == snapshot), None)
+        if not snapshot:
+            node = self._controller.volumes.known(volume_id)
+        return b"" if node is None else _content(list(self._controller.pieces(node))).digest()
 
     def single_blocks(self, index: int) -> list[tuple[int, bytes]]:
         """Return those ``entries`` that are not folded, among them all that overwrite others."""
@@ -251,15 +251,6 @@ class ArrayInspection:
             if layer.alone and layer.snapshot
         ]
 
-    def volume_in_snapshot(self, volume_id: VolumeId, snapshot: int) -> dict[int, bytes] | None:
-        """Return the data that a volume has in a snapshot, by offset; ``None`` if it is in none."""
-        history = self._controller.history
-        for layer in history.snapshots.of_volume(volume_id):
-            if layer.snapshot == snapshot:
-                blocks = history.read(layer, 0, MAX_SIZE_BYTES)
-                return {block.offset: block.data for block in blocks}
-        return None
-
     def volume_blocks(self, volume_id: VolumeId) -> dict[int, bytes]:
         """Return the data of a volume by offset; nothing if it does not exist."""
         volume = self._controller.volumes.known(volume_id)
@@ -314,3 +305,16 @@ class ArrayInspection:
 
     def datastores(self) -> tuple[DatastoreUse, ...]:
         return self._controller.volumes.use()
+
+
+def _content(pieces: Sequence[Piece]) -> Content:
+    blocks, others = Blocks(), {}
+    for piece in pieces:
+        if isinstance(piece, StoredBlock):
+            blocks.put(piece.offset, piece.size_bytes)
+            if appended_entry(piece.data) is None:
+                others[piece.offset] = piece.data
+        else:
+            for run in piece.sizes():
+                blocks.put_run(*run)
+    return Content(blocks, EntrySet(pieces), others)

@@ -108,6 +108,18 @@ class AimedFaults:
             for move in _moves(agent, self._seen):
                 if move.phase in HIT_SHARE:
                     self._aim(move)
+        if len(self._seen) > 2 * len(self._world.datacenter.vms):  # most have ended
+            self._seen = {
+                each: self._seen[each]
+                for agent in self._world.supply.agents.values()
+                for those in (
+                    agent.migrations.outgoing,
+                    agent.pairs.primaries(),
+                    agent.pairs.standbys(),
+                )
+                for each in those
+                if each in self._seen
+            }
 
     def _aim(self, move: Move) -> None:
         hit, when, which, how = self._rng.random(4).tolist()

@@ -7,6 +7,7 @@ import numpy as np
 from cluster.roles.vrm.api.inspection import VmFact, VrmInspection
 from cluster.roles.vrm.inventory.history import UNDER_WAY
 from cluster.roles.vrm.inventory.migration_log import Migration
+from cluster.roles.vrm.tasks import tasks
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import Bools, places, some
@@ -95,6 +96,8 @@ def _compare_tasks(before: VrmInspection, after: VrmInspection, report: Report) 
     for task in before.tasks():
         restored = found.get(task.id)
         if restored is None:
+            if task.ended and len(found) >= tasks.KEPT:
+                continue  # it made room for a new one
             report(task.entity, text=f"a restart of the VRM lost task {task.id} ({task.kind})")
         elif task.ended and restored.status != task.status:
             report(

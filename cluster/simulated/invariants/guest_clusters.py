@@ -8,7 +8,6 @@ from itertools import islice
 from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
-from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -97,8 +96,7 @@ class ClusterEntries(Invariant):
             missing = [
                 one for each in entries.values() for one in islice(each.missing_in(there), 1)
             ]
-            tasks = scene.facts.tasks() if missing and scene.facts is not None else ()
-            if missing and not any(t.kind == COPY and t.entity == str(volume) for t in tasks):
+            if missing and str(volume) not in scene.world.replaced_volumes():
                 _report_missing(min(missing, key=lambda one: (one.at_s, one.client)), report)
 
 

@@ -35,7 +35,13 @@ def groups_at(site: Scene) -> dict[str, SiteGroup]:
 def takeovers_at(site: Scene) -> list[Recovery]:
     """Return the recoveries at a site that were no tests."""
     recoveries = site.facts.part(RecoveryLog) if site.facts is not None else ()
-    return [each for each in recoveries if each.kind != RecoveryKind.TEST]
+    present = [each for each in recoveries if each.kind != RecoveryKind.TEST]
+    if site.facts is None:
+        return present
+    # The VRM deletes old ones, which still explain the loss of old entries.
+    first = min((each.number for each in recoveries), default=0)
+    site.takeovers = [*(each for each in site.takeovers if each.number < first), *present]
+    return site.takeovers
 
 
 def copied_vms(site: Scene) -> set[int]:

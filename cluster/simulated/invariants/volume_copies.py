@@ -12,8 +12,6 @@ from cluster.roles.vrm.volumes.volume_log import LooseVolume, VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.storage.volume_id import VolumeId
 
-_Content = dict[int, bytes]
-
 
 class VolumeCopies(Invariant):
     """A snapshot never changes, and a volume that was copied has the content of its source.
@@ -25,8 +23,8 @@ class VolumeCopies(Invariant):
 
     def __init__(self) -> None:
         self._facts: VrmInspection | None = None
-        self._snapshots: dict[tuple[VolumeId, int], _Content] = {}  # by volume and number
-        self._copies: dict[VolumeId, tuple[int, _Content]] = {}  # with the numbers of their writes
+        self._snapshots: dict[tuple[VolumeId, int], bytes] = {}  # digests, by volume and number
+        self._copies: dict[VolumeId, tuple[int, bytes]] = {}  # with the numbers of their writes
 
     def check(self, scene: Scene, report: Report) -> None:
         facts = scene.facts
@@ -39,15 +37,17 @@ class VolumeCopies(Invariant):
             key = snapshot.volume, snapshot.number
             array = _array(scene, snapshot.array)
             if snapshot.state is SnapshotState.READY and key not in self._snapshots and array:
-                self._snapshots[key] = array.volume_in_snapshot(*key) or {}
+                self._snapshots[key] = array.volume_digest(*key)
+                present = {(each.volume, each.number) for each in facts.volume_snapshots.all()}
+                self._snapshots = {at: one for at, one in self._snapshots.items() if at in present}
 
     def _follow(self, scene: Scene, volume: LooseVolume, source: CopyOrder) -> None:
         """Note the content that ``volume`` has to have, as long as no VM gets it."""
         array = _array(scene, source.array)
         if array is None:
             return
-        content = array.volume_in_snapshot(source.volume_id, source.snapshot)
-        if content is not None:
+        content = array.volume_digest(source.volume_id, source.snapshot)
+        if content:
             self._copies[volume.id] = volume.spec.attachment, content
 
     def finish(self, scene: Scene, report: Report) -> None:
@@ -56,10 +56,10 @@ class VolumeCopies(Invariant):
         if facts is None or not scene.vrm_up:
             return
         for volume in facts.volumes.loose():
-            number, content = self._copies.get(volume.id, (0, {}))
+            number, content = self._copies.get(volume.id, (0, b""))
             array = _array(scene, volume.spec.array)
             untouched = volume.state is VolumeState.FREE and volume.spec.attachment == number > 0
-            if untouched and array is not None and array.volume_blocks(volume.id) != content:
+            if untouched and array is not None and array.volume_digest(volume.id) != content:
                 text = f"volume {volume.title} differs from the one that it is a copy of"
                 report(str(volume.id), text=text)
         self._check_snapshots(scene, facts, report)
@@ -73,7 +73,7 @@ class VolumeCopies(Invariant):
             if settled and (snapshot.hidden or not ready):
                 report(str(volume), text=f"snapshot {number} of {volume} is still {snapshot.state}")
             array = _array(scene, snapshot.array)
-            if ready and array and array.volume_in_snapshot(*key) != self._snapshots.get(key):
+            if ready and array and array.volume_digest(*key) != (self._snapshots.get(key) or None):
                 report(str(volume), text=f"snapshot {number} of {volume} has changed, or is gone")
         for name in scene.world.arrays:
             array = _array(scene, name)

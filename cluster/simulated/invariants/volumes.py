@@ -8,7 +8,6 @@ from functools import partial
 from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
-from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -113,8 +112,7 @@ class Volumes(Invariant):
                 found = facts.ledger(volume)
                 if found is not None:
                     there[volume] = found
-        tasks = scene.facts.tasks() if scene.facts is not None and there else ()
-        replaced = {task.entity for task in tasks if task.kind == COPY}
+        replaced = scene.world.replaced_volumes() if there else set()
         for (volume, _, _), entries in self._kept.items():
             if volume in there and str(volume) not in replaced:
                 for one in entries.missing_in(there[volume]):

@@ -6,6 +6,9 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_id
 
+#: Epochs whose hosts are remembered, the latest ones of all VMs.
+KEPT_EPOCHS = 50_000
+
 
 class OneActiveVrm(Invariant):
     """At most one node may send commands and answers at a time."""
@@ -53,6 +56,8 @@ class OneOwnerOfEachEpoch(Invariant):
         for process, before in scene.moved.items():
             for number, row, holding in scene.holdings(process, process.held.since(before)):
                 first = self._owners.setdefault((number, holding.epoch), row)
+                if len(self._owners) > KEPT_EPOCHS:
+                    del self._owners[next(iter(self._owners))]
                 if first != row:
                     vm, hosts = vm_id(number), (scene.names[first], scene.names[row])
                     text = f"{' and '.join(hosts)} both got VM {vm} at epoch {holding.epoch}"

@@ -56,6 +56,8 @@ class AcceptedOrders:
     def _note(self, reply: object) -> None:
         if isinstance(reply, vrm_pb2.Task):
             self.tasks[reply.id, reply.kind, reply.started_s] = None
+            if len(self.tasks) > KEPT:
+                del self.tasks[next(iter(self.tasks))]
 
     def lost(self, facts: VrmInspection | None, now_s: float) -> list[Violation]:
         """Return a violation for each accepted order whose task the VRM does not have."""

@@ -10,7 +10,6 @@ import grpc
 import numpy as np
 
 from cluster.roles.vrm.inventory.failover_log import RUNNING
-from cluster.roles.vrm.volumes.copies import COPY
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
 from cluster.runtime.network import Plane
@@ -56,11 +55,28 @@ class Availability:
         return float(np.percentile(self.failover_s, percent)) if self.failover_s else 0.0
 
 
-def measure(world: SimulatedWorld, read_back: ReadBack) -> Availability:
-    """Return the measures of ``world``."""
+class FailoverTimes:
+    """Durations of the failovers that ended with a running VM, also of those deleted since."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._world = world
+        self._spent_s: dict[int, float] = {}  # by number
+
+    def read(self) -> tuple[float, ...]:
+        """Add those in the VRM's records, and return all."""
+        facts = self._world.vrm_facts
+        for each in facts.failovers() if facts is not None else ():
+            if each.outcome == RUNNING and each.number not in self._spent_s:
+                self._spent_s[each.number] = sum(spent_s for _, spent_s in each.phases())
+        return tuple(self._spent_s[number] for number in sorted(self._spent_s))
+
+
+def measure(
+    world: SimulatedWorld, read_back: ReadBack, times: FailoverTimes | None = None
+) -> Availability:
+    """Return the measures of ``world``; a long run has followed the ``times`` of its failovers."""
     facts = world.vrm_facts
     failovers = facts.failovers() if facts is not None else []
-    ran = [failover for failover in failovers if failover.outcome == RUNNING]
     seen = world.gateway.facts if world.gateway is not None else None
     requests, answered, longest_s = 0, 0, 0.0
     if seen is not None:
@@ -72,7 +88,7 @@ def measure(world: SimulatedWorld, read_back: ReadBack) -> Availability:
                 gap_s = summed.sums.longest_gap_s(later, seen.session, seen.now_s)
                 longest_s = max(longest_s, gap_s)
     return Availability(
-        failover_s=tuple(sum(spent_s for _, spent_s in each.phases()) for each in ran),
+        failover_s=(times or FailoverTimes(world)).read(),
         gave_up=sum(not failover.ended for failover in failovers),
         bound_s=bound_s(world.datacenter),
         requests=requests,
@@ -152,9 +168,9 @@ def _with_other_volumes(world: SimulatedWorld) -> Iterator[str]:
     for client in world.datacenter.clients:
         if client.volume in map(str, range(planned.get(client.vm, 0))):
             used[client.vm].add(int(client.volume))
-    for facts in filter(None, (site.vrm_facts for site in world.sites)):
-        replaced = {task.entity for task in facts.tasks() if task.kind == COPY}
-        for vm in facts.vms():
+    for site in world.sites:
+        replaced = site.replaced_volumes()
+        for vm in site.vrm_facts.vms() if site.vrm_facts is not None else ():
             ids = {at: id_of(vm.number, at, each) for at, each in vm.spec.indexed_volumes()}
             own = {at for at in ids if ids[at] == (vm.number, at) and str(ids[at]) not in replaced}
             if ids and not used[vm.spec.name] <= own:

@@ -13,7 +13,7 @@ import numpy as np
 
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.rpc.enumerations import VM_STATES
-from cluster.simulated.runs.migrations import MigrationCounts, migration_counts
+from cluster.simulated.runs.migrations import MigrationCounter, MigrationCounts
 from cluster.simulated.runs.process_views import ProcessView, ProcessViews
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.arrays import Bools, Codes, Ints, grown, joined, places, some
@@ -71,6 +71,7 @@ class Meter:
         self._counted_s = 0.0  # end of the time for which VM states have been counted
         #: Names of the VMs that ever ran.
         self.ran: set[str] = set()
+        self.moves = MigrationCounter(world)
         self._finished = False
         world.loop.after_instant.follow(self._instant_ends)
 
@@ -87,7 +88,7 @@ class Meter:
     def clusters(self) -> tuple[ClusterMeasures, ...]:
         """Return the measures, in the order of the clusters."""
         self.finish()
-        migrations = migration_counts(self._world)
+        migrations = self.moves.count()
         serving = np.zeros(len(self._cluster_row), dtype=np.bool_)
         for process in self._processes.all:
             if process.view is not None:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass
 
 from cluster.roles.vrm.balancing.recommendations import DONE, MIGRATE
 from cluster.roles.vrm.inventory.migration_log import MOVED
+from cluster.simulated.runs.new_records import NewRecords
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.policy.balancing.returns import COMPELLING, Visit, returns
 
@@ -21,30 +23,43 @@ class MigrationCounts:
     returns: int = 0
 
 
-def migration_counts(world: SimulatedWorld) -> dict[str, MigrationCounts]:
-    """Return the counts of each cluster; all are 0 while the VRM starts."""
-    facts = world.vrm_facts
-    if facts is None:
-        return {cluster.name: MigrationCounts() for cluster in world.datacenter.clusters}
-    moved = [each for each in facts.migrations() if each.state == MOVED]
-    found = {}
-    for cluster in world.datacenter.clusters:
-        ours = [each for each in moved if each.source.spec.cluster == cluster.name]
-        moves = [
+class MigrationCounter:
+    """Counts of each cluster. ``count`` has to be called before the VRM deletes its records."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._world = world
+        self._moved, self._moves = NewRecords(), NewRecords()
+        self._counts = {cluster.name: MigrationCounts() for cluster in world.datacenter.clusters}
+
+    def count(self) -> dict[str, MigrationCounts]:
+        """Add those that have ended since the last call, and return the counts of the run."""
+        facts = self._world.vrm_facts
+        if facts is None:
+            return self._counts
+        moved = [each for each in facts.migrations() if each.state == MOVED]
+        new = Counter(each.source.spec.cluster for each in self._moved.among(moved))
+        new_moves = self._moves.among(
             each
-            for each in facts.recommendations.later_than(0, cluster.name)
+            for each in facts.recommendations.later_than(0, "")
             if each.action == MIGRATE and each.state == DONE
-        ]
-        free = {each.task for each in moves if each.reason not in COMPELLING}
-        sent = [
-            Visit(each.vm.id, each.target.name, each.destination_incarnation, each.queued_s)
-            for each in ours
-            if each.task.id in free
-        ]
-        left = [
-            Visit(each.vm.id, each.source.name, each.source_incarnation, each.ended_s)
-            for each in ours
-        ]
-        back = returns(sent, left, cluster.balancing.interval_s)
-        found[cluster.name] = MigrationCounts(len(ours), len(moves), back)
-    return found
+        )
+        for cluster in self._world.datacenter.clusters:
+            ours = [each for each in moved if each.source.spec.cluster == cluster.name]
+            moves = [each for each in new_moves if each.cluster == cluster.name]
+            free = {each.task for each in moves if each.reason not in COMPELLING}
+            sent = [
+                Visit(each.vm.id, each.target.name, each.destination_incarnation, each.queued_s)
+                for each in ours
+                if each.task.id in free
+            ]
+            left = [
+                Visit(each.vm.id, each.source.name, each.source_incarnation, each.ended_s)
+                for each in (ours if sent else ())
+            ]
+            before = self._counts[cluster.name]
+            self._counts[cluster.name] = MigrationCounts(
+                before.migrations + new[cluster.name],
+                before.moves + len(moves),
+                before.returns + returns(sent, left, cluster.balancing.interval_s),
+            )
+        return self._counts

@@ -76,7 +76,7 @@ class Tables:
         self._heartbeat_s = datacenter.heartbeat_interval_s
         self._digest_due_s = 0.0
         self._end_s = request.for_s
-        self._written_tasks: dict[str, tuple[str, str]] = {}
+        self._written_tasks: dict[str, dict[str, tuple[str, str]]] = {}  # by site and task
         self._files = ExitStack()
         self._writers: dict[str, TableWriter] = {}
         #: Set once a table cannot be written; from then on, none is.
@@ -207,12 +207,14 @@ class Tables:
     def _tasks(
         self, now_s: float, facts: VrmInspection, full_name: Callable[[str], str]
     ) -> Iterator[list[Any]]:
+        site = full_name("vrm")
+        before, written = self._written_tasks.get(site, {}), {}
         for task in facts.tasks():
-            now = (task.status, task.reason)
-            name = full_name(task.id)
-            if self._written_tasks.get(name) != now:
-                self._written_tasks[name] = now
+            now = written[task.id] = (task.status, task.reason)
+            if before.get(task.id) != now:
+                name = full_name(task.id)
                 yield [now_s, name, task.kind, task.entity, *now, task.started_s]
+        self._written_tasks[site] = written
 
 
 def _views(world: SimulatedWorld, chassis: Sequence[Any]) -> Iterator[FleetView]:

@@ -20,6 +20,7 @@ from cluster.roles.agent.isolation.peer_service import answer_pings
 from cluster.roles.gateway.gateway import Gateway
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.vrm import OpenStore, Vrm
 from cluster.rpc.services import add_services
 from cluster.runtime.logged_stores import LoggedStore
@@ -91,6 +92,7 @@ class SimulatedWorld:
         self.clock = SimulatedClock(self.loop)
         #: Faults that have begun.
         self.faults: list[FaultSpan] = []
+        self._replaced_volumes: set[str] = set()
         self.vrm: Vrm | None = None
         self.gateway: Gateway | None = None
         self.policies = WorldPolicies(datacenter, self.clock)
@@ -135,6 +137,15 @@ class SimulatedWorld:
         if self.vrm_pair is not None and self.vrm_pair.failed:
             return None
         return self.vrm.facts if self.vrm is not None else None
+
+    def replaced_volumes(self) -> set[str]:
+        """Return the volumes whose content an operator has replaced by a copy.
+
+        The VRM deletes old tasks, so a long run has to call this regularly.
+        """
+        tasks = self.vrm_facts.tasks() if self.vrm_facts is not None else ()
+        self._replaced_volumes.update(task.entity for task in tasks if task.kind == COPY)
+        return self._replaced_volumes
 
     # --- running
 
@@ -280,7 +291,7 @@ class SimulatedWorld:
         )
 
     def _make_vrm_pair(self) -> SimulatedPair[Vrm]:
-        policies: dict[SimulatedProcess, DirectPolicies] = {}
+        policies: dict[str, DirectPolicies] = {}  # by node
 
         def make_vrm(
             process: SimulatedProcess,
@@ -291,7 +302,7 @@ class SimulatedWorld:
             power = SimulatedPower(self.supply, self.spawn, process.party)
             held = GatedPower(power, gate)
             vrm = self._vrm_with(process, network, held, logged(follow), gate.passed)
-            policies[process] = self.policies.present
+            policies[process.name] = self.policies.present
             return vrm
 
         def changed(vrm: Vrm | None, process: SimulatedProcess | None) -> None:
@@ -300,7 +311,7 @@ class SimulatedWorld:
             if vrm is None or process is None:
                 return
             self.vrm = vrm
-            self.policies.use(policies[process])
+            self.policies.use(policies[process.name])
 
         return SimulatedPair(
             list(VRM_NODE_NAMES.values()),

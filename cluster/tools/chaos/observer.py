@@ -24,6 +24,7 @@ from cluster.runtime.parties import GATEWAY, VRM
 from cluster.tools.chaos.client_gauges import ClientGauges
 from cluster.tools.chaos.fault_tolerance import protection_of
 from cluster.tools.chaos.host_loads import HostLoads
+from cluster.tools.chaos.kept_records import KeptRecords
 from cluster.tools.chaos.measurements import (
     ClientRequests,
     VmSample,
@@ -45,6 +46,9 @@ LOOK_SHARE = 0.8
 
 #: Time limit of requests that are made once.
 ONCE_S = 60.0
+
+#: Time between two readings of the records of the VRM, which deletes old ones.
+READ_RECORDS_S = 600.0
 
 #: Number of requests per client, before a run, that show which clients have answers.
 EARLIER = 20
@@ -116,7 +120,11 @@ class Observer:
         self.vrm_zero_s = self.gateway_zero_s = 0.0  # beginning of the run, by their clocks
         self.zero_s = 0.0
         self._position = 0
-        self._last_event = self._last_failover = self._last_migration = 0
+        self._events = KeptRecords(self._events_after, lambda _: True)
+        self._failovers = KeptRecords(self._failovers_after, _has_ended)
+        self._migrations = KeptRecords(self._migrations_after, _has_ended)
+        self._moves = KeptRecords(self._recommendations_after, _has_ended)
+        self._records_read_s = 0.0
 
     # --- the course of a run
 
@@ -148,12 +156,12 @@ class Observer:
         self.vrm_zero_s = states.now_s
         if self.sites is not None:
             await self.sites.begin(ONCE_S)
-        self._last_failover = max((each.number for each in await self.failovers()), default=0)
-        self._last_migration = max((each.number for each in await self.migrations()), default=0)
+        await self._failovers.skip(ONCE_S)
+        await self._migrations.skip(ONCE_S)
         async for event in self._vrm.WatchEvents(
             vrm_pb2.WatchEventsRequest(last=1), timeout=ONCE_S
         ):
-            self._last_event = event.number
+            self._events.after = event.number
 
     @property
     def host_of(self) -> dict[str, str]:
@@ -181,6 +189,10 @@ class Observer:
             self._attempts(),
             self._pairs(),
         )
+        if states is not None and at_s >= self._records_read_s + READ_RECORDS_S:
+            self._records_read_s = at_s
+            kinds = self._events, self._failovers, self._migrations, self._moves
+            await asyncio.gather(*(self._try(each.read(self._limit_s)) for each in kinds))
         values = {"vrm_up": float(states is not None)}
         elsewhere = await sites if sites else SiteMeasurement()
         values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
@@ -256,23 +268,41 @@ class Observer:
     async def _pairs(self) -> Pairs | None:
         return None if self.traffic is None else await self._try(self.traffic.read(self._limit_s))
 
+    async def _events_after(self, after: int, limit_s: float) -> list[vrm_pb2.Event]:
+        request = vrm_pb2.WatchEventsRequest(after=after)
+        return [event async for event in self._vrm.WatchEvents(request, timeout=limit_s)]
+
+    async def _failovers_after(self, after: int, limit_s: float) -> Sequence[vrm_pb2.Failover]:
+        request = vrm_pb2.ListFailoversQuery(after=after)
+        return (await self._vrm.ListFailovers(request, timeout=limit_s)).failovers
+
+    async def _migrations_after(
+        self, after: int, limit_s: float
+    ) -> Sequence[vrm_pb2.MigrationRecord]:
+        request = vrm_pb2.ListMigrationsQuery(after=after)
+        return (await self._vrm.ListMigrations(request, timeout=limit_s)).migrations
+
+    async def _recommendations_after(
+        self, after: int, limit_s: float
+    ) -> Sequence[balancing_pb2.Recommendation]:
+        request = balancing_pb2.ListRecommendationsRequest(after=after)
+        return (await self._balancing.ListRecommendations(request, timeout=limit_s)).recommendations
+
     # --- what is asked once, at the end
 
     async def failovers(self) -> list[vrm_pb2.Failover]:
         """Return the failovers since the beginning. Raises ``AioRpcError``."""
-        request = vrm_pb2.ListFailoversQuery(after=self._last_failover)
-        return list((await self._vrm.ListFailovers(request, timeout=ONCE_S)).failovers)
+        return await self._failovers.read(ONCE_S)
 
     async def migrations(self) -> list[vrm_pb2.MigrationRecord]:
         """Return the migrations since the beginning. Raises ``AioRpcError``."""
-        request = vrm_pb2.ListMigrationsQuery(after=self._last_migration)
-        return list((await self._vrm.ListMigrations(request, timeout=ONCE_S)).migrations)
+        return await self._migrations.read(ONCE_S)
 
     async def recommendations(self) -> list[balancing_pb2.Recommendation]:
         """Return those that were applied since the beginning. Raises ``AioRpcError``."""
-        request = balancing_pb2.ListRecommendationsRequest()
-        answer = await self._balancing.ListRecommendations(request, timeout=ONCE_S)
-        return [each for each in answer.recommendations if each.applied_s >= self.vrm_zero_s]
+        return [
+            each for each in await self._moves.read(ONCE_S) if each.applied_s >= self.vrm_zero_s
+        ]
 
     async def protection(self, lasts_s: float) -> tuple[Span, ...]:
         """Return when VMs with fault tolerance had a standby. Raises ``AioRpcError``."""
@@ -283,8 +313,7 @@ class Observer:
 
     async def events(self) -> list[vrm_pb2.Event]:
         """Return the platform's events since the beginning. Raises ``AioRpcError``."""
-        request = vrm_pb2.WatchEventsRequest(after=self._last_event)
-        return [event async for event in self._vrm.WatchEvents(request, timeout=ONCE_S)]
+        return await self._events.read(ONCE_S)
 
     async def traffic_results(self, lasts_s: float) -> tuple[TrafficResult, ...]:
         """Return the results of requests between VMs. Raises ``AioRpcError``."""
@@ -310,3 +339,9 @@ class Observer:
 
 def _gateway(network: Network) -> service_pb2_grpc.GatewayStub:
     return service_pb2_grpc.GatewayStub(network.channel(GATEWAY, Plane.SERVICE))
+
+
+def _has_ended(
+    record: vrm_pb2.Failover | vrm_pb2.MigrationRecord | balancing_pb2.Recommendation,
+) -> bool:
+    return record.ended_s >= 0

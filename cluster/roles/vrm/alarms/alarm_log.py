@@ -12,10 +12,11 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import Table
 from cluster.runtime.clock import Clock
 from fusion.availability.alarms import Alarm, Level
+from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import NotFound, Refused
 
 #: Number of changes after which a cleared alarm is deleted.
-KEPT = 10_000
+KEPT = KEPT_RECORDS
 _PAGE = 500
 
 

@@ -8,10 +8,11 @@ from cluster.roles.vrm.balancing.totals import RecommendationTotals
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.rpc.v1.balancing_pb2 import Recommendation
+from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import NotFound
 
 #: Number of recommendations that are kept.
-KEPT = 10_000
+KEPT = KEPT_RECORDS
 
 MIGRATE = "migrate"
 POWER_ON = "power-on"

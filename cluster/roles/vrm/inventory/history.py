@@ -13,9 +13,10 @@ from cluster.roles.vrm.inventory.records import Vm, deleted_vm, name_of
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.roles.vrm.tasks.tasks import Task, Tasks
+from fusion.base.retention import KEPT_RECORDS
 
 #: Number of ended records that are kept; older ones are deleted.
-KEPT = 10_000
+KEPT = KEPT_RECORDS
 
 #: An instant that has not come.
 NOT_YET = -1.0

@@ -14,11 +14,12 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime import hooks
 from cluster.runtime.clock import Clock
+from fusion.base.retention import KEPT_EVENTS
 
 log = structlog.get_logger()
 
 #: Number of events that are kept; numbers continue after older ones are deleted.
-KEPT = 100_000
+KEPT = KEPT_EVENTS
 _TRIM_EVERY = 1_000
 _PAGE = 500
 

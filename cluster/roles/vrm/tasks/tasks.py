@@ -12,10 +12,11 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import Table
 from cluster.rpc.v1 import agent_pb2
 from cluster.runtime.clock import Clock
+from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import NotFound, Refused
 
 #: Number of ended tasks that are kept; older ones are deleted.
-KEPT = 10_000
+KEPT = KEPT_RECORDS
 
 #: Fields that are stored; the others are of one run of the VRM.
 _STORED = (
@@ -127,6 +128,8 @@ class Tasks:
         digits = identity.removeprefix("t-")
         task = self._tasks.get(int(digits)) if digits.isdecimal() else None
         if task is None:
+            if len(self._tasks) >= KEPT and digits.isdecimal() and int(digits) < max(self._tasks):
+                raise NotFound(f"task {identity} is no longer kept; only the last {KEPT:,} are")
             raise NotFound(f"there is no task {identity!r}; 'fusion task list' shows all")
         return task
 

@@ -1,0 +1,27 @@
+"""Records of the VRM that a run counts as it goes, since the VRM keeps only the latest ones."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Protocol, TypeVar
+
+
+class _Numbered(Protocol):
+    @property
+    def number(self) -> int: ...
+
+
+Record = TypeVar("Record", bound=_Numbered)
+
+
+class NewRecords:
+    """Filter that lets each record pass once."""
+
+    def __init__(self) -> None:
+        self._known: set[int] = set()
+
+    def among(self, records: Iterable[Record]) -> list[Record]:
+        """Return those of ``records`` that were not among them the last time."""
+        by_number = {record.number: record for record in records}
+        known, self._known = self._known, set(by_number)
+        return [record for number, record in by_number.items() if number not in known]
