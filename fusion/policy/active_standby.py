@@ -10,6 +10,7 @@ searches all orders in which they can be called.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from enum import StrEnum
 from typing import NamedTuple
 
@@ -240,3 +241,34 @@ def distrust(node_state: NodeState) -> NodeState:
     """
     only_store = node_state.role in (PairRole.ALONE, PairRole.ARMING)
     return node_state if only_store else NodeState(term=node_state.term)
+
+
+# --- resume of a datacenter
+
+
+def choose_heir(present: Term, node_states: Mapping[str, NodeState]) -> str:
+    """Return the node whose store a pair continues with, after both nodes have ended.
+
+    That is the holder of the last term, unless it has lost its store: then it is joining. The
+    record ``present`` may be older than the nodes' own, if their machine has lost its power.
+    """
+
+    def claim(node: str) -> tuple[bool, int]:
+        node_state = node_states[node]
+        held = node_state.term if node_state.role in ACTIVE else 0
+        granted = present.number if present.holder == node else 0
+        return node_state.role is not PairRole.JOINING, max(held, granted)
+
+    return max(node_states, key=claim)
+
+
+def resume(
+    present: Term, node_states: Mapping[str, NodeState], heir: str
+) -> tuple[Term, dict[str, NodeState]]:
+    """Return the record and the states with which ``heir`` is alone, and the other node joins.
+
+    Only the launcher may decide so, while no node runs. Each node would distrust its store.
+    """
+    number = max(present.number, *(each.term for each in node_states.values())) + 1
+    after = {node: NodeState(term=number) for node in node_states}
+    return Term(number, heir, alone=True), after | {heir: NodeState(PairRole.ALONE, number)}

@@ -69,6 +69,9 @@ CONFIGS = {
         "machine",
         "planned",
         "reboots",
+        "resume",
+        "resume-machine",
+        "resume-launch",
     ),
     "sites": (
         "planned",

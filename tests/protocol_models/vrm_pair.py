@@ -34,6 +34,7 @@ class Config(NamedTuple):
     ``doubts`` are times that a node gives up the other one although it lives, ``switches`` planned
     switchovers. With ``commands``, hosts are modelled. Without ``clocks``, a node may take a lease
     that has ended for a valid one. A ``launch`` begins with two nodes that have nothing.
+    ``resumes`` are times that all parties end with their machine, and are launched again.
     """
 
     orders: str = "a"
@@ -47,6 +48,7 @@ class Config(NamedTuple):
     clocks: bool = True
     launch: bool = False
     reboots: bool = False
+    resumes: int = 0
 
 
 class Node(NamedTuple):
@@ -102,6 +104,7 @@ class State(NamedTuple):
     losses: int
     doubts: int
     switches: int
+    resumes: int
     failed: bool
 
 
@@ -239,6 +242,17 @@ class VrmPair(Model):
         "terms-in-messages": Rule(
             "messages of older terms and runs are ignored", PURE + "end_promise", "planned"
         ),
+        "resume-alone": Rule(
+            "at a resume, the launcher makes one node alone in a new term, and the other joins",
+            PURE + "resume",
+            "resume",
+        ),
+        "resume-holder": Rule(
+            "that node is the holder of the last term", PURE + "choose_heir", "resume"
+        ),
+        "resume-with-store": Rule(
+            "unless the holder has lost its store", PURE + "choose_heir", "resume-machine"
+        ),
     }
 
     CONFIGS: ClassVar = {
@@ -252,6 +266,10 @@ class VrmPair(Model):
         "machines": Config(losses=2),
         "reboots": Config(losses=1, reboots=True),
         "planned": Config(crashes=1, switches=1),
+        "resume": Config(resumes=1),
+        "resume-machine": Config(losses=1, doubts=0, resumes=1),
+        "resume-launch": Config(doubts=0, launch=True, resumes=2),
+        "resume-everything": Config(crashes=1, switches=1, resumes=1),
         "link-cut": Config(crashes=2, link=False),
         "witness-away": Config(doubts=3, witness=False),
         "clock-stopped": Config(doubts=2, commands=True, clocks=False),
@@ -282,6 +300,7 @@ class VrmPair(Model):
             losses=c.losses,
             doubts=c.doubts,
             switches=c.switches,
+            resumes=c.resumes,
             failed=False,
         )
 
@@ -361,6 +380,8 @@ class VrmPair(Model):
             yield from self.faults(s, index)
         yield from self.witness(s)
         yield from self.deliveries(s)
+        if s.resumes:
+            yield self.resume(s)
 
     def with_node(self, s: State, index: int, node: Node) -> State:
         return s._replace(nodes=put(s.nodes, index, node))
@@ -656,6 +677,41 @@ class VrmPair(Model):
             state = self.without_calls(state, index)
             lost = "its last record" if gone.rebooted else "its store"
             yield Step(f"{name} loses its machine and {lost}", state, False)
+
+    def resume(self, s: State) -> Step:
+        """All parties end, with all messages. The machine restarts, and the launcher resumes."""
+        present = s.terms[-1]
+        stored = {
+            name: rules.restart(node.node_state, 0.0, 0.0, has_store=bool(node.log))
+            for name, node in zip(NAMES, s.nodes, strict=True)
+        }
+        heir = rules.choose_heir(present, stored)
+        if not self.has["resume-holder"]:
+            heir = NAMES[0]
+        if not self.has["resume-with-store"]:
+            heir = present.holder or heir
+        term, after = rules.resume(present, stored, heir)
+        terms = (*s.terms, *[term] * (term.number - present.number))
+        x, y = (
+            self.begun(node._replace(node_state=after[name]), index)
+            if name == heir
+            else Node(True, "", after[name])
+            for index, (name, node) in enumerate(zip(NAMES, s.nodes, strict=True))
+        )
+        if not self.has["resume-alone"]:
+            terms = s.terms
+            x, y = (node._replace(up=False, rebooted=True) for node in s.nodes)
+        state = s._replace(
+            terms=terms,
+            nodes=(x, y),
+            requests=frozenset(),
+            ack=None,
+            snapshot=None,
+            release=None,
+            commands=frozenset(),
+            resumes=s.resumes - 1,
+        )
+        return Step("everything ends, and is resumed", state, False)
 
     def without_calls(self, s: State, index: int) -> State:
         """Return the state without the snapshot for which a dead node had asked."""
