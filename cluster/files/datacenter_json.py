@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import binascii
 import dataclasses
+import json
 import math
 import types
 from collections.abc import Callable, Mapping
@@ -29,6 +30,10 @@ from fusion.networks.switching.config import NetworkConfig
 from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.tariff import Tariff
 
+#: Version of files with a datacenter. It rises when a field changes its meaning; new fields have
+#: defaults instead. Files of versions before the first have none.
+FORMAT = 1
+
 #: Fields of earlier versions that had no effect.
 _FORMER: dict[Any, frozenset[str]] = {ClusterSpec: frozenset({"drs"})}
 
@@ -43,8 +48,18 @@ def to_json(datacenter: Datacenter) -> dict[str, Any]:
     return written
 
 
+def to_text(datacenter: Datacenter) -> str:
+    """Return the content of a file with ``datacenter``, and with the version of its format."""
+    tree = {"format": FORMAT, **to_json(datacenter)}
+    return json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n"
+
+
 def from_json(tree: object) -> Datacenter:
     """Return the datacenter of ``to_json``. Raises ``InvalidInput`` with the place of a mistake."""
+    if isinstance(tree, dict) and "format" in tree:
+        tree = dict(tree)
+        if (number := tree.pop("format")) not in range(1, FORMAT + 1):
+            raise InvalidInput(f"configuration.format: this version reads no format {number!r}")
     try:
         found: Datacenter = _reader(Datacenter)(tree)
     except _Mistake as mistake:

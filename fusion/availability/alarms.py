@@ -487,6 +487,8 @@ ALARMS.register(
 
 # The platform
 ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs remain for now")
+ALARMS.register("datacenter.resume", ERROR, "VMs did not start again at a resume")
+ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume may be missing")
 ALARMS.register("vrm.restarted", WARNING, "the VRM was restarted")
 ALARMS.register("vrm.takeover", WARNING, "the standby VRM has taken over from one that fell silent")
 

@@ -180,11 +180,16 @@ def _with_first_names(tree: dict[Any, Any]) -> dict[str, str]:
     return written
 
 
+def is_path(source: str) -> bool:
+    """Return whether ``source`` is meant as a file, and not as the name of a scenario."""
+    return Path(source).is_file() or "/" in source or Path(source).suffix in SUFFIXES
+
+
 def _read(source: str) -> tuple[str, Path | None]:
     """Return the text of ``source`` and its folder, if it has one."""
     path = Path(source)
     try:
-        if path.is_file() or "/" in source or path.suffix in SUFFIXES:
+        if is_path(source):
             return read_text(path, MAX_FILE_BYTES), path.parent
     except InvalidInput as error:
         raise DatacenterFileError([f"{source} {_remedy(path, error)}"]) from None

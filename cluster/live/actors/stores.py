@@ -25,8 +25,8 @@ class LiveStores:
 
     def open(self, name: str) -> sqlite3.Connection:
         """Open the store ``name``. Raises ``FusionError`` where its folder does not allow that."""
-        self._folder.mkdir(parents=True, exist_ok=True)
         file = self._file(name)
+        file.parent.mkdir(parents=True, exist_ok=True)
         try:
             create_private(file)  # SQLite gives its other files the permissions of this one
             for ending in ("-wal", "-shm"):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import sqlite3
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -18,6 +17,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1 import power_pb2_grpc
+from cluster.runtime.incarnations import Incarnations
 from cluster.runtime.network import Network
 from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses
 from fusion.errors import FusionError, NotFound, Refused
@@ -41,42 +41,6 @@ class ChassisProcess(Protocol):
 StartChassis = Callable[
     [ChassisLayout, tuple[tuple[HostSpec, int], ...], Callable[[], None]], Awaitable[ChassisProcess]
 ]
-
-
-class Incarnations:
-    """Last incarnation of each host, in a database, so that no number is used twice.
-
-    A host is *wanted* from the start of an incarnation until it is switched off.
-    """
-
-    def __init__(self, store: sqlite3.Connection) -> None:
-        self._store = store
-        with store:
-            store.execute(
-                "CREATE TABLE IF NOT EXISTS incarnation (host TEXT PRIMARY KEY, number INTEGER)"
-            )
-            store.execute("CREATE TABLE IF NOT EXISTS wanted (host TEXT PRIMARY KEY)")
-
-    def next(self, host: str) -> int:
-        number = self.last(host) + 1
-        with self._store:
-            self._store.execute("INSERT OR REPLACE INTO incarnation VALUES (?, ?)", (host, number))
-            self._store.execute("INSERT OR IGNORE INTO wanted VALUES (?)", (host,))
-        return number
-
-    def end(self, host: str) -> None:
-        """Record that ``host`` is switched off."""
-        with self._store:
-            self._store.execute("DELETE FROM wanted WHERE host = ?", (host,))
-
-    def is_wanted(self, host: str) -> bool:
-        return bool(self._store.execute("SELECT 1 FROM wanted WHERE host = ?", (host,)).fetchone())
-
-    def last(self, host: str) -> int:
-        row = self._store.execute(
-            "SELECT number FROM incarnation WHERE host = ?", (host,)
-        ).fetchone()
-        return int(row[0]) if row else 0
 
 
 @dataclass(slots=True)

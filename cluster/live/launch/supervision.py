@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.own_services import OwnServices
 from cluster.live.launch.placement import Placement
-from cluster.live.launch.power_supply import Incarnations, PowerSupply
+from cluster.live.launch.power_supply import PowerSupply
 from cluster.live.launch.ray_connection import LiveActor, RayConnection
 from cluster.live.launch.role_processes import RoleProcesses
 from cluster.live.launch.run_record import RunRecord
@@ -15,6 +15,7 @@ from cluster.live.launch.terms import Terms
 from cluster.live.launch.watch import LaunchWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.runtime.incarnations import Incarnations
 from fusion.spec import Datacenter
 
 
@@ -42,7 +43,7 @@ class Supervision:
             layout.chassis,
             self._processes.start_chassis,
             placement.network(),
-            Incarnations(LiveStores(record.folder).open("power")),
+            Incarnations.open(LiveStores(record.folder)),
             record.clock.now,
         )
 

@@ -2,31 +2,26 @@
 
 from __future__ import annotations
 
-import sqlite3
-
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
+from cluster.roles.active_standby.term_store import TermStore
 from cluster.roles.active_standby.witness import WitnessService
+from cluster.runtime.stores import Stores
 from fusion.policy.active_standby import Term
 
 
 class Terms:
     """Stores each term before it is granted, and leads the ports of a pair to its active node."""
 
-    def __init__(self, layout: ProcessLayout, record: RunRecord, store: sqlite3.Connection) -> None:
+    def __init__(self, layout: ProcessLayout, record: RunRecord, stores: Stores) -> None:
         self._pairs = {pair.name: pair for pair in layout.pairs}
         self._record = record
-        self._store = store
+        self._store = TermStore.open(stores)
         self.witness = WitnessService(self._grant)
-        with store:
-            store.execute(
-                "CREATE TABLE IF NOT EXISTS term "
-                "(pair TEXT PRIMARY KEY, number INTEGER, holder TEXT, alone INTEGER)"
-            )
-        for pair, number, holder, alone in store.execute("SELECT * FROM term").fetchall():
-            self.witness.terms[pair] = Term(number, holder, bool(alone))
-            self._lead(pair, holder)
+        for pair, term in self._store.read().items():
+            self.witness.terms[pair] = term
+            self._lead(pair, term.holder)
 
     def is_replaced(self, pair: str, node: str) -> bool:
         """Return whether the other node goes on alone, so that the store of ``node`` is void."""
@@ -34,8 +29,7 @@ class Terms:
         return term.alone and term.holder not in ("", node)
 
     def _grant(self, pair: str, term: Term) -> None:
-        with self._store:
-            self._store.execute("INSERT OR REPLACE INTO term VALUES (?, ?, ?, ?)", (pair, *term))
+        self._store.write(pair, term)
         self._lead(pair, term.holder)
 
     def _lead(self, name: str, holder: str) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from cluster.files.datacenter_json import from_json, to_json
+from cluster.files.datacenter_json import from_json, to_text
 from cluster.live.run.run_state import launched_by_other_version
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
@@ -15,8 +15,7 @@ _FILE = "datacenter.json"
 
 def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
     """Write ``datacenter`` to the ``folder`` of its run."""
-    text = json.dumps(to_json(datacenter), ensure_ascii=False, allow_nan=False)
-    (folder / _FILE).write_text(text + "\n", encoding="utf-8")
+    (folder / _FILE).write_text(to_text(datacenter), encoding="utf-8")
 
 
 def file_of(folder: Path) -> Path:

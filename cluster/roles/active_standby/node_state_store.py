@@ -13,7 +13,7 @@ from fusion.policy.active_standby import Change, NodeState, PairRole, Switchover
 #: Store of the role. It belongs to the machine, and is never copied to the other one.
 NAME = "seat"
 
-_STEPS = (
+STEPS = (
     "CREATE TABLE seat (role TEXT NOT NULL, term INTEGER NOT NULL, asked TEXT NOT NULL)",
     """CREATE TABLE node (boot TEXT, generation INTEGER, records INTEGER, announced INTEGER);
     INSERT INTO node VALUES ('', 0, 0, 0);
@@ -50,7 +50,7 @@ class NodeStateStore:
         remedy = "remove it: the node then joins the other one"
         title = "the store of the node's role"
         try:
-            with opening(stores, NAME, _STEPS, title=title, remedy=remedy) as connection:
+            with opening(stores, NAME, STEPS, title=title, remedy=remedy) as connection:
                 return NodeStateStore(connection)
         except FusionError as error:
             if reason := disk_error(error):

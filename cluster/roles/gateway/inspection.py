@@ -95,6 +95,10 @@ class GatewayInspection:
         """Return the interval at which a client sends."""
         return next(each.every_s for each in self.clients if each.name == client)
 
+    def unverified(self, row: int) -> int:
+        """Return the last entry of a client that verifications leave out, 0 if there is none."""
+        return self._log.unverified(row)
+
     def has_ended(self, row: int) -> bool:
         """Return whether a client sends nothing any more."""
         return self.since_s.get(row, 0.0) == math.inf

@@ -51,8 +51,11 @@ CREATE TABLE restores (
 
 _SUMS = "CREATE TABLE sums (client INTEGER PRIMARY KEY, data BLOB NOT NULL);"
 
+#: Last entry of each client that is not verified, since a power failure may have lost it.
+_UNVERIFIED = "ALTER TABLE clients ADD COLUMN unverified INTEGER NOT NULL DEFAULT 0;"
+
 #: Statements from each schema to the next, beginning with an empty database.
-_STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS)
+STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED)
 
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))
@@ -107,7 +110,7 @@ class ClientLog:
         Raises ``FusionError`` if the store is damaged, or was written by a newer version.
         """
         title, remedy = "the gateway's store", "remove it and launch again"
-        with opening(stores, NAME, _STEPS, title=title, remedy=remedy) as connection:
+        with opening(stores, NAME, STEPS, title=title, remedy=remedy) as connection:
             return ClientLog(connection, clients, now_s)
 
     def followed_groups(self) -> dict[str, FollowedGroup]:
@@ -168,6 +171,17 @@ class ClientLog:
         answered = self.attempts[self.attempts["outcome"] == Outcome.ANSWERED]
         np.maximum.at(highest, answered["client"], answered["number"])
         return highest
+
+    def begin_verification_anew(self) -> None:
+        """Leave all entries that are acknowledged by now out of later verifications."""
+        rows = zip(self.acknowledged().tolist(), self._rows_of.tolist(), strict=True)
+        with self._connection:
+            self._connection.executemany("UPDATE clients SET unverified = ? WHERE number = ?", rows)
+
+    def unverified(self, client: int) -> int:
+        """Return the last entry of a client that verifications leave out, 0 if there is none."""
+        question = "SELECT unverified FROM clients WHERE number = ?"
+        return int(self._connection.execute(question, (int(self._rows_of[client]),)).fetchone()[0])
 
     def add(self, attempt: Row) -> None:
         """Add an attempt that has ended."""

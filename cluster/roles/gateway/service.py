@@ -171,11 +171,14 @@ class GatewayService(GatewayServicer):
             _, ledger = await (members or self._guests_of(client.vm)).read_ledger(request, limit_s)
         except GuestUnavailable:
             return  # it stays unverified
-        lost = sums.lost(attempts[row], ledger.first, ledger.last)
+        first, last = list(ledger.first), list(ledger.last)
+        if unverified := self._facts.unverified(row):
+            first, last = [1, *first], [unverified, *last]
+        lost = sums.lost(attempts[row], first, last)
         if lost.entries and not spec.members:
             restores = await self._guests_of(client.vm).read_restores(client.vm, limit_s)
             restores += self.sites.restores_of(client.vm) if self.sites is not None else ()
-            lost = sums.lost(attempts[row], ledger.first, ledger.last, restores)
+            lost = sums.lost(attempts[row], first, last, restores)
         client.verified, client.rolled_back = True, lost.rolled_back
         client.lost, client.lost_durable = lost.entries, lost.durable
         client.lost_reach_s = lost.reach_s

@@ -53,3 +53,8 @@ class AttachmentStore:
     def _place(self, volume_id: VolumeId, vm_number: int, index: int) -> None:
         if vm_number:
             self.moved[vm_number, index] = volume_id
+
+    def owners(self) -> dict[VolumeId, int]:
+        """Return the VM of each of these volumes; 0 if it has none."""
+        rows = self._connection.execute("SELECT number, position, vm FROM attachments")
+        return {VolumeId(number, position): vm for number, position, vm in rows}

@@ -20,6 +20,7 @@ from cluster.roles.storage.shared_store import SHARED_TABLES, SharedStore
 from cluster.roles.storage.swap_store import SWAP_TABLES, SwapStore
 from cluster.roles.storage.write_batch import WriteBatch
 from cluster.runtime.stores import Stores, opening
+from fusion.storage.attached_volumes import PRESENT
 from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume
 from fusion.vms.guest.block_ranges import StoredBlock
@@ -37,7 +38,7 @@ CREATE TABLE blocks (
 """
 
 #: Statements from each schema to the next, beginning with an empty database.
-_STEPS = (
+STEPS = (
     _TABLES,
     IMAGE_TABLES,
     LAYER_TABLES + SNAPSHOT_MEMORY_TABLES,
@@ -48,7 +49,7 @@ _STEPS = (
     SWAP_TABLES,
     RANGE_TABLES,
 )
-SCHEMA = len(_STEPS)
+SCHEMA = len(STEPS)
 
 
 class Write(NamedTuple):
@@ -97,7 +98,7 @@ class ArrayStore:
         Raises ``FusionError`` if it is damaged, or was written by a newer version.
         """
         title = f"the store of array {array}"
-        with opening(stores, name or array, _STEPS, title=title) as connection:
+        with opening(stores, name or array, STEPS, title=title) as connection:
             return cls(connection, failed)
 
     def transaction(self) -> WriteBatch:
@@ -180,6 +181,21 @@ class ArrayStore:
     def epochs(self) -> list[tuple[int, int]]:
         """Return all epochs, each after the number of its VM."""
         return self._connection.execute("SELECT vm, epoch FROM locks ORDER BY vm").fetchall()
+
+    def last_snapshot(self) -> int:
+        """Return the highest number of a snapshot or an attachment that is on record."""
+        columns = {
+            "layers": "snapshot",
+            "dropped_snapshots": "snapshot",
+            "volume_snapshots": "last",
+            "attachments": "attachment",
+            "shared_attachments": "attachment",
+        }
+        questions = (  # higher numbers only mark what is gone for good
+            f"SELECT max({column}) FROM {table} WHERE {column} < {PRESENT}"
+            for table, column in columns.items()
+        )
+        return max(self._connection.execute(each).fetchone()[0] or 0 for each in questions)
 
     def volumes(self) -> list[tuple[int, Disk]]:
         """Return all volumes, each after the number of its VM."""

@@ -86,7 +86,7 @@ class Wiring:
             rules=compute.placer.rules,
             network=compute.networks.switch,
         )
-        self.launch = interfaces.build_launch(core, compute, start_failures)
+        self.launch = interfaces.build_launch(core, datacenter.name, compute, start_failures)
         core.published.serve(
             interfaces.build_service(
                 core,
@@ -111,17 +111,20 @@ class Wiring:
         self.view = Observation(core, endpoint).view
 
     def resume(self) -> None:
-        """Resume all open operations after a restart."""
+        """Resume all open operations after a restart, of the VRM or of the whole datacenter."""
         core = self._core
-        if core.generation == 1:
+        if self.launch.resume.is_new:
+            self.launch.resume.begin()
+        elif core.generation == 1:
             return
-        under_way = len(core.tasks.under_way())
-        tasks = f"; {under_way} open tasks continue" if under_way else ""
-        core.events.emit(
-            Severity.WARNING,
-            "vrm.restarted",
-            f"{RESTARTED} (generation {core.generation}){tasks}",
-        )
+        else:
+            under_way = len(core.tasks.under_way())
+            tasks = f"; {under_way} open tasks continue" if under_way else ""
+            core.events.emit(
+                Severity.WARNING,
+                "vrm.restarted",
+                f"{RESTARTED} (generation {core.generation}){tasks}",
+            )
         recovery.resume_tasks(core)
         self._scheduling.balancing.execution.resume()
 

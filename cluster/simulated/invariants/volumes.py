@@ -79,6 +79,10 @@ class Volumes(Invariant):
         for one in facts.acknowledged_durable(since) if clients or self._written else ():
             written = reversed(self._written.get(one.vm_number, {}).items())
             volume = next((id_ for id_, has in written if has.has(one.client, one.number)), None)
+            if volume is None and scene.world.resumed:  # it may have been written in the last run
+                volume = self._own_volume(scene, one)
+                if volume is None:
+                    continue
             if volume is not None and one.client not in others:
                 key = volume, one.vm_number, one.client
                 if key not in self._kept:
@@ -86,6 +90,17 @@ class Volumes(Invariant):
                 self._kept[key].add(one)
             elif one.client in clients:
                 self._report_missing(one, report)
+
+    def _own_volume(self, scene: Scene, one: Acknowledged) -> VolumeId | None:
+        """Return the further volume that a client writes to, if its VM has always had that."""
+        index = {each.name: each.volume for each in scene.datacenter.clients}.get(one.client)
+        if not index or not isinstance(index, int):
+            return None
+        own = VolumeId(one.vm_number, index)
+        for facts in self._facts.values():
+            if facts.volume_at(*own) == own and not facts.attachment_at(*own):
+                return own
+        return None
 
     def finish(self, scene: Scene, report: Report) -> None:
         self.check(scene, report)

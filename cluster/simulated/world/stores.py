@@ -77,7 +77,8 @@ class SimulatedStores:
         """Return the committed data of a store, which may be open."""
         for store in self._opened:
             if store.is_open and store.name == name:
-                return store.serialize()
+                written = store.execute("PRAGMA page_count").fetchone() != (0,)
+                return store.serialize() if written else b""
         return self._disk.images.get(name, b"")
 
     async def copy(self, name: str) -> BinaryIO:

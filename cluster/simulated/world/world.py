@@ -93,6 +93,9 @@ class SimulatedWorld:
         #: Faults that have begun.
         self.faults: list[FaultSpan] = []
         self._replaced_volumes: set[str] = set()
+        #: Whether it continues a saved state.
+        self.resumed = False
+        self._resuming = False
         self.vrm: Vrm | None = None
         self.gateway: Gateway | None = None
         self.policies = WorldPolicies(datacenter, self.clock)
@@ -132,6 +135,14 @@ class SimulatedWorld:
         return (self,) if self.second_site is None else (self, self.second_site)
 
     @property
+    def resuming(self) -> bool:
+        """Whether it continues a saved state, and the VRM or an array has yet to serve."""
+        if self._resuming and self.vrm_facts is not None:
+            served = [array for array in self.arrays.values() if array.facts is not None]
+            self._resuming = len(served) < len(self.datacenter.arrays)
+        return self._resuming
+
+    @property
     def vrm_facts(self) -> VrmInspection | None:
         """Records of the VRM, to be read; ``None`` before it has opened them."""
         if self.vrm_pair is not None and self.vrm_pair.failed:
@@ -153,6 +164,11 @@ class SimulatedWorld:
         """Start the arrays and the VRM, which switches on everything else."""
         for site in self.sites:
             site.spawn(site._start_roles())
+
+    def resume_at(self, instant_s: float) -> None:
+        """Let time begin at ``instant_s``, before the launch of roles whose disks have stores."""
+        self.loop.now_s = instant_s
+        self.resumed = self._resuming = True
 
     def run_until(self, instant_s: float) -> None:
         """Run until the clock shows ``instant_s``. Raises the failure of the run."""
@@ -324,7 +340,14 @@ class SimulatedWorld:
 
     def disk(self, name: str) -> MemoryDisk:
         """Return the disk of a party, with the stores that its dead incarnations left."""
-        return self._disks[name]
+        return self._disks.setdefault(name, MemoryDisk())
+
+    def image(self, party: str, store: str) -> bytes:
+        """Return the committed data of a store of a party, alive or not; empty if it has none."""
+        for process in self._processes:
+            if process.name == party and process.alive:
+                return process.stores.image(store)
+        return self.disk(party).images.get(store, b"")
 
     # --- storage arrays and the gateway
 
@@ -392,7 +415,7 @@ class SimulatedWorld:
         self.supply.crash(host)
 
     def _process(self, name: str) -> SimulatedProcess:
-        process = SimulatedProcess(name, self.fabric, self._disks.setdefault(name, MemoryDisk()))
+        process = SimulatedProcess(name, self.fabric, self.disk(name))
         self._processes = [p for p in self._processes if p.alive]
         self._processes.append(process)
         return process

@@ -11,10 +11,11 @@ from dataclasses import dataclass, field
 import pytest
 
 from cluster.live.actors.power import LivePower
-from cluster.live.launch.power_supply import ChassisProcess, Incarnations, PowerService, PowerSupply
+from cluster.live.launch.power_supply import ChassisProcess, PowerService, PowerSupply
 from cluster.live.launch.ray_connection import LiveActor
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.layout import ChassisLayout
+from cluster.runtime.incarnations import STEPS, Incarnations
 from cluster.runtime.network import Plane
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import HostSpec
@@ -73,7 +74,13 @@ def workshop() -> Workshop:
 
 @pytest.fixture
 def supply(workshop: Workshop) -> PowerSupply:
-    return supply_with(workshop, sqlite3.connect(":memory:"))
+    return supply_with(workshop, new_store())
+
+
+def new_store() -> sqlite3.Connection:
+    store = sqlite3.connect(":memory:")
+    store.executescript("".join(STEPS))
+    return store
 
 
 def supply_with(workshop: Workshop, store: sqlite3.Connection) -> PowerSupply:
@@ -118,7 +125,7 @@ def test_hosts_without_power_are_listed(supply: PowerSupply, workshop: Workshop)
 
 
 def test_every_power_on_is_a_new_incarnation_also_after_a_restart(workshop: Workshop) -> None:
-    store = sqlite3.connect(":memory:")
+    store = new_store()
     supply = supply_with(workshop, store)
 
     async def play() -> list[int]:
@@ -208,7 +215,7 @@ def test_hosts_that_lost_their_power_unasked_are_restored(
 def test_a_later_supply_adopts_processes_and_ends_those_that_were_to_end(
     workshop: Workshop,
 ) -> None:
-    store = sqlite3.connect(":memory:")
+    store = new_store()
 
     async def play() -> tuple[int, list[str], list[str]]:
         first, later = supply_with(workshop, store), supply_with(workshop, store)

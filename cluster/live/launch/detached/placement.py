@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import sqlite3
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
@@ -18,8 +17,14 @@ from cluster.live.network.network import LiveNetwork, at_host
 from cluster.live.run.layout import ChassisLayout, NodeLayout, PinnedProcess
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.timing.patience import Patience
+from cluster.runtime.stores import Stores, opening
 
 _POLL_S = 0.25
+
+_STEPS = (
+    "CREATE TABLE IF NOT EXISTS placed "
+    "(name TEXT PRIMARY KEY, id TEXT, address TEXT, here INTEGER)",
+)
 
 
 def first_relay_routes(plan: Plan, own: Node) -> dict[str, str]:
@@ -48,21 +53,17 @@ class SpreadPlacement:
         terms: Terms,
         *,
         nodes: Sequence[Node],
-        store: sqlite3.Connection,
+        stores: Stores,
     ) -> None:
         self._plan = plan
         self._record = record
         self._relays = relays
         self._terms = terms
-        self._store = store
         self._own = nodes[0]
         self._living = list(nodes)
         self._numbers = {chassis.name: k for k, chassis in enumerate(plan.layout.chassis)}
-        with store:
-            store.execute(
-                "CREATE TABLE IF NOT EXISTS placed "
-                "(name TEXT PRIMARY KEY, id TEXT, address TEXT, here INTEGER)"
-            )
+        with opening(stores, "placement", _STEPS, title="the supervisor's store") as store:
+            self._store = store
         #: Last node of each process, and of each slot.
         self._placed = {
             name: Node(node, address, bool(here))

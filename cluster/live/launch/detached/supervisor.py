@@ -26,7 +26,6 @@ from cluster.live.launch.steps import failure_of, keep_time_of
 from cluster.live.launch.supervision import Supervision
 from cluster.live.launch.terms import Terms
 from cluster.live.run.progress import LaunchProgress, LaunchStep
-from cluster.runtime.parties import ARBITER
 from fusion.errors import FusionError
 
 log = structlog.get_logger()
@@ -101,10 +100,8 @@ class Supervisor:
             await relays.wait_for_own()
         else:
             await relays.prepare_launch()
-        terms = Terms(plan.layout, record, self._stores.open(ARBITER))
-        placement = SpreadPlacement(
-            plan, record, relays, terms, nodes=nodes, store=self._stores.open("placement")
-        )
+        terms = Terms(plan.layout, record, self._stores)
+        placement = SpreadPlacement(plan, record, relays, terms, nodes=nodes, stores=self._stores)
         supervision = Supervision(
             plan.datacenter, plan.layout, record, ray=ray, placement=placement, terms=terms
         )

@@ -223,7 +223,7 @@ class Reports:
         return places(expected)
 
     def _apply_vm(self, vm: Vm, host: Host, state: VmState) -> None:
-        if vm.being_fenced or self.copies.is_stale(host, vm):
+        if vm.being_fenced or vm.awaits_resume or self.copies.is_stale(host, vm):
             return  # the copy is stale
         if vm.pair is not None and vm.pair.decides(host, state):
             return
@@ -243,7 +243,7 @@ class Reports:
         for vm in self.core.inventory.vms_on(host):
             if vm.pair is not None:
                 vm.pair.changed.notify()  # its standby may continue it
-            elif not vm.being_fenced and self.core.migrations.active(vm) is None:
+            elif not (vm.being_fenced or vm.awaits_resume or self.core.migrations.active(vm)):
                 vm.recovering = False  # its failover decides, as for a host that is found dead
                 self._apply_state(vm, host, VmState.STOPPED)
 

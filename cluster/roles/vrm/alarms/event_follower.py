@@ -6,13 +6,16 @@ from collections import defaultdict
 
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog, AlarmObject
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import name_of
+from cluster.roles.vrm.inventory.records import Vm, name_of
 from cluster.roles.vrm.tasks.events import Event, Severity
 from fusion.availability.alarms import AGENT, ALARMS, Alarm
 from fusion.errors import NotFound
 
 #: Event after which a VM has no alarms.
 _DELETED = "vm.delete"
+
+#: Event after which a VM has no alarms about its last copy.
+_RESTARTED = "vm.failover.running"
 
 
 class EventFollower:
@@ -28,6 +31,12 @@ class EventFollower:
                 self._alarms[kind].append(alarm)
         for kind in self._alarms:
             core.events.follow_kind(kind, self.apply)
+        core.hooks.vm_resumed.follow(self._clear_restarted)
+
+    def _clear_restarted(self, vm: Vm) -> None:
+        """Clear the alarms that end with a restart; a resume has no event for each VM."""
+        for alarm in self._alarms[_RESTARTED]:
+            self._log.clear(alarm.name, vm.id)
 
     def apply(self, event: Event) -> None:
         for alarm in self._alarms[event.kind]:

@@ -241,7 +241,7 @@ class VrmInspection:
             return False
         stores_memory = image_task(vm) is not None
         decided = vm.failing_over or vm.recovering or vm.pair is not None or stores_memory
-        return not decided and self._migrations.active(vm) is None
+        return not (decided or vm.awaits_resume) and self._migrations.active(vm) is None
 
     def outlasting_holds(self) -> list[tuple[int, str]]:
         """Return the VMs that are held by a task that has ended, by number, and the task."""
@@ -259,4 +259,4 @@ class VrmInspection:
 
 def _under_way(vm: Vm) -> bool:
     busy = vm.operation is not None or vm.holds.holder(Hold.CHANGE) is not None or vm.failing_over
-    return busy or (vm.pair is not None and vm.pair.undecided)
+    return busy or vm.awaits_resume or (vm.pair is not None and vm.pair.undecided)

@@ -356,8 +356,10 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         for name in request.vms:
             vm = self._inventory.known_vm(name)  # called often, also for deleted VMs
             reply.vm_number.append(vm.number if vm is not None else 0)
-            # The host of a VM that wakes does not have it yet.
-            host = vm.host if vm is not None and not vm.image_epoch else None
+            # The host of a VM that wakes does not have it yet. Clients wait for a VM without a
+            # host, so that they count no failure during a resume.
+            absent = vm is None or vm.image_epoch or self._inventory.hooks.is_resumed(vm)
+            host = None if vm is None or absent else vm.host
             reply.host.append(name_of(host))
             reply.epoch.append(vm.epoch if vm is not None else 0)
             waits.append(vm is not None and self._client_requests.waits(vm))

@@ -17,6 +17,7 @@ from cluster.roles.vrm.clones.parts import CloneParts
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.launch import DatacenterLaunch
 from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.resume.procedure import DatacenterResume
 from cluster.roles.vrm.vms.deployment import GroupDeployment
 from cluster.roles.vrm.vms.faulty_guests import FaultyGuests
 from cluster.roles.vrm.vms.lifetimes import VmLifetimes
@@ -108,9 +109,9 @@ def build_service(
 
 
 def build_launch(
-    core: Core, compute: ComputeParts, start_failures: dict[str, str]
+    core: Core, name: str, compute: ComputeParts, start_failures: dict[str, str]
 ) -> DatacenterLaunch:
-    """Build the launch of the datacenter, which adds to ``start_failures``."""
+    """Build the launch of the datacenter ``name``, which adds to ``start_failures``."""
     deployment = GroupDeployment(
         core,
         starter=compute.vms.starter,
@@ -119,10 +120,14 @@ def build_launch(
         volumes=compute.vms.volumes,
         launching=compute.placer.rules.launching,
     )
+    resume = DatacenterResume(core, name, vms=compute.vms, availability=compute.availability)
+    if resume.is_new or resume.under_way:
+        compute.resync.extend()
     return DatacenterLaunch(
         core.inventory,
         deployment,
         compute.availability.host_power,
         compute.resync,
         VmLifetimes(core, deployment=deployment, lifecycle=compute.vms.lifecycle),
+        resume,
     )

@@ -60,6 +60,8 @@ class HighAvailability:
                 moves = self.core.migrations.active(vm) is not None or image_task(vm) is not None
                 if moves or vm.pair is not None:
                     self.lost_in_migration(vm, cause, last_seen_s)
+                elif vm.awaits_resume:
+                    continue  # the resume starts it, with high availability or without
                 elif vm.spec.volumes:
                     taken.append(self._take(vm, host, cause, last_seen_s))
                 elif cause is not Cause.ISOLATED:
@@ -69,7 +71,7 @@ class HighAvailability:
 
     def restart_halted(self, host: Host, vm: Vm, last_seen_s: float) -> None:
         """Restart ``vm`` if it is to run: its copy on ``host`` ended without a request."""
-        handled = vm.failing_over or vm.recovering
+        handled = vm.failing_over or vm.recovering or vm.awaits_resume
         if vm.spec.volumes and not handled and not why_not_restarted(self.core.inventory, vm):
             failover = self._take(vm, host, Cause.HALTED, last_seen_s)
             self.core.spawn(self._carry_out(failover, Cause.HALTED))

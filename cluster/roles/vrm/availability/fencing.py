@@ -42,10 +42,13 @@ class Fencing:
         By then every array of the VM has barred them durably, and all leases that they had at the
         last answer have ended.
         """
+        await self.core.clock.sleep(await self.bar(vm))
+
+    async def bar(self, vm: Vm) -> float:
+        """Have all arrays of ``vm`` bar its older epochs; return the time that leases may last."""
         await self.core.hooks.settle_volumes(vm)
         requests = [self._request(array, vm) for array in vm.writable_arrays]
-        remaining_s = [await answer for answer in requests]
-        await self.core.clock.sleep(max(remaining_s))
+        return max([await answer for answer in requests])
 
     def _request(self, array: str, vm: Vm) -> asyncio.Future[float]:
         calling = array in self._requests

@@ -29,6 +29,11 @@ class VmStateResolver:
 
         UNKNOWN means that the host stays silent, and that no failover takes the VM.
         """
+        await self.core.hooks.wait_until_resumed(vm)
+        return await self.reported_state(vm)
+
+    async def reported_state(self, vm: Vm) -> VmState:
+        """Do the same without regard to a resume of the datacenter."""
         while True:
             failover = self.core.failovers.open_for(vm) if vm.failing_over else None
             if failover is not None:

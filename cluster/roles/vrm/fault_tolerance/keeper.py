@@ -180,6 +180,10 @@ class PairKeeper:
 
         Raises ``Refused`` if there is none yet, or if it is better to wait for one that comes on.
         """
+        former, pair.former = pair.former, None
+        if former is not None and pair.named is None:
+            with suppress(Refused):
+                return self.placing.choose(pair.vm, former)
         avoided = [*pair.failed, *([pair.suspect] if pair.suspect is not None else [])]
         try:
             standby = self.placing.choose(pair.vm, pair.named, avoided)
@@ -427,6 +431,9 @@ class PairKeeper:
 
     def _end(self, pair: Pair, *, taken_over: bool = False) -> None:
         self._starved_s.pop(pair, None)
+        if pair.vm.awaits_resume:
+            pair.former = pair.standby
+            pair.failed.clear()
         self.core.pairs.end(pair, taken_over=taken_over)
         self.core.pairs.set_phase(pair, WAITING, self.core.clock.now())
         self.core.hooks.pair_ended(pair.vm)
@@ -439,7 +446,7 @@ class PairKeeper:
 
     def _report_unprotected(self, pair: Pair, reason: str) -> None:
         wanted = pair.vm.spec.fault_tolerance is not None and pair.vm.desired is Desired.RUNNING
-        if wanted and reason != pair.reason:
+        if wanted and reason != pair.reason and not pair.vm.awaits_resume:
             message = f"VM {pair.vm.title} has no standby: {reason}"
             self.core.events.emit_about(pair.vm, Severity.WARNING, "vm.unprotected", message)
         self.core.pairs.set_phase(pair, WAITING, self.core.clock.now(), reason)

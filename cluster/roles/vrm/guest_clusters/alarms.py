@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
+from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from fusion.availability.guest_clusters.condition import State
+from fusion.availability.guest_clusters.roles import Role
 
 #: Kinds of events, each with an alarm of its name.
 KINDS = {
@@ -46,6 +48,7 @@ class ClusterAlarms:
         }
         self._since: dict[str, tuple[State, float, float]] = {}  # its beginning, end of redundancy
         self._forming_until_s: dict[str, float] = {}
+        self._formed: set[str] = set()  # in this run of the VRM
 
     async def keep_watch(self) -> None:
         """Look at all guest clusters until cancelled."""
@@ -53,6 +56,15 @@ class ClusterAlarms:
             await self._core.clock.sleep(self._every_s)
             for condition in await self._watch.read(list(self._watch.clusters.values())):
                 self._check(condition)
+
+    async def wait_until_active(self, vm: Vm) -> None:
+        """Wait until the guest clusters of a VM that has just booted had the time to form."""
+        clusters = [each for each in self._watch.clusters.values() if vm.name in each.vms]
+        until_s = self._core.clock.now() + FORMING_S
+        while clusters and self._core.clock.now() < until_s:
+            if all(each.having(Role.ACTIVE) for each in await self._watch.read(clusters)):
+                return
+            await self._core.clock.sleep(self._core.interval_s)
 
     def _check(self, condition: Condition) -> None:
         name, state = condition.cluster.name, condition.state
@@ -94,6 +106,11 @@ class ClusterAlarms:
     def _forms(self, condition: Condition) -> bool:
         """Return whether the members may still be booting for the first time."""
         name, now_s = condition.cluster.name, self._core.clock.now()
+        resumed_s = self._core.hooks.resumed_until_s()
+        if condition.state is State.REDUNDANT:
+            self._formed.add(name)
+        if resumed_s and name not in self._formed:
+            return now_s < resumed_s + FORMING_S
         if condition.state is State.REDUNDANT or condition.takeovers:
             self._forming_until_s[name] = now_s
         elif condition.hosts and name not in self._forming_until_s:

@@ -26,6 +26,7 @@ def build(core: Core, datacenter: Datacenter, network: Network) -> None:
     core.hooks.check_startable.follow(volumes.check_startable)
     alarms = ClusterAlarms(core, watch)
     core.hooks.serving.follow(lambda: core.spawn(alarms.keep_watch()))
+    core.hooks.wait_until_serving.answer_with(alarms.wait_until_active)
     # Prometheus gives the label "role" to each process.
     text = "Members of a guest cluster by role"
     published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")

@@ -5,10 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from cluster.roles.vrm.availability.host_power import HostPower
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.resume.procedure import DatacenterResume
 from cluster.roles.vrm.vms.deployment import Deployment, GroupDeployment
 from cluster.roles.vrm.vms.lifetimes import VmLifetimes
 from fusion.spec import PlannedVm
@@ -18,7 +21,7 @@ from fusion.vms.states import VmState
 @dataclass(eq=False)
 class DatacenterLaunch:
     """Powers on each host that is wanted on, for the first time, and deploys the VM groups that are
-    still missing.
+    still missing. At a resume it powers on the hosts again, and their VMs return first.
     """
 
     inventory: Inventory
@@ -26,6 +29,7 @@ class DatacenterLaunch:
     host_power: HostPower
     resync: HostResync
     lifetimes: VmLifetimes
+    resume: DatacenterResume
 
     async def run(self, vms: Sequence[PlannedVm]) -> None:
         """Launch the datacenter, or finish the launch after a restart of the VRM, and follow the
@@ -33,14 +37,26 @@ class DatacenterLaunch:
         """
         groups = self.deployment.plan([vm for vm in vms if not vm.created_s])
         async with asyncio.TaskGroup() as hosts:
-            for host in self.inventory.hosts:
-                if not host.incarnation and not host.switched_off:
-                    hosts.create_task(self.host_power.power_on(host))
-            hosts.create_task(self.resync.run(self.host_power))
+            coming = [hosts.create_task(self.host_power.power_on(host)) for host in self._to_come()]
+            hosts.create_task(self.resync.run(self.host_power, partial(self._resume, coming)))
         async with asyncio.TaskGroup() as work:
             for group in groups:
                 work.create_task(self._deploy(group))
             work.create_task(self.lifetimes.run(vms))
+
+    def _to_come(self) -> list[Host]:
+        """Return the hosts that are wanted on, and have had no power in this launch."""
+        resumes = self.resume.under_way
+        return [
+            host
+            for host in self.inventory.hosts
+            if host.incarnation <= (host.ended if resumes else 0) and not host.switched_off
+        ]
+
+    async def _resume(self, coming: Sequence[asyncio.Task[str]]) -> None:
+        if self.resume.under_way:
+            await asyncio.gather(*coming)
+            await self.resume.return_vms()
 
     async def _deploy(self, group: Deployment) -> None:
         """Deploy a group, and pause those of its VMs that begin so."""

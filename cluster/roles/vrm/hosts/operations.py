@@ -15,7 +15,7 @@ from cluster.roles.vrm.hosts.cancellation import GroupCancellation, GroupCancell
 from cluster.roles.vrm.hosts.checks import HostChecks
 from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
-from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
@@ -108,7 +108,17 @@ class HostOperations:
 
     def _resume(self, task: Task) -> None:
         """Continue a task that a restart of the VRM interrupted."""
-        self._begin(self.core.inventory.host(task.entity), HostAction(task.kind), task)
+        host, action = self.core.inventory.host(task.entity), HostAction(task.kind)
+        if task.mode == VmsOfHost.SHUT_DOWN:
+            for vm in self.core.inventory.vms_on(host):
+                if vm.awaits_resume:
+                    self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
+        cuts_power = action in (HostAction.POWER_OFF, HostAction.REBOOT)
+        if cuts_power and task.mode == CANCELLING and _is_off(host):  # with the whole datacenter
+            self.core.inventory.host_states.set_switched_off(host, off=False)
+            self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in use")
+        else:
+            self._begin(host, action, task)
 
     def cancel(self, task: Task) -> None:
         """Cancel ``task`` while it moves VMs or shuts them down; its host stays in use.

@@ -89,6 +89,8 @@ class Hooks:
     volumes_reported: Event[[Host, int]] = field(default_factory=Event)
     #: A VM was taken from a lost host; within the transaction.
     vm_taken: Event[[Vm]] = field(default_factory=Event)
+    #: A VM runs again after a resume of the datacenter.
+    vm_resumed: Event[[Vm]] = field(default_factory=Event)
     #: A host turns out to have a hibernated VM.
     found_awake: Event[[Vm]] = field(default_factory=Event)
     #: A VM with settings that wait for a restart has stopped, or its guest boots.
@@ -135,6 +137,18 @@ class Hooks:
     settle_volumes: Question[[Vm], Awaitable[None]] = field(
         default_factory=lambda: Question(_settled)
     )
+    #: Whether a resume of the datacenter has yet to finish with a VM.
+    is_resumed: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Returns once it has.
+    wait_until_resumed: Question[[Vm], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
+    )
+    #: Returns once the software in a guest that has just booted answers clients, or should.
+    wait_until_serving: Question[[Vm], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
+    )
+    #: The last instant at which a resume was under way in this run of the VRM; 0 if none was.
+    resumed_until_s: Question[[], float] = field(default_factory=lambda: Question(float))
     #: Whether a VM is a linked clone.
     is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether a volume of a VM has snapshots of its own.

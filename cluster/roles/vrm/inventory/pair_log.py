@@ -55,6 +55,7 @@ class Pair:
     takeovers: int = 0
     under_way: bool = False
     named: Host | None = None  # standby that the operator wants
+    former: Host | None = None  # standby before a resume of the datacenter
     left: Host | None = None  # from which a standby has taken the VM last, and when
     left_s: float = -math.inf
     suspect: Host | None = None  # the same, while it may be dead

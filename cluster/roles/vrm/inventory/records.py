@@ -148,7 +148,8 @@ class Vm:
     for reports about it, and decides. ``epoch_reserved`` is the highest epoch that was reserved for
     a migration, a hibernation or a wake; every other change of the host uses a higher one.
     ``image_epoch`` is that of its memory image while it is hibernated. While it has a ``pair``,
-    that decides on its host.
+    that decides on its host. While it ``awaits_resume``, its copy has ended with the whole
+    datacenter: that is no failure, and the resume starts it.
     """
 
     number: int
@@ -173,6 +174,8 @@ class Vm:
     being_fenced: bool = False
     failing_over: bool = False
     recovering: bool = False
+    awaits_resume: bool = False
+    paused: bool = False  # by an operator; stored, since a resume pauses it again
     deleted: bool = False
     created_s: float = 0.0
     last_host: str = ""  # that it left last, or to which it is pinned; only while it is on none

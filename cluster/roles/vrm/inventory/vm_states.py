@@ -17,6 +17,9 @@ from fusion.vms.states import ON_HOST, VmState
 #: States in which a VM has stopped, or its guest boots.
 RESTARTS = frozenset({VmState.STOPPED, VmState.STARTING, VmState.FAULT_RESUMING})
 
+#: States in which a pause by an operator may last.
+_PAUSE = frozenset({VmState.PAUSING, VmState.PAUSED, VmState.RESUMING, VmState.UNKNOWN})
+
 
 @dataclass(eq=False, kw_only=True)
 class VmStates:
@@ -41,6 +44,8 @@ class VmStates:
             self.hooks.vm_placed(vm)
         if state not in ON_HOST or state is VmState.UNKNOWN:
             self.usage.idle_vm(vm.number)
+        if vm.paused and state not in _PAUSE:
+            self.set_paused(vm, paused=False)
         if vm.at_restart is not None and state in RESTARTS:
             self.hooks.settings_due(vm)
         vm.settle(state)
@@ -49,6 +54,10 @@ class VmStates:
         if vm.desired is not desired:
             self.tables.write_vm(vm, desired=desired)
             vm.desired = desired
+
+    def set_paused(self, vm: Vm, *, paused: bool) -> None:
+        self.tables.write_vm(vm, paused=paused)
+        vm.paused = paused
 
     def hibernate(self, vm: Vm, image_epoch: int, cpu_generation: str = "") -> None:
         """Record that the array has a valid memory image of the VM, which is on no host.

@@ -291,6 +291,8 @@ class MigrationProcedure:
         if epoch == migration.epoch_there:
             return _Outcome(_End.MOVED, epoch)
         source = migration.source.name
+        if migration.vm.awaits_resume:
+            return _Outcome(_End.LOST, epoch, "the datacenter ended before the hand-over")
         if self._is_source_lost(migration):
             return _Outcome(_End.LOST, epoch, f"host {source} was lost before the hand-over")
         if epoch == migration.epoch_back:

@@ -13,7 +13,7 @@ from fusion.chaos.faults.ports import PortMistake
 from fusion.networks.switching.ports import Port
 
 #: Kind of their rows in the table of changes.
-_KIND = "port-mistake"
+KIND = "port-mistake"
 
 
 class PortMistakes:
@@ -25,7 +25,7 @@ class PortMistakes:
     def __init__(self, core: Core, ports: Ports) -> None:
         self._core = core
         self._ports = ports
-        rows = core.store.read("SELECT name, object FROM network_changes WHERE kind = ?", (_KIND,))
+        rows = core.store.read("SELECT name, object FROM network_changes WHERE kind = ?", (KIND,))
         #: Present mistakes; read-only.
         self.by_vm: Mapping[str, PortMistake] = {
             vm: PortMistake(**json.loads(written)) for vm, written in rows
@@ -46,12 +46,10 @@ class PortMistakes:
         vms = [vm for name in changed if (vm := inventory.vm_named(name)) is not None]
         with store.transaction():
             for name in changed:
-                store.write(
-                    "DELETE FROM network_changes WHERE kind = ? AND name = ?", (_KIND, name)
-                )
+                store.write("DELETE FROM network_changes WHERE kind = ? AND name = ?", (KIND, name))
                 if name in mistakes:
                     written = json.dumps(asdict(mistakes[name])).encode()
-                    row = (_KIND, name, 0, written)
+                    row = (KIND, name, 0, written)
                     store.write("INSERT INTO network_changes VALUES (?, ?, ?, ?)", row)
             self.by_vm = dict(mistakes)
             self._ports.send_again(vms)

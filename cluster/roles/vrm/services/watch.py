@@ -42,6 +42,7 @@ class ServiceWatch:
         self._patience_s = PATIENCE * core.interval_s
         self._slack_s = SLACK * core.interval_s
         self._changed = changed
+        self._resumed_until_s = core.hooks.resumed_until_s
         self._course = ServiceTracker([*services.values()])
         self._settled = state_store.load(core.store, services, self._course.begin(core.clock.now()))
         self._present = self._settled
@@ -55,6 +56,12 @@ class ServiceWatch:
         ``settled_s``. In times of which nothing is known, nothing counts as lost.
         """
         now_s, before, settled = self._clock.now(), self._present, self._settled
+        if resumed_s := self._resumed_until_s():
+            # A resume is no outage. Clients need as long to find their VMs as silences to be known.
+            answered_s = resumed_s + (now_s - settled_s)
+            if now_s < answered_s:
+                return
+            known_from_s = max(known_from_s, answered_s)
         if known_from_s - settled.at_s > self._slack_s:  # what was known until then stays
             settled = replace(before, at_s=max(before.at_s, known_from_s))
         if settled.at_s < settled_s:

@@ -261,4 +261,13 @@ CREATE TABLE moving_shares (
     """
 CREATE TABLE black_boxes (number INTEGER PRIMARY KEY, host TEXT NOT NULL, copy BLOB NOT NULL);
 """,
+    # Resumes: VMs that operators have paused, VMs that a resume has yet to start, and its event.
+    """
+ALTER TABLE vms ADD COLUMN paused INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE resumed_vms (
+    vm_number INTEGER PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0,
+    started INTEGER NOT NULL DEFAULT 0
+);
+CREATE TABLE resume_events (severity TEXT NOT NULL, message TEXT NOT NULL);
+""",
 )

@@ -136,6 +136,18 @@ class VrmStore:
             last = max(planned, former.get("vm", 0), former.get(_UNPLANNED, 0))
             self.raise_counter(_UNPLANNED, by=last)
 
+    def skip_numbers(self, last_object: int, last_snapshot: int) -> bool:
+        """Number new objects and snapshots after these; return whether any was not on record."""
+        counters = dict(self.read("SELECT key, value FROM meta"))
+        planned, snapshot = counters.get("vm", 0), counters.get("snapshot", 0)
+        objects = last_object > max(planned, counters.get(_UNPLANNED, 0))
+        if objects:  # one counter for all, since planned VMs may be among the forgotten ones
+            self.raise_counter("vm", by=last_object - planned)
+            self.write("DELETE FROM meta WHERE key = ?", (_UNPLANNED,))
+        if last_snapshot > snapshot:
+            self.raise_counter("snapshot", by=last_snapshot - snapshot)
+        return objects or last_snapshot > snapshot
+
     def close(self) -> None:
         self.closed = True
         self._connection.close()

@@ -208,6 +208,12 @@ class VmLifecycle:
     def pause(self, vm: Vm, request_id: str) -> Task:
         return self._order("vm.pause", vm, VmAction.PAUSE, request_id)
 
+    async def pause_for(self, vm: Vm, task: Task) -> None:
+        """Pause a running VM as a part of ``task``, which goes on."""
+        reason = await self._carry_out(self._begin_for(vm, VmAction.PAUSE, task))
+        if reason:
+            self.core.events.emit_about(vm, Severity.ERROR, "vm.pause", reason, task=task)
+
     def resume(self, vm: Vm, request_id: str) -> Task:
         return self._order("vm.resume", vm, VmAction.RESUME, request_id)
 
@@ -264,10 +270,25 @@ class VmLifecycle:
             desired = desired_after(action)
             if desired is not None:
                 self.core.inventory.vm_states.set_desired(vm, desired)
+            if action is VmAction.PAUSE:
+                self.core.inventory.vm_states.set_paused(vm, paused=True)
         return operation
 
     async def _execute(self, operation: VmOperation) -> None:
-        """Send the request to the VM's host, and wait until the VM has reached a lasting state."""
+        """Carry out ``operation``, and end its task."""
+        vm = operation.vm
+        reason = await self._carry_out(operation)
+        if reason:
+            self.core.outcomes.fail(operation.task, reason, vm)
+        else:
+            goal = _GOALS[operation.action]
+            self.core.outcomes.succeed(operation.task, f"VM {vm.title} is {goal}", vm)
+
+    async def _carry_out(self, operation: VmOperation) -> str:
+        """Send the request to the VM's host, and wait until the VM has reached a lasting state.
+
+        Returns the reason of a failure.
+        """
         vm = operation.vm
         if operation.previous is not None:
             await operation.previous.wait()
@@ -277,20 +298,15 @@ class VmLifecycle:
                 state = await self._request(host, vm, operation.action)
             except AgentUnavailable as error:
                 self.core.operations.abandon(operation)
-                self.core.outcomes.fail(operation.task, str(error), vm)
-                return
+                return str(error)
             except FusionError as error:
                 self.core.operations.undo(operation)
-                self.core.outcomes.fail(operation.task, str(error), vm)
-                return
+                return str(error)
             self.core.operations.confirm(operation, state)
         arrived = await operation.arrival
         self.core.operations.end(operation)
-        if arrived is _GOALS[operation.action]:
-            self.core.outcomes.succeed(operation.task, f"VM {vm.title} is {arrived}", vm)
-        else:
-            reason = _failure_reason(operation, arrived, host)
-            self.core.outcomes.fail(operation.task, reason, vm)
+        reached = arrived is _GOALS[operation.action]
+        return "" if reached else _failure_reason(operation, arrived, host)
 
     async def _request(self, host: Host, vm: Vm, action: VmAction) -> VmState:
         """Have ``host`` carry out ``action``; return the state of ``vm`` after its answer."""

@@ -97,6 +97,13 @@ class VmStarter:
         await carry_out(self._without_barred(operations, failures))
         return failures
 
+    async def start_assigned(self, operation: VmOperation) -> list[StartFailure]:
+        """Start a VM as it was, on the host to which it is assigned; return the failure, if any."""
+        assert operation.vm.host is not None
+        failures: list[StartFailure] = []
+        await self._send(operation.vm.host, [operation], failures)
+        return failures
+
     def _without_barred(
         self, operations: Sequence[VmOperation], failures: list[StartFailure]
     ) -> Sequence[VmOperation]:
@@ -235,8 +242,12 @@ class VmStarter:
         self, host: Host, group: list[VmOperation], failures: list[StartFailure]
     ) -> None:
         group = await self._prepare(group, failures)
-        if not group:
-            return
+        if group:
+            await self._send(host, group, failures)
+
+    async def _send(
+        self, host: Host, group: list[VmOperation], failures: list[StartFailure]
+    ) -> None:
         try:
             refusals = await self._requests.ask(host, group)
         except AgentUnavailable as error:

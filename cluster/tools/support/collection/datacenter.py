@@ -26,6 +26,7 @@ def read_datacenter(run: Path) -> tuple[dict[str, Any], str]:
     """Return the datacenter as JSON, of whichever version, or the reason why there is none."""
     try:
         tree = json.loads(file_of(run).read_bytes())
+        tree = {key: tree[key] for key in tree if key != "format"}  # of the file, not a field
         names = [each["name"] for key in ("hosts", "arrays", "clients") for each in tree[key]]
         if not all(isinstance(name, str) for name in names):
             raise TypeError("a name is not a text")

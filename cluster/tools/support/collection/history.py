@@ -13,7 +13,7 @@ from cluster.tools.support.collection.state import Row
 #: Events about a role that goes on in another process.
 _RESTARTS = frozenset(
     {"vrm.restarted", "vrm.takeover", "vrm.switchover", "array.takeover", "array.switchover"}
-    | {"vm.taken-over"}
+    | {"vm.taken-over", "datacenter.resumed"}
 )
 
 #: Events of the severity ``info`` that revoke a verdict.

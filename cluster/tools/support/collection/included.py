@@ -42,7 +42,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "hosts": "position name spec:HostSpec incarnation address metrics_url pid switched_off "
         "ended maintenance standby",
         "vms": "number name spec:VmSpec vm_group desired host epoch cpu_unsure creating "
-        "epoch_reserved image_epoch image_cpu created_s last_host",
+        "epoch_reserved image_epoch image_cpu created_s last_host paused",
         "deployed": "vm_group",
         "tasks": "number kind entity entity_name request_id status progress_percent reason "
         "started_s ended_s",
@@ -91,6 +91,8 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "closed_datastores": "name reason",
         "moving_shares": "number place volume:Volume state vm_number",
         "black_boxes": "number host",
+        "resumed_vms": "vm_number paused started",
+        "resume_events": "severity message",
     },
     "requests": {"requests": _REQUESTS},
     "array": {
@@ -110,7 +112,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "reservations": "number position keys type holder holder_key",
     },
     "gateway": {
-        "clients": "number name",
+        "clients": "number name unverified",
         "sessions": "number began_s",
         "attempts": "client vm_number session number sent_s ended_s outcome epoch durable",
         "followed_groups": "name number elsewhere vms",

@@ -1,0 +1,180 @@
+"""Steps from the stores of a datacenter that has ended to those with which it resumes."""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Mapping
+from contextlib import ExitStack, closing
+from dataclasses import replace
+from typing import NamedTuple
+
+from google.protobuf.message import DecodeError
+
+from cluster.roles.gateway.log import ClientLog
+from cluster.roles.resume.catalog import STEPS, NodeStores, pairs_of, schema_of, stores_of
+from cluster.roles.resume.pairs import resume_pair
+from cluster.roles.resume.repair import Findings, Repair
+from cluster.roles.storage import logged_store
+from cluster.roles.storage.logged_store import LoggedArrayStore
+from cluster.roles.storage.store import ArrayStore
+from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.resume.marking import mark_resume
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.runtime.incarnations import Incarnations
+from cluster.runtime.parties import VRM
+from cluster.runtime.stores import Stores, opening
+from fusion.base.names import format_names
+from fusion.errors import FusionError, Refused
+from fusion.spec import Datacenter
+
+#: Objects of each kind that the event names.
+NAMED = 10
+
+#: Questions for the last instants in the VRM's store.
+_INSTANTS = (
+    "SELECT max(time_s) FROM events",
+    "SELECT max(max(started_s, ended_s)) FROM tasks",
+    "SELECT max(at_s) FROM services",
+    "SELECT max(until_s) FROM plans_followed",
+)
+
+
+class NewerStore(FusionError):
+    """A store has a schema that this version does not know."""
+
+
+class DamagedStore(FusionError):
+    """A store cannot be read."""
+
+
+class Resume(NamedTuple):
+    """The datacenter to launch, the instant at which its time goes on, and the VRM's event."""
+
+    datacenter: Datacenter
+    at_s: float
+    message: str
+    doubtful: bool  # the last writes may be missing
+
+
+def prepare_resume(
+    datacenter: Datacenter, stores: Stores, *, at_s: float, origin: str, complete: bool, boot: str
+) -> Resume:
+    """Change copies of the ``stores`` of ``datacenter``, by the names of ``stores_of``.
+
+    ``origin`` names them in the event. Unless they are ``complete``, each may lack its last
+    commits, and ``at_s`` may be too early. ``boot`` names the present start of the machine.
+
+    Raises ``NewerStore``, ``DamagedStore``, and ``Refused`` for a datacenter with a second site.
+    """
+    check_single_site(datacenter)
+    try:
+        _migrate(datacenter, stores)
+        pairs = pairs_of(datacenter)
+        heirs = {role: resume_pair(stores, nodes, boot) for role, nodes in pairs.items()}
+        with ExitStack() as stack:
+            of_vrm = NodeStores(stores, heirs[VRM]) if VRM in heirs else stores
+            vrm = stack.enter_context(closing(VrmStore.open(of_vrm, _ignore)))
+            if vrm.read("SELECT 1 FROM sites"):
+                raise _second_site(datacenter)
+            arrays = {
+                each.name: stack.enter_context(closing(_open_array(stores, each.name, heirs)))
+                for each in datacenter.arrays
+            }
+            findings = Repair(vrm, Inventory.open(vrm, datacenter), arrays).run()
+            doubtful = findings.torn or not complete
+            at_s = max(at_s, *(vrm.read(question)[0][0] or 0.0 for question in _INSTANTS))
+            if datacenter.clients:
+                at_s = max(at_s, _resume_clients(datacenter, stores, at_s, anew=doubtful))
+            severity = Severity.WARNING if doubtful else Severity.INFO
+            message = f"datacenter {datacenter.name} is resumed from {origin}"
+            message += _doubts(findings, bool(datacenter.clients)) if doubtful else ""
+            power = stack.enter_context(closing(Incarnations.open(stores)))
+            last = mark_resume(vrm, power.all(), severity, message)
+            power.end_all(last)
+    except DecodeError as error:
+        raise DamagedStore(f"a record of the VRM: {error}") from error
+    except sqlite3.DatabaseError as error:
+        if (
+            isinstance(error, sqlite3.OperationalError)
+            and error.sqlite_errorcode != sqlite3.SQLITE_ERROR
+        ):
+            raise  # the disk fails
+        raise DamagedStore(str(error)) from error
+    hosts = (replace(host, resumed_incarnation=last[host.name] + 1) for host in datacenter.hosts)
+    return Resume(replace(datacenter, hosts=tuple(hosts)), at_s, message, doubtful)
+
+
+def check_single_site(datacenter: Datacenter) -> None:
+    """Raise ``Refused`` if ``datacenter`` has a second site."""
+    if datacenter.second_site is not None:
+        raise _second_site(datacenter)
+
+
+def _second_site(datacenter: Datacenter) -> Refused:
+    return Refused(
+        f"datacenter {datacenter.name} has a second site, whose state would have to fit its own; "
+        "such a datacenter cannot be saved or resumed"
+    )
+
+
+def _migrate(datacenter: Datacenter, stores: Stores) -> None:
+    """Check all stores, and bring them to the present schemas; empty ones stay so."""
+    for name, kind in stores_of(datacenter).items():
+        steps = STEPS[kind]
+        try:
+            schema = schema_of(stores, name)
+            if schema > len(steps):
+                raise NewerStore(
+                    f"store {name} has schema {schema}, and this version reads up to {len(steps)}"
+                )
+            if schema:
+                with opening(stores, name, steps, title=name) as connection:
+                    connection.close()
+        except (FusionError, sqlite3.DatabaseError) as error:
+            cause = error.__cause__ or error
+            if isinstance(cause, NewerStore | sqlite3.OperationalError | OSError):
+                raise cause from None
+            raise DamagedStore(f"store {name}: {' '.join(str(cause).split())}") from error
+
+
+def _open_array(stores: Stores, array: str, heirs: Mapping[str, str]) -> ArrayStore:
+    if array not in heirs:
+        return ArrayStore.open(stores, array, _ignore)
+    store = LoggedArrayStore.open(
+        NodeStores(stores, heirs[array]), array, _ignore, logged_store.NAME
+    )
+    store.write_vrm_generation(0)  # no former VRM is left, and that of the VRM's store may be older
+    return store
+
+
+def _resume_clients(datacenter: Datacenter, stores: Stores, at_s: float, *, anew: bool) -> float:
+    """Return the last instant in the log of clients, whose verification may begin ``anew``."""
+    try:
+        log = ClientLog.open(stores, datacenter.clients, at_s)
+    except FusionError as error:
+        raise error.__cause__ or error from None
+    with closing(log):
+        if anew:
+            log.begin_verification_anew()
+        return float(log.attempts["ended_s"].max(initial=0.0))
+
+
+def _ignore(_: BaseException) -> None:
+    """Leave a failed write to its exception: there is no role to crash."""
+
+
+def _doubts(findings: Findings, has_clients: bool) -> str:
+    """Return the end of the event for stores that may not fit together."""
+    why = "its stores do not fit together" if findings.torn else "the machine has restarted since"
+    parts = [f"; {why}, so the last writes and orders before its end may be missing"]
+    if has_clients:
+        parts.append("the verification of clients begins anew")
+    for what, names in (
+        ("volumes without a VM", findings.volumes_without_vm),
+        ("VMs without their volumes, which stay stopped", findings.vms_without_volume),
+        ("hibernated VMs without their memory, which are stopped", findings.vms_without_memory),
+    ):
+        if names:
+            parts.append(f"{what}: {format_names(names, NAMED)}")
+    return "; ".join(parts)

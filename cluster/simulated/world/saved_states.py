@@ -1,0 +1,95 @@
+"""Saved states of simulated worlds, and worlds that resume a state of either world."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import closing
+from dataclasses import dataclass
+from pathlib import Path
+
+from cluster.files.saved_states.folder import read_state, store_file, write_state
+from cluster.files.saved_states.manifest import LaunchInputs, Moment
+from cluster.roles.active_standby.term_store import TermStore
+from cluster.roles.resume.catalog import stores_of
+from cluster.roles.resume.preparation import check_single_site, prepare_resume
+from cluster.runtime.incarnations import Incarnations
+from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class WorldState:
+    """A saved state in memory, with the content of each store by its name."""
+
+    datacenter: Datacenter
+    moment: Moment
+    images: Mapping[str, bytes]
+
+    @staticmethod
+    def of(world: SimulatedWorld) -> WorldState:
+        """Return the present state of ``world``. Raises ``Refused`` if it has a second site."""
+        check_single_site(world.datacenter)
+        disk = MemoryDisk()
+        with closing(Incarnations.open(SimulatedStores(disk))) as power:
+            power.end_all(world.supply.incarnations)
+        with closing(TermStore.open(SimulatedStores(disk))) as terms:
+            for pair, term in world.witness.terms.items():
+                terms.write(pair, term)
+        images = {
+            name: disk.images.get(name) or world.image(*_place_of(name))
+            for name in stores_of(world.datacenter)
+        }
+        written = {name: image for name, image in images.items() if image}
+        return WorldState(world.datacenter, Moment(world.loop.now_s), written)
+
+    @staticmethod
+    def read(folder: Path) -> WorldState:
+        """Return the state in ``folder``. Raises ``Refused`` if it is damaged or newer."""
+        state = read_state(folder)
+        images = {name: store_file(folder, name).read_bytes() for name in state.manifest.stores}
+        return WorldState(state.datacenter, state.manifest.moment, images)
+
+    def write(self, folder: Path) -> None:
+        """Write it to ``folder``. Raises ``Unwritten``."""
+
+        def copy_stores(draft: Path) -> Moment:
+            for name, image in self.images.items():
+                store_file(draft, name).parent.mkdir(exist_ok=True)
+                store_file(draft, name).write_bytes(image)
+            return self.moment
+
+        write_state(folder, self.datacenter, LaunchInputs(), copy_stores)
+
+    def resume(self, seed: int, *, boots: int = 0) -> SimulatedWorld:
+        """Return a world that continues this state once it is launched. Raises ``FusionError``.
+
+        Its machines have restarted ``boots`` times.
+        """
+        disk = MemoryDisk()
+        disk.boots = boots
+        disk.images.update(self.images)
+        stores = SimulatedStores(disk)
+        resume = prepare_resume(
+            self.datacenter,
+            stores,
+            at_s=self.moment.at_s,
+            origin="a saved state",
+            complete=self.moment.complete,
+            boot=stores.boot,
+        )
+        world = SimulatedWorld(resume.datacenter, seed)
+        world.resume_at(resume.at_s)
+        for name, image in disk.images.items():
+            party, store = _place_of(name)
+            world.disk(party).images[store], world.disk(party).boots = image, boots
+        with closing(Incarnations.open(stores)) as power, closing(TermStore.open(stores)) as terms:
+            world.supply.incarnations.update(power.all())
+            world.witness.terms.update(terms.read())
+        return world
+
+
+def _place_of(name: str) -> tuple[str, str]:
+    """Return the party that has a store, and the name of the store there."""
+    party, _, store = name.partition("/")
+    return party, store or party
