@@ -93,10 +93,10 @@ class Volumes(Invariant):
 
     def _own_volume(self, scene: Scene, one: Acknowledged) -> VolumeId | None:
         """Return the further volume that a client writes to, if its VM has always had that."""
-        index = {each.name: each.volume for each in scene.datacenter.clients}.get(one.client)
-        if not index or not isinstance(index, int):
+        index = {each.name: each.volume for each in scene.datacenter.clients}.get(one.client, "")
+        if not index.isdecimal():
             return None
-        own = VolumeId(one.vm_number, index)
+        own = VolumeId(one.vm_number, int(index))
         for facts in self._facts.values():
             if facts.volume_at(*own) == own and not facts.attachment_at(*own):
                 return own
