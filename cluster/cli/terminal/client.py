@@ -270,9 +270,11 @@ def killed(run: RunState) -> NothingRuns:
             f"up with 'fusion down -d {run.datacenter}'"
         )
     full = "" if has_room(Path(run.folder)) else f", and the disk of {run.folder} is full"
+    cause = f"its launcher (pid {run.launcher.pid}) was killed"
+    cause = "the machine has restarted" if run.earlier_boot else cause
     return NothingRuns(
-        f"datacenter {run.datacenter} is not running: its launcher (pid {run.launcher.pid}) "
-        f"was killed{full}; clean up with 'fusion down -d {run.datacenter}'"
+        f"datacenter {run.datacenter} is not running: {cause}{full}; clean up with 'fusion down -d "
+        f"{run.datacenter}', or continue it with 'fusion up {run.datacenter} --resume'"
     )
 
 

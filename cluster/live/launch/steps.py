@@ -61,16 +61,21 @@ def needed_tls(prepared: PreparedLaunch, nodes: Sequence[Node]) -> tls.Tls | Non
 def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: bool) -> Datacenter:
     """Record that emulated time begins now, and return the datacenter with its date.
 
-    Raises ``InvalidInput`` for a speed that several machines cannot keep.
+    Raises ``InvalidInput`` for a speed that several machines cannot keep, and ``Refused`` for a
+    resume on them.
     """
     datacenter, origin = prepared.datacenter, Origin.now()
     if not on_one_machine:
+        if prepared.record.resumed_from:
+            raise Refused(
+                "a datacenter cannot be resumed on several machines; launch it on this one alone"
+            )
         if prepared.too_fast:
             raise InvalidInput(prepared.too_fast)
     elif (first := page_of_other_site(datacenter, second=prepared.second_site)) is not None:
         first.share_with(record.folder)
     else:
-        TimePage.create(record.folder, datacenter.speed)
+        TimePage.create(record.folder, datacenter.speed, prepared.record.began_s)
     record.update(launched_at=origin.unix_s, origin=origin)
     if prepared.starts_now:  # the file was read before Ray started
         return replace(datacenter, starts_at=origin.date())

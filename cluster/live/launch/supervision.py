@@ -66,7 +66,9 @@ class Supervision:
         """Wait until the VRM, the arrays and the gateway have served."""
         await self._processes.wait_for_pinned()
 
-    async def follow_launch(self, report: Callable[[LaunchProgress], None]) -> str:
+    async def follow_launch(
+        self, report: Callable[[LaunchProgress], None], *, resumes: bool = False
+    ) -> str:
         """Report the launch until its VMs run, and return a message on those that do not, or "".
 
         Raises ``FusionError`` where it cannot succeed.
@@ -78,6 +80,8 @@ class Supervision:
         watch = LaunchWatch(
             self._datacenter, self._placement.network(), self.supply, report, self._record.clock
         )
+        if resumes:
+            return await watch.wait_for_resume()
         await watch.wait_for_hosts()
         return await watch.wait_for_vms()
 

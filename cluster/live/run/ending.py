@@ -28,5 +28,7 @@ def save_end(folder: Path, at_s: float) -> None:
 
 def end_of(folder: Path) -> float | None:
     """Return the instant, or ``None`` where the run goes on or was not shut down properly."""
-    file = folder / _FILE
-    return float(file.read_text(encoding="utf-8")) if file.exists() else None
+    try:
+        return float((folder / _FILE).read_text(encoding="utf-8"))
+    except (FileNotFoundError, ValueError):  # a full disk or a power failure leaves it empty
+        return None

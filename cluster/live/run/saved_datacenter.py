@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 import json
+import os
 from pathlib import Path
 
 from cluster.files.datacenter_json import from_json, to_text
+from cluster.live.run.run_folder import DATACENTER_FILE
 from cluster.live.run.run_state import launched_by_other_version
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
 
-_FILE = "datacenter.json"
-
 
 def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
     """Write ``datacenter`` to the ``folder`` of its run."""
-    (folder / _FILE).write_text(to_text(datacenter), encoding="utf-8")
+    draft = folder / f".{DATACENTER_FILE}"
+    with draft.open("w", encoding="utf-8") as file:
+        file.write(to_text(datacenter))
+        file.flush()
+        os.fsync(file.fileno())  # with this file, the run is the one to resume
+    draft.replace(file_of(folder))
 
 
 def file_of(folder: Path) -> Path:
     """Return the file in the ``folder`` of a run."""
-    return folder / _FILE
+    return folder / DATACENTER_FILE
 
 
 def load_datacenter(folder: Path) -> Datacenter:
@@ -29,7 +34,7 @@ def load_datacenter(folder: Path) -> Datacenter:
     Raises ``Refused`` where a version with another form of the file has launched it.
     """
     try:
-        return from_json(json.loads((folder / _FILE).read_text(encoding="utf-8")))
+        return from_json(json.loads(file_of(folder).read_text(encoding="utf-8")))
     except FileNotFoundError as error:
         raise launched_by_other_version(folder.parent.name) from error
     except (InvalidInput, ValueError) as error:

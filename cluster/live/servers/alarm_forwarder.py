@@ -21,6 +21,7 @@ import structlog
 from cluster.live.actors import logs
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
+from cluster.live.run.launch_record import launch_record
 from cluster.live.run.run_state import RunState
 from cluster.rpc.alarms import LEVELS
 from cluster.rpc.v1 import alarms_pb2 as pb
@@ -82,7 +83,8 @@ async def forward_all(run: RunState, receivers: AlarmReceivers) -> None:
 
 async def _changes_after(channel: grpc.aio.Channel, sent: Path) -> AsyncIterator[pb.Alarm]:
     """Yield the changes after the one in the file ``sent``, which gets each that was sent."""
-    async for alarm in alarm_changes(channel, _last(sent), lambda _: None):
+    former = launch_record(sent.parent).alarm_revision  # a resume does not send its history again
+    async for alarm in alarm_changes(channel, max(_last(sent), former), lambda _: None):
         yield alarm
         _store(sent, alarm.revision)
 

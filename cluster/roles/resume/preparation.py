@@ -54,6 +54,7 @@ class Resume(NamedTuple):
     datacenter: Datacenter
     at_s: float
     message: str
+    alarm_revision: int  # of the last change of an alarm before
     doubtful: bool  # the last writes may be missing
 
 
@@ -92,6 +93,7 @@ def prepare_resume(
             power = stack.enter_context(closing(Incarnations.open(stores)))
             last = mark_resume(vrm, power.all(), severity, message)
             power.end_all(last)
+            ((revision,),) = vrm.read("SELECT ifnull(max(revision), 0) FROM alarms")
     except DecodeError as error:
         raise DamagedStore(f"a record of the VRM: {error}") from error
     except sqlite3.DatabaseError as error:
@@ -102,7 +104,7 @@ def prepare_resume(
             raise  # the disk fails
         raise DamagedStore(str(error)) from error
     hosts = (replace(host, resumed_incarnation=last[host.name] + 1) for host in datacenter.hosts)
-    return Resume(replace(datacenter, hosts=tuple(hosts)), at_s, message, doubtful)
+    return Resume(replace(datacenter, hosts=tuple(hosts)), at_s, message, revision, doubtful)
 
 
 def check_single_site(datacenter: Datacenter) -> None:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from cluster.live.run.ending import end_of
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
+from cluster.live.run.launch_record import launch_record
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
 from cluster.roles.vrm.request_log import log as request_log
 from cluster.roles.vrm.request_log.log import AcceptedRequest
@@ -90,8 +91,13 @@ class LiveRecord:
 def read_live_record(folder: Path, until_s: float | None = None) -> LiveRecord:
     """Return the record in the ``folder`` of a run: until now if it runs, until its end otherwise.
 
-    Raises ``Refused`` where an earlier version launched it, which had no log.
+    Raises ``Refused`` where an earlier version launched it, which had no log, and for a resume.
     """
+    if origin := launch_record(folder).resumed_from:
+        raise Refused(
+            f"{folder.name} of {folder.parent.name} has resumed {origin}, and a repetition begins "
+            "at the launch; a resumed run cannot be repeated"
+        )
     datacenter = load_datacenter(folder)
     vrm = _read_vrm(folder, paired=datacenter.standby_vrm)
     healed = HealedFaults(folder)

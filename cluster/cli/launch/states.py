@@ -1,0 +1,126 @@
+"""``state``: saved states of datacenters, from which ``up --resume`` continues."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from cluster.cli.launch.keeping import check_savable, save_state
+from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.rows import Row
+from cluster.files.saved_states.folder import read_manifest
+from cluster.live.resume import places
+from cluster.live.run.run_state import find, running
+from fusion.base.names import suggestion
+from fusion.errors import NotFound, Refused
+from fusion.units import format_duration, format_size
+
+states = typer.Typer(help="Saved states, for 'fusion up --resume'.", no_args_is_help=True)
+
+StateName = Annotated[str, typer.Argument(metavar="STATE", help="Name of the state.")]
+
+
+@states.command("save")
+def save(name: StateName, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Save the VMs, disks, settings and time of a running datacenter, but no memory of guests.
+
+    Its time is paused meanwhile. A state of the same name is replaced.
+    """
+    run = find(datacenter)
+    folder = places.state_folder(run.datacenter, name)
+    replaced = folder.exists()
+    check_savable(run)
+    save_state(run, folder)
+    row = state_row(folder)
+    if json:
+        output.document({**row, "replaced": replaced})
+        return
+    verb = "replaced" if replaced else "saved"
+    size, instant = format_size(row["size_bytes"]), format_duration(row["at_s"])
+    print(f"state {name} of {run.datacenter} is {verb}: {size}, at {instant}")
+    output.note(f"'fusion up {run.datacenter} --resume --state {name}' begins there")
+
+
+@states.command("list")
+def list_states(datacenter: DatacenterName = None, json: Json = False) -> None:
+    """List the saved states of all datacenters, whether they run or not."""
+    rows = [state_row(each) for name in _named(datacenter) for each in places.states_of(name)]
+    if json:
+        output.document({"states": rows})
+        return
+    instants = ["" if row["at_s"] is None else format_duration(row["at_s"]) for row in rows]
+    columns = [
+        Column("DATACENTER", [row["datacenter"] for row in rows]),
+        Column("STATE", [row["name"] for row in rows]),
+        Column("TIME", instants, right=True),
+        Column("SAVED", [(row["saved_at"] or "")[:19].replace("T", " ") for row in rows]),
+        Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True),
+        Column("VERSION", [row["fusion_version"] or "" for row in rows]),
+    ]
+    none = "There are no saved states; 'fusion state save NAME' saves one."
+    tables.show(output.console(), columns, none)
+    for problem in filter(None, (row["problem"] for row in rows)):
+        output.warning(problem)
+
+
+@states.command("delete")
+def delete(name: StateName, datacenter: DatacenterName = None, json: Json = False) -> None:
+    """Delete a saved state."""
+    folder = places.find_state(datacenter or _owner_of(name), name)
+    row = state_row(folder)
+    places.delete_state(folder)
+    if json:
+        output.document(row)
+    else:
+        print(f"state {name} of {row['datacenter']} is deleted")
+
+
+def state_row(folder: Path) -> Row:
+    """Return a state as commands show it; one that cannot be read has a ``problem``."""
+    row: Row = {
+        "name": folder.name,
+        "datacenter": folder.parent.parent.name,
+        "folder": str(folder),
+        "size_bytes": sum(file.stat().st_size for file in folder.rglob("*") if file.is_file()),
+    }
+    try:
+        manifest = read_manifest(folder)
+    except Refused as refusal:
+        return (
+            row | dict.fromkeys(("at_s", "saved_at", "fusion_version")) | {"problem": str(refusal)}
+        )
+    return row | {
+        "at_s": manifest.moment.at_s,
+        "saved_at": manifest.saved_at,
+        "fusion_version": manifest.fusion_version,
+        "problem": None,
+    }
+
+
+def _named(datacenter: str | None) -> list[str]:
+    """Return ``datacenter``, or all that may have states. Raises ``NotFound``."""
+    known = places.kept_datacenters()
+    if datacenter is None:
+        return known
+    if datacenter not in (*known, *(run.datacenter for run in running())):
+        hint = suggestion(datacenter, known, "'fusion state list' shows all states")
+        raise NotFound(f"there is no datacenter {datacenter!r}; {hint}")
+    return [datacenter]
+
+
+def _owner_of(state: str) -> str:
+    """Return the only datacenter with a state of that name. Raises ``FusionError``."""
+    found = [each for name in places.kept_datacenters() for each in places.states_of(name)]
+    owners = [each.parent.parent.name for each in found if each.name == state]
+    if len(owners) > 1:
+        raise Refused(
+            f"{', '.join(owners)} have a state {state}; choose one with --datacenter NAME"
+        )
+    if not owners:
+        hint = suggestion(state, [each.name for each in found], "'fusion state list' shows all")
+        raise NotFound(f"there is no saved state {state!r}; {hint}")
+    return owners[0]

@@ -1,0 +1,146 @@
+"""The saved state, or the former run, at which a resume begins."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from cluster.files.datacenter import load
+from cluster.files.datacenter.loader import is_path, scenarios
+from cluster.files.datacenter.schema.present import present_date
+from cluster.files.saved_states.folder import MANIFEST, SavedState, read_manifest, read_state
+from cluster.files.saved_states.manifest import LaunchInputs
+from cluster.live.resume import runs
+from cluster.live.resume.inputs import check_policies, digests_of
+from cluster.live.resume.places import KEPT, find_state, kept_datacenters, state_folder, states_of
+from cluster.live.resume.saving import check_single_site
+from cluster.live.run.launch_record import launch_record
+from cluster.live.run.run_folder import is_run, last_launched
+from cluster.live.run.run_state import home
+from cluster.live.run.saved_datacenter import file_of
+from cluster.roles.resume import preparation
+from fusion.base.names import suggestion
+from fusion.base.time_status import check_new_speed
+from fusion.errors import FusionError, NotFound, Refused
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True)
+class ResumeOrigin:
+    """The ``folder`` of a saved ``state``, or that of a run."""
+
+    folder: Path
+    datacenter: Datacenter
+    inputs: LaunchInputs
+    state: SavedState | None = None
+
+    @property
+    def title(self) -> str:
+        return self.folder.name if self.state is None else f"state {self.folder.name}"
+
+    def at_speed(self, speed: float | None) -> ResumeOrigin:
+        """Return the same at another speed, if given. Raises ``InvalidInput``."""
+        if speed is None:
+            return self
+        check_new_speed(speed)
+        return replace(self, datacenter=replace(self.datacenter, speed=speed))
+
+
+def find_origin(source: str, state: str, datasets: Path | None = None) -> ResumeOrigin:
+    """Return the origin of a resume. Raises ``FusionError`` with nothing changed.
+
+    ``source`` is the name of a datacenter or its file, and may be empty if there is no doubt.
+    ``state`` is the name of a state, or a path; without it the origin is the last run, or the state
+    ``kept`` if that is newer.
+    """
+    origin = _read(Path(state).absolute()) if _is_folder(state) else None
+    known = kept_datacenters() if origin is None else [origin.datacenter.name]
+    is_file = bool(source) and source not in known and (is_path(source) or source in scenarios())
+    if datasets not in (None, Path(os.environ.get("FUSION_DATASETS", ""))) and not is_file:
+        raise Refused("--datasets: a state has the samples of its traces; leave the option out")
+    began = present_date()
+    written = load(source, datasets=datasets) if is_file else None
+    name = written.name if written is not None else source or _only(known)
+    if origin is None:
+        origin = _read(_folder_of(name, state, known))
+    if origin.datacenter.name != name:
+        raise Refused(f"{origin.folder} is of datacenter {origin.datacenter.name}, not of {name}")
+    if written is not None:
+        if began <= written.starts_at <= present_date():  # only ``now`` is in between
+            written = replace(written, starts_at=origin.datacenter.starts_at)
+        _check_unchanged(source, written, origin)
+    preparation.check_single_site(origin.datacenter)
+    check_policies(origin.datacenter)
+    return origin
+
+
+def _is_folder(state: str) -> bool:
+    return "/" in state or state in (".", "..")
+
+
+def _only(names: list[str]) -> str:
+    if not names:
+        raise NotFound("no datacenter has run yet; launch one without --resume")
+    if len(names) > 1:
+        raise Refused(f"several datacenters can be resumed ({', '.join(names)}); name one of them")
+    return names[0]
+
+
+def _folder_of(datacenter: str, state: str, known: list[str]) -> Path:
+    """Return the state of that name, or else the newer of the last run and the state ``kept``."""
+    if datacenter not in known:
+        hint = suggestion(datacenter, known, "launch it without --resume")
+        raise NotFound(f"there is no former run and no saved state of {datacenter}; {hint}")
+    if state:
+        return find_state(datacenter, state)
+    run, kept = last_launched(home() / datacenter), state_folder(datacenter, KEPT)
+    if kept in states_of(datacenter) and (run is None or _is_newer(kept, run)):
+        return kept
+    if run is None:
+        raise Refused(f"there is no former run of {datacenter}; choose a saved state with --state")
+    return run
+
+
+def _is_newer(state: Path, run: Path) -> bool:
+    """Return whether a state has all that a run has."""
+    try:
+        saved = read_manifest(state).moment
+    except Refused:  # it is refused in turn, unless the run was launched after it
+        manifest = state / MANIFEST
+        changed_s = (manifest if manifest.exists() else state).stat().st_mtime
+        return changed_s >= file_of(run).stat().st_mtime
+    return (saved.run, saved.at_s) >= (run.name, runs.moment_of(run).at_s)
+
+
+def _read(folder: Path) -> ResumeOrigin:
+    if not folder.is_dir():
+        raise NotFound(f"--state: there is no folder {folder}")
+    if not is_run(folder) or (folder / MANIFEST).exists():
+        state = read_state(folder)
+        return ResumeOrigin(folder, state.datacenter, state.manifest.launch, state)
+    check_single_site(folder)
+    runs.check_one_machine(folder)
+    try:
+        return ResumeOrigin(folder, runs.datacenter_of(folder), launch_record(folder).inputs)
+    except FusionError as error:
+        raise Refused(
+            f"{file_of(folder)} is missing or damaged, or was written by a newer version of "
+            "fusion; use that one, or choose a saved state with --state"
+        ) from error
+
+
+def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> None:
+    """Raise ``Refused`` unless the file ``source`` describes the datacenter of ``origin``."""
+    launched = origin.datacenter
+    hosts = tuple(replace(host, resumed_incarnation=0) for host in launched.hosts)
+    if written == replace(launched, hosts=hosts, speed=written.speed):
+        return
+    # Options of the launch, or another version, may have resolved the same file otherwise.
+    if set(digests_of([Path(source)]).values()) & set(origin.inputs.source.values()):
+        return
+    raise Refused(
+        f"{source} has changed since {launched.name} was launched, and a resume cannot change a "
+        f"datacenter; continue it as it was with 'fusion up {launched.name} --resume', or launch "
+        "the file without --resume"
+    )

@@ -1,0 +1,82 @@
+"""Saved states of the datacenters on this machine: ``<home>/<datacenter>/states/<state>``."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from cluster.files.saved_states.folder import finish_replacement, interrupted_in
+from cluster.live.run.run_folder import last_launched
+from cluster.live.run.run_state import home
+from fusion.base.names import suggestion
+from fusion.errors import InvalidInput, NotFound
+
+#: State that ``down --keep`` saves.
+KEPT = "kept"
+
+_FOLDER = "states"
+_NAME = re.compile(r"[A-Za-z0-9][\w.-]{0,62}", re.ASCII)
+
+
+def state_folder(datacenter: str, name: str) -> Path:
+    """Return the folder of a state, which need not exist. Raises ``InvalidInput``."""
+    if not _NAME.fullmatch(name):
+        raise InvalidInput(
+            f"{name!r} is no name for a state; use up to 63 letters, digits, '-', '_' and '.', "
+            "and begin with a letter or a digit"
+        )
+    return home() / datacenter / _FOLDER / name
+
+
+def states_of(datacenter: str) -> list[Path]:
+    """Return the folders of all states of a datacenter, by name."""
+    parent = home() / datacenter / _FOLDER
+    if not parent.is_dir():
+        return []
+    with locked(parent):
+        for folder in interrupted_in(parent):
+            finish_replacement(folder)
+        return sorted(each for each in parent.iterdir() if _NAME.fullmatch(each.name))
+
+
+def find_state(datacenter: str, name: str) -> Path:
+    """Return the folder of a state. Raises ``NotFound`` and ``InvalidInput``."""
+    folder, known = state_folder(datacenter, name), states_of(datacenter)
+    if folder not in known:
+        hint = suggestion(name, [each.name for each in known], "'fusion state list' shows all")
+        raise NotFound(f"datacenter {datacenter} has no saved state {name!r}; {hint}")
+    return folder
+
+
+def delete_state(folder: Path) -> None:
+    """Delete a state; it is gone at once, also if this is interrupted."""
+    doomed = folder.with_name(f".{folder.name}.new")
+    with locked(folder.parent):
+        shutil.rmtree(doomed, ignore_errors=True)
+        folder.rename(doomed)
+        if doomed.is_dir() and not doomed.is_symlink():
+            shutil.rmtree(doomed)
+        else:
+            doomed.unlink()
+
+
+def kept_datacenters() -> list[str]:
+    """Return the names of the datacenters that have a state, or a run to continue."""
+    folders = sorted(each for each in home().glob("*") if each.is_dir())
+    return [each.name for each in folders if last_launched(each) or states_of(each.name)]
+
+
+@contextmanager
+def locked(folder: Path) -> Iterator[None]:
+    """Keep other commands from changing the states in ``folder`` within the block."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)

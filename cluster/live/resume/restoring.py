@@ -1,0 +1,107 @@
+"""The stores of a new run, made from those of a saved state or of a former run."""
+
+from __future__ import annotations
+
+import shutil
+import sqlite3
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from cluster.files.saved_states.folder import damaged, flush, newer, read_state, store_file
+from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions, Moment
+from cluster.live.actors.stores import LiveStores
+from cluster.live.resume import runs
+from cluster.live.resume.inputs import changes_since, digests_of, policy_files
+from cluster.live.resume.origin import ResumeOrigin
+from cluster.live.resume.places import locked
+from cluster.live.run.launch_record import LaunchRecord
+from cluster.live.run.machine import boot_identity
+from cluster.live.run.run_state import home
+from cluster.roles.resume.catalog import stores_of
+from cluster.roles.resume.preparation import DamagedStore, NewerStore, prepare_resume
+from fusion.errors import Refused
+from fusion.spec import Datacenter
+
+#: Folder beside the runs in which the stores are prepared.
+_DRAFT = ".resume"
+
+
+@dataclass(frozen=True, slots=True)
+class Restored:
+    """Stores in the folder ``draft``, with the datacenter and the record of their run."""
+
+    draft: Path
+    datacenter: Datacenter
+    record: LaunchRecord
+
+    def move_to(self, run: Path) -> None:
+        for entry in self.draft.iterdir():
+            entry.rename(run / entry.name)
+
+
+@contextmanager
+def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]:
+    """Yield the stores for a resume, whose launcher has claimed the name of the datacenter.
+
+    ``origin`` is only read. Raises ``Refused``; stores that the block has not moved are removed.
+    """
+    datacenter = origin.datacenter
+    draft = home() / datacenter.name / _DRAFT
+    shutil.rmtree(draft, ignore_errors=True)  # of a launcher that was killed
+    try:
+        with _refusals(origin, draft):
+            draft.mkdir(mode=0o700)
+            moment = _copy(origin, draft)
+            resume = prepare_resume(
+                datacenter,
+                LiveStores(draft),
+                at_s=moment.at_s,
+                origin=origin.title,
+                complete=moment.complete,
+                boot=boot_identity(),
+            )
+            for path in draft.rglob("*"):
+                flush(path)  # the new run replaces its origin as the one to resume
+        policies = digests_of(policy_files(datacenter))
+        inputs: LaunchInputs = replace(origin.inputs, options=options, policies=policies)
+        warnings = (*changes_since(origin.inputs), *[resume.message] * resume.doubtful)
+        record = LaunchRecord(
+            inputs,
+            boot_identity(),
+            str(origin.folder),
+            resume.at_s,
+            warnings,
+            resume.alarm_revision,
+        )
+        yield Restored(draft, resume.datacenter, record)
+    finally:
+        shutil.rmtree(draft, ignore_errors=True)
+
+
+def _copy(origin: ResumeOrigin, draft: Path) -> Moment:
+    if origin.state is None:
+        runs.copy_stores(origin.folder, stores_of(origin.datacenter), draft)
+        return runs.moment_of(origin.folder)
+    with locked(origin.folder.parent):
+        manifest = read_state(origin.folder).manifest
+        if manifest != origin.state.manifest:
+            raise Refused(f"{origin.title} has just been replaced; try again")
+        for name in manifest.stores:
+            store_file(draft, name).parent.mkdir(exist_ok=True)
+            shutil.copyfile(store_file(origin.folder, name), store_file(draft, name))
+    return manifest.moment
+
+
+@contextmanager
+def _refusals(origin: ResumeOrigin, draft: Path) -> Iterator[None]:
+    try:
+        yield
+    except NewerStore as error:
+        raise newer(origin.folder, str(error)) from error
+    except (OSError, sqlite3.OperationalError) as error:
+        reason = getattr(error, "strerror", None) or error
+        raise Refused(f"{origin.title} cannot be copied to {draft.parent} ({reason})") from error
+    except (DamagedStore, sqlite3.DatabaseError) as error:
+        raise damaged(origin.folder, str(error)) from error

@@ -1,0 +1,275 @@
+"""Choice and checks of the state or the run that a resume begins at, without a launch."""
+
+from __future__ import annotations
+
+import json
+import sqlite3
+from contextlib import closing
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from cluster.cli.main import run
+from cluster.files.datacenter import load
+from cluster.files.output_files import Unwritten
+from cluster.files.saved_states.folder import read_state, store_file
+from cluster.files.saved_states.manifest import LaunchOptions, Moment
+from cluster.live.launch.preparation import prepare
+from cluster.live.resume import runs, saving
+from cluster.live.resume.inputs import inputs_of
+from cluster.live.resume.origin import find_origin
+from cluster.live.resume.places import state_folder
+from cluster.live.resume.restoring import restored
+from cluster.live.run import run_state
+from cluster.live.run.launch_record import LaunchRecord
+from cluster.live.run.machine import boot_identity
+from cluster.live.run.process_table import alive, myself
+from cluster.live.run.processes import processes_of
+from cluster.live.run.run_folder import KEPT_RUNS, NameClaim, last_launched, runs_of
+from cluster.live.run.saved_datacenter import save_datacenter
+from cluster.live.run.site_record import update_site_record
+from cluster.live.timing.page import TimePage
+from cluster.simulated.world.saved_states import WorldState
+from cluster.tools.live_replay.record import read_live_record
+from fusion.errors import FusionError, NotFound, Refused
+from tests.released.interfaces import SMALL
+from tests.support.site import site
+
+OPTIONS = LaunchOptions(api=True)
+
+
+@pytest.fixture(autouse=True)
+def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
+    monkeypatch.delenv("RAY_ADDRESS", raising=False)
+    monkeypatch.chdir(tmp_path)
+    Path("small.yaml").write_text(Path(SMALL).read_text())
+    return tmp_path / "home"
+
+
+@cache
+def world_state() -> WorldState:
+    with site(load(SMALL)) as there:
+        return WorldState.of(there.world)
+
+
+def ended_run(number: int, at_s: float = 50.0, boot: str = "", **changes: Any) -> Path:
+    """Return the folder that a run of ``small.yaml`` has left."""
+    folder = run_state.home() / "small" / f"run-20260101-00000{number}-1"
+    folder.mkdir(parents=True)
+    for name, image in world_state().images.items():
+        store_file(folder, name).write_bytes(image)
+    datacenter = replace(world_state().datacenter, **changes)
+    LaunchRecord(inputs_of("small.yaml", datacenter, OPTIONS), boot or boot_identity()).save(folder)
+    TimePage.create(folder, 3.0, at_s)
+    save_datacenter(datacenter, folder)
+    return folder
+
+
+def saved(run_folder: Path, name: str) -> Path:
+    saving.save_run(run_folder, state_folder("small", name))
+    return state_folder("small", name)
+
+
+def files_in(folder: Path) -> dict[Path, bytes]:
+    return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
+
+
+def launch(source: str = "small", state: str = "", **options: Any) -> None:
+    unset = dict.fromkeys(("speed", "datasets", "policy_option", "ray_option"))
+    prepare(source, resume=state, **unset | options)
+
+
+def test_a_state_has_the_time_the_speed_and_the_options_of_its_run() -> None:
+    folder = ended_run(1)
+    state = read_state(saved(folder, "base"))
+    assert state.manifest.moment == Moment(50.0, folder.name)
+    assert (state.datacenter.speed, state.manifest.launch.options) == (3.0, OPTIONS)
+
+
+def test_the_newer_of_the_last_run_and_the_kept_state_is_resumed() -> None:
+    first = ended_run(1)
+    assert find_origin("small", "").folder == first
+    kept = saved(first, "kept")
+    assert find_origin("small", "").folder == find_origin("", "").folder == kept
+    TimePage.create(first, 1.0, 51.0)  # it ran on
+    assert find_origin("small", "").folder == first
+    second = ended_run(2, at_s=5.0)
+    (second.parent / "run-20260101-000003-1").mkdir()  # a launch that failed early
+    assert find_origin("small", "").folder == second
+    assert find_origin("small", "kept").folder == kept
+    assert find_origin("", str(first)).folder == first
+
+
+def test_failed_launches_do_not_remove_the_run_to_resume(home: Path) -> None:
+    needed = ended_run(1)
+    claim = NameClaim("small")
+    folders = [claim.new_folder() for _ in range(KEPT_RUNS + 2)]
+    assert runs_of(home / "small") == [needed, *folders[-KEPT_RUNS:]]
+    assert last_launched(home / "small") == needed
+
+
+def test_a_run_is_the_last_one_also_after_the_local_time_went_back(home: Path) -> None:
+    (home / "small" / "run-29990101-120000-9").mkdir(parents=True)
+    assert NameClaim("small").new_folder() == runs_of(home / "small")[-1]
+
+
+def test_a_run_of_another_boot_is_resumed_with_a_warning() -> None:
+    ended_run(1, at_s=0.0, boot="earlier")  # its time was not flushed
+    with restored(find_origin("small", ""), OPTIONS) as stores:
+        (warning,) = stores.record.warnings
+        assert "may be missing" in warning
+        assert stores.record.began_s > 2.0
+
+
+def test_a_record_of_another_boot_names_no_process(home: Path) -> None:
+    me = myself("launcher")
+    state = run_state.RunState("small", "/", me, "up", own_session=True, processes=(me,))
+    state.save()
+    assert alive(run_state.read(state.file).launcher)
+    state.file.write_text(state.file.read_text().replace(boot_identity(), "earlier"))
+    old = run_state.read(state.file)
+    assert (old.earlier_boot, alive(old.launcher), processes_of(old)) == (True, False, [])
+
+
+def test_a_file_is_resumed_only_as_it_was_launched() -> None:
+    folder, file = ended_run(1), Path("small.yaml")
+    file.write_text(f"# a comment\n{file.read_text()}")
+    assert find_origin("small.yaml", "").folder == folder
+    file.write_text(file.read_text().replace("count: 3, vcpus", "count: 4, vcpus"))
+    with pytest.raises(Refused, match="has changed since small was launched"):
+        find_origin("small.yaml", "")
+    with restored(find_origin("small", ""), OPTIONS) as stores:
+        assert "small.yaml has changed" in stores.record.warnings[0]
+
+
+def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
+    (cluster,) = world_state().datacenter.clusters
+    ended_run(1, clusters=(replace(cluster, policy=f"{tmp_path}/mine.py:Mine"),))
+    with pytest.raises(Refused, match=r"mine\.py, which is missing"):
+        launch()
+
+
+@pytest.mark.parametrize(
+    ("source", "state", "options", "sentence"),
+    [
+        ("smal", "", {}, "did you mean small"),
+        ("demo", "", {}, "no former run and no saved state of demo"),
+        ("small", "bsae", {}, "did you mean base"),
+        ("small", "a b", {}, "no name for a state"),
+        ("small", "./nowhere", {}, "no folder"),
+        ("other", "home/small/states/base", {}, "of datacenter small, not of other"),
+        ("small", "", {"policy_option": "a.py:A"}, "--policy: a resume cannot"),
+        ("small", "", {"second_site": True}, "--second-site: a resume cannot"),
+        ("small", "", {"datasets": Path("traces")}, "--datasets"),
+        ("small", "", {"speed": 0.0}, "speed"),
+    ],
+)
+def test_a_wrong_request_changes_nothing(
+    home: Path, source: str, state: str, options: dict[str, Any], sentence: str
+) -> None:
+    saved(ended_run(1), "base")
+    before = files_in(home)
+    with pytest.raises(FusionError, match=sentence):
+        launch(source, state, **options)
+    assert files_in(home) == before
+
+
+def raise_schema(folder: Path) -> None:
+    with closing(sqlite3.connect(folder / "vrm.sqlite")) as store:
+        store.execute("PRAGMA user_version = 999")
+
+
+def overwrite_pages(folder: Path) -> None:
+    with (folder / "vrm.sqlite").open("r+b") as file:
+        file.seek(4096)
+        file.write(b"\xff" * 20_000)
+
+
+def spoil_a_vm(folder: Path) -> None:
+    with closing(sqlite3.connect(folder / "vrm.sqlite")) as store, store:
+        store.execute("UPDATE vms SET spec = x'ffff'")
+
+
+@pytest.mark.parametrize("of_state", [True, False])
+@pytest.mark.parametrize(
+    ("spoil", "sentence"),
+    [
+        (raise_schema, "newer version"),
+        (overwrite_pages, "damaged"),
+        (spoil_a_vm, "damaged"),
+        (lambda folder: (folder / "vrm.sqlite").write_text("text" * 99), "damaged"),
+        (lambda folder: (folder / "datacenter.json").write_text("{"), "damaged"),
+    ],
+)
+def test_damaged_and_newer_stores_are_refused(
+    home: Path, of_state: bool, spoil: Any, sentence: str
+) -> None:
+    folder = ended_run(1)
+    folder = saved(folder, "kept") if of_state else folder
+    spoil(folder)
+    (home / "small" / "launcher.lock").touch()
+    before = files_in(home)
+    with pytest.raises(Refused, match=sentence):
+        launch()
+    assert files_in(home) == before
+    assert len(runs_of(home / "small")) == 1
+
+
+def test_two_sites_are_refused() -> None:
+    folder = ended_run(1)
+    update_site_record(folder, other="lyon")
+    for attempt in (launch, lambda: saved(folder, "base")):
+        with pytest.raises(Refused, match="second site"):
+            attempt()
+
+
+def test_a_state_must_not_fill_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+    folder = ended_run(1)
+    before = files_in(saved(folder, "base"))
+    monkeypatch.setattr(saving, "free_bytes", lambda _: saving.LEAST_FREE_BYTES + 1000)
+    with pytest.raises(Unwritten, match="is full"):
+        saved(folder, "base")
+    assert files_in(state_folder("small", "base")) == before
+
+
+def test_stores_are_copied_again_if_one_changes_meanwhile(monkeypatch: pytest.MonkeyPatch) -> None:
+    folder, back_up, writes = ended_run(1), runs._back_up, ["first"]
+
+    def back_up_and_write(store: sqlite3.Connection, file: Path) -> None:
+        back_up(store, file)
+        if file.stem == "vrm" and writes:
+            with closing(sqlite3.connect(folder / "vrm.sqlite")) as role, role:
+                role.execute("INSERT INTO deployed VALUES (?)", (writes.pop(),))
+
+    monkeypatch.setattr(runs, "_back_up", back_up_and_write)
+    with closing(sqlite3.connect(saved(folder, "base") / "vrm.sqlite")) as copy:
+        assert ("first",) in copy.execute("SELECT * FROM deployed").fetchall()
+
+
+def test_a_resumed_run_is_not_repeated() -> None:
+    folder = ended_run(1)
+    LaunchRecord(resumed_from="/states/base").save(folder)
+    with pytest.raises(Refused, match="a resumed run cannot be repeated"):
+        read_live_record(folder)
+
+
+def test_states_are_listed_and_deleted_while_nothing_runs(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    folder = ended_run(1)
+    saved(folder, "base")
+    (saved(folder, "broken") / "state.json").write_text("")
+    assert run(["state", "list", "--json"]) == 0
+    base, broken = json.loads(capsys.readouterr().out)["states"]
+    assert (base["name"], base["at_s"], base["problem"]) == ("base", 50.0, None)
+    assert "damaged" in broken["problem"]
+    assert run(["state", "delete", "broken"]) == run(["state", "list"]) == 0
+    assert "base" in capsys.readouterr().out
+    refused = ("state delete broken", "state save next", "state list -d x", "up --state base")
+    assert [run(words.split()) for words in refused] == [2] * 4
+    with pytest.raises(NotFound):
+        find_origin("small", "broken")
