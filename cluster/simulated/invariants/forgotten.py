@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 
 from cluster.roles.vrm.api.inspection import VmFact, VrmInspection
@@ -11,6 +13,7 @@ from cluster.roles.vrm.tasks import tasks
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import Bools, places, some
+from fusion.spec import VmSpec
 from fusion.vms.states import VmState, vm_id
 
 CREATING = VM_STATES[VmState.CREATING]
@@ -75,11 +78,14 @@ def _compare_vms(before: VrmInspection, after: VrmInspection, report: Report) ->
         restored = found.get(vm.number)
         if restored is None:
             continue  # reported above
+        spec = restored.spec
+        if vm.state is VmState.CREATING and restored.state is VmState.STOPPED:
+            spec = _named_like(spec, vm.spec)  # the copy of an ended group may be kept at once
         for what, was, now in (
             ("is on host", vm.host, restored.host),
             ("has epoch", vm.epoch, restored.epoch),
             ("is wanted", vm.desired, restored.desired),
-            ("is configured as", vm.spec, restored.spec),
+            ("is configured as", vm.spec, spec),
         ):
             raised = what == "has epoch" and vm.epoch < restored.epoch
             if was != now and not (raised and vm.number in failing_over):
@@ -89,6 +95,13 @@ def _compare_vms(before: VrmInspection, after: VrmInspection, report: Report) ->
                     text=f"a restart of the VRM changed a record: VM {identity} {what} "
                     f"{now or 'nowhere'}, and before it was {was or 'nowhere'}",
                 )
+
+
+def _named_like(spec: VmSpec, other: VmSpec) -> VmSpec:
+    """Return ``spec`` with the names that ``other`` has for the VM and its volumes."""
+    names = {index: volume.name for index, volume in other.indexed_volumes()}
+    volumes = (replace(each, name=names.get(index, "")) for index, each in spec.indexed_volumes())
+    return replace(spec, name=other.name, volumes=tuple(volumes))
 
 
 def _compare_tasks(before: VrmInspection, after: VrmInspection, report: Report) -> None:

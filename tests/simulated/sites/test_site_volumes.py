@@ -206,12 +206,20 @@ def test_a_name_that_the_other_site_has_stops_copies_with_the_reason():
         lyon.await_copy()
 
 
-def test_a_copy_with_snapshots_outlives_its_group_under_another_name():
+@pytest.mark.parametrize("vrm_restarts", [False, True])
+def test_a_copy_with_snapshots_outlives_its_group_under_another_name(vrm_restarts):
     with paired_sites(shop()) as (paris, lyon):
         snapshot(paris, "CreateSnapshot", "keep")
         take_over(lyon)
-        lyon.order(lambda: lyon.sites.UnprotectGroup(pb.UnprotectGroupRequest(group=GROUP)))
-        paris.until(lambda: "db" not in paris.vms(), "the end of the copy")
+        if vrm_restarts:  # the end of the copy waits for that of the test
+            paris.test(keep_s=60.0)
+            paris.wait(5.0)
+        lyon.call(lyon.sites.UnprotectGroup, pb.UnprotectGroupRequest(group=GROUP))
+        if vrm_restarts:
+            paris.wait(0.1)
+            paris.strike(FaultKind.VRM_CRASH, "vrm", 2.0)
+        paris.wait(20.0)
+        assert "db" not in paris.vms()
         assert (len(paris.vms()), paris.running(), snapshots_at(paris)) == (1, set(), ["keep"])
 
 
