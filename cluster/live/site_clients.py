@@ -59,7 +59,7 @@ def _continued_clock(folder: Path, speed: float, run: RunState) -> LiveClock:
     if TimePage.exists(folder) and (own := TimePage(folder)).file.samefile(page.file):
         return SharedClock(own)
     clock = SharedClock(page)
-    page.origin_s += clock.now() - lost.instant_s(time.time())
+    page.origin_s += clock.now() - lost.instant_s(time.time())  # noqa: TID251 - both sites have the calendar
     return clock
 
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from fusion.errors import InvalidInput
+from fusion.units import format_duration
 
 #: Speeds that operators can set.
 LEAST_SPEED, MOST_SPEED = 0.01, 1000.0
@@ -66,7 +68,14 @@ class TimeStatus:
             return f"speed {reached:g} of {self.speed:g}: this machine is behind"
         return ""
 
-    @property
-    def summary(self) -> str:
-        """Hindrance or speed; empty while time passes like that of the wall clock."""
-        return self.hindrance or ("" if self.speed == 1 else f"speed {self.speed:g}")
+
+def format_waits(waited_s: Mapping[str, float]) -> str:
+    """Return for how long time has stood still and why; empty if that was less than a second."""
+    reasons = {
+        "in pauses": ("paused",),
+        "for this machine": ("behind", "stalled"),
+        "for processes to start": ("starting",),
+        "for free space": ("disk",),
+    }
+    sums = {why: sum(waited_s.get(each, 0.0) for each in causes) for why, causes in reasons.items()}
+    return ", ".join(f"{format_duration(round(s))} {why}" for why, s in sums.items() if s >= 1.0)

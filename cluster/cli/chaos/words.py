@@ -34,6 +34,7 @@ from fusion.chaos.experiment.formatting import (
 )
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.experiment.verdict import explain_waits
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.units import format_duration
 
@@ -71,6 +72,8 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         if order.problem:
             what = f"{order} at {format_seconds(order.at_s)}"
             yield from paragraph(f"{what} {order.problem}", "  ", indent=4)
+    if waits := explain_waits(evidence.run):
+        yield from paragraph(waits, "  ")
     yield f"repeat: {evidence.command}"
 
 

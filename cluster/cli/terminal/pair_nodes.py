@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
 
@@ -11,7 +10,8 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
-from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.patience import Patience
+from cluster.live.timing.shared_clock import clock_of
 from cluster.roles.active_standby.switchover import PairClient, PairState
 from cluster.rpc.v1 import replicas_pb2 as pb
 from fusion.policy.active_standby import ACTIVE, PairRole
@@ -120,7 +120,7 @@ def _ask(
     async def ask() -> T:
         network = LiveNetwork(run.addresses.__getitem__)
         try:
-            return await question(PairClient(nodes, title, network, LiveClock(time.time(), 1.0)))
+            return await question(PairClient(nodes, title, network, Patience(clock_of(run))))
         finally:
             await network.close()
 

@@ -11,11 +11,8 @@ from cluster.cli.terminal import output
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
-from fusion.base.time_status import TimeStatus
+from fusion.base.time_status import TimeStatus, format_waits
 from fusion.units import format_duration
-
-#: Waits below this wall time are not worth a word.
-_LEAST_SHOWN_S = 1.0
 
 #: Wall time between two looks at the time while a command waits.
 _LOOK_S = 1.0
@@ -46,15 +43,8 @@ def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
         yield "its time follows the wall clock, since it runs on several machines"
     if status.is_behind and status.waits_for:
         yield f"the slowest process is {status.waits_for}"
-    waits = (
-        (status.paused_s, "in pauses"),
-        (status.behind_s + status.stalled_s, "for this machine"),
-        (status.starting_s, "for processes to start"),
-        (status.disk_s, "for free space"),
-    )
-    shown = [f"{format_duration(round(s))} {why}" for s, why in waits if s >= _LEAST_SHOWN_S]
-    if shown:
-        yield f"time has waited {', '.join(shown)}"
+    if waits := format_waits(status.waited_s):
+        yield f"time has waited {waits}"
 
 
 def after_age(status: TimeStatus) -> str:

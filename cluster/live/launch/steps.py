@@ -26,6 +26,8 @@ from fusion.spec import Datacenter
 
 log = structlog.get_logger()
 
+_TOO_FAST = "this machine may not reach speed {speed:g}; 'fusion time' shows what it reaches"
+
 _LEAVE_S = 10.0  # time limit for leaving a Ray cluster
 
 
@@ -76,7 +78,8 @@ def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: b
         first.share_with(record.folder)
     else:
         TimePage.create(record.folder, datacenter.speed, prepared.record.began_s)
-    record.update(launched_at=origin.unix_s, origin=origin)
+    notes = [_TOO_FAST.format(speed=datacenter.speed)] if prepared.too_fast else []
+    record.update(launched_at=origin.unix_s, origin=origin, notes=notes)
     if prepared.starts_now:  # the file was read before Ray started
         return replace(datacenter, starts_at=origin.date())
     return datacenter
@@ -118,7 +121,7 @@ def failure_of(error: BaseException) -> LaunchProgress:
 async def leave(ray: RayConnection) -> None:
     """Leave a Ray cluster, or give up after a time limit."""
     try:
-        async with asyncio.timeout(_LEAVE_S):
+        async with asyncio.timeout(_LEAVE_S):  # noqa: TID251 - time has ended
             await ray.leave()
     except TimeoutError:
         log.error("leaving the Ray cluster takes too long; exiting without it")

@@ -33,7 +33,7 @@ class FaultWatch:
         self._active: set[str] = set()
         self._first = True
         self._idle = True  # until the first fault
-        self._watching: asyncio.Task[None] | None = None
+        self._watching: asyncio.Handle | None = None
 
     def follow(self, handler: FaultHandler) -> None:
         self._handlers.append(handler)
@@ -41,12 +41,13 @@ class FaultWatch:
     def start(self) -> None:
         """Check regularly from now on, as long as the event loop runs."""
         if self._watching is None:
-            self._watching = asyncio.get_running_loop().create_task(self._watch())
+            self._watching = asyncio.get_running_loop().call_soon(self._watch)
 
-    async def _watch(self) -> None:
-        while True:
+    def _watch(self) -> None:
+        loop = asyncio.get_running_loop()
+        self._watching = loop.call_later(self._clock.until_poll_s(), self._watch)
+        if self._first or self.book.is_used():
             self.look()
-            await asyncio.sleep(self._clock.until_poll_s())
 
     def look(self) -> None:
         """Read the recorded faults, and apply the active ones."""

@@ -87,7 +87,7 @@ class Forwarder:
     async def _connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         host, _, port = self._target.rpartition(":")
         context = None if host == LOOPBACK else self._context
-        async with asyncio.timeout(_CONNECT_S):
+        async with asyncio.timeout(_CONNECT_S):  # noqa: TID251 - the kernel accepts it
             return await asyncio.open_connection(
                 host, int(port), ssl=context, server_hostname=context and COMMON_NAME
             )

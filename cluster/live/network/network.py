@@ -12,7 +12,6 @@ import grpc
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.limited_call import LimitedCall, LimitedReply, LimitedStream
 from cluster.live.network.tls import COMMON_NAME, Tls
-from cluster.live.timing.clock import LiveClock
 from cluster.rpc.callers import Identity, identity_of
 from cluster.rpc.wrapped_channel import WrappedChannel
 from cluster.runtime.clock import Clock
@@ -168,8 +167,7 @@ class LiveNetwork:
                 self._listen(server, name, address)
 
         # Only the gateway reads the deadlines of its callers, who are outside of the datacenter.
-        clock = self._clock if name == GATEWAY and isinstance(self._clock, LiveClock) else None
-        return await start_server(register, listen, clock)
+        return await start_server(register, listen, self._clock, scales_deadlines=name == GATEWAY)
 
     def _listen(self, server: grpc.aio.Server, name: str, address: str) -> None:
         try:

@@ -11,6 +11,12 @@ from grpc_reflection.v1alpha import reflection
 
 from cluster.live.network.scaled_time import ScaledTime
 from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.delays import DelayWatch
+from cluster.rpc.errors import unary
+from cluster.rpc.services import add_services
+from cluster.rpc.v1.time_pb2 import DelayList, ListDelaysRequest
+from cluster.rpc.v1.time_pb2_grpc import DelaysServicer
+from cluster.runtime.clock import Clock
 from cluster.runtime.network import Registration
 
 #: Without so_reuseport=0, two servers could share a port without an error. With ping strikes, a
@@ -43,6 +49,18 @@ class _Services:
         self._server.add_registered_method_handlers(service, handlers)
 
 
+class _DelaysService(DelaysServicer):
+    """Answers with the delays of this process."""
+
+    def __init__(self, watch: DelayWatch) -> None:
+        self._watch = watch
+
+    @unary
+    async def ListDelays(self, request: ListDelaysRequest) -> DelayList:
+        found = self._watch.delays
+        return DelayList(delays=[DelayList.Delay(until_s=at, late_s=late) for at, late in found])
+
+
 class LiveServer:
     """gRPC server with health checks and reflection besides its own services."""
 
@@ -54,16 +72,23 @@ class LiveServer:
 
 
 async def start_server(
-    register: Registration, listen: Callable[[grpc.aio.Server], None], clock: LiveClock | None
+    register: Registration,
+    listen: Callable[[grpc.aio.Server], None],
+    clock: Clock | None,
+    *,
+    scales_deadlines: bool,
 ) -> LiveServer:
     """Start a server with the services that ``register`` adds; ``listen`` adds its ports.
 
-    With ``clock``, handlers see the remaining time of their callers in emulated seconds.
+    If it ``scales_deadlines``, handlers see those of their callers in emulated seconds.
     """
-    interceptors = () if clock is None else (ScaledTime(clock),)
+    own = clock if isinstance(clock, LiveClock) else None
+    interceptors = (ScaledTime(own),) if own is not None and scales_deadlines else ()
     server = grpc.aio.server(options=SERVER_OPTIONS, interceptors=interceptors)
     services = _Services(server)
     register(services)  # type: ignore[arg-type]
+    if own is not None and own.watch is not None:
+        add_services(server, _DelaysService(own.watch))
     checks = health.aio.HealthServicer()
     health_pb2_grpc.add_HealthServicer_to_server(checks, server)
     for service in ("", *services.names):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -11,6 +10,7 @@ from typing import TypeVar
 
 from cluster.live.policies.messages import Answer, Balance, Loaded, Place, Start
 from cluster.live.policies.process import NoAnswer, PolicyProcess
+from cluster.live.timing.stopwatch import ProcessStopwatch
 from cluster.runtime.policies.loading import references
 from fusion.policy.balancing.packaged import is_custom
 from fusion.policy.balancing.planner import plan
@@ -22,7 +22,7 @@ from fusion.spec import ClusterSpec
 
 T = TypeVar("T")
 
-#: Time limits by the clock of the machine: for VMs that start, up to 200 together, and for a plan;
+#: Time limits by a ``ProcessStopwatch``: for VMs that start, up to 200 together, and for a plan;
 #: and for one VM.
 DECISION_S = 10.0
 CHOICE_S = 2.0
@@ -43,7 +43,7 @@ class _Turn:
         self._waited_s = 0.0
 
     @contextmanager
-    def waiting(self, most_s: float, in_all_s: float) -> Iterator[float]:
+    def waiting(self, most_s: float, in_all_s: float, watch: ProcessStopwatch) -> Iterator[float]:
         """Yield the time for a choice, ``most_s`` at most, and count how long it takes.
 
         Raises ``NoAnswer`` if nothing is left of the time ``in_all_s``.
@@ -52,11 +52,10 @@ class _Turn:
             asyncio.get_running_loop().call_soon(self._renew)
         if self._waited_s >= in_all_s:
             raise NoAnswer("could not decide about so many VMs at once", blameless=True)
-        began_s = time.monotonic()
         try:
             yield min(most_s, in_all_s - self._waited_s)
         finally:
-            self._waited_s += time.monotonic() - began_s
+            self._waited_s += watch.read_s()
 
     def _renew(self) -> None:
         self._waited_s = 0.0
@@ -90,7 +89,7 @@ class Decider:
         question = Place(self.cluster, request, hosts)
         try:
             limits = (WAIT_FOR_AGENT_S,) * 2 if self._falls_back else (WAIT_S, TURN_S)
-            with self._turn.waiting(*limits) as wait_s:
+            with self._turn.waiting(*limits, self.process.stopwatch()) as wait_s:
                 answer = self.process.ask_now(question, CHOICE_S, wait_s)
         except NoAnswer as problem:
             why = self._explained(problem, [self.cluster.policy])

@@ -8,8 +8,8 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager, nullcontext, suppress
 from multiprocessing.connection import Connection
 from pathlib import Path
@@ -18,6 +18,7 @@ import structlog
 
 from cluster.live import child_process
 from cluster.live.policies.messages import Answer, Loaded, Question, Setup
+from cluster.live.timing.stopwatch import ProcessStopwatch
 from fusion.errors import FusionError
 from fusion.units import format_duration
 
@@ -36,8 +37,8 @@ _WORKER = "cluster.live.policies.worker"
 #: Size of a question that the system always accepts at once.
 _BUFFERED_BYTES = 2**16
 
-#: Time for the system to end a process that has used up its own.
-_MARGIN_S = 1.0
+#: Wall time between two looks at the time that a policy has taken.
+_LOOK_S = 0.02
 
 
 class NoAnswer(FusionError):
@@ -90,13 +91,27 @@ class PolicyProcess:
         if self._is_behind:
             raise NoAnswer(_BUSY, blameless=True)
         coming = self.ask(question, limit_s)
-        try:
-            return coming.result(wait_s)
-        except TimeoutError:
-            self._is_behind = True
-            if coming.cancel():
-                raise NoAnswer(_BUSY, blameless=True) from None
-            raise NoAnswer("did not answer in time") from None
+        if self._comes_within(wait_s, lambda look_s: bool(wait([coming], look_s).done)):
+            return coming.result()
+        self._is_behind = True
+        if coming.cancel():
+            raise NoAnswer(_BUSY, blameless=True)
+        raise NoAnswer("did not answer in time")
+
+    def stopwatch(self) -> ProcessStopwatch:
+        """Return a watch of the time that the process takes; a busy machine does not add to it."""
+        process = self._process
+        return ProcessStopwatch(0 if process is None else process.pid)
+
+    def _comes_within(self, limit_s: float, comes: Callable[[float], bool]) -> bool:
+        """Return whether something ``comes`` before the process has taken ``limit_s``."""
+        if comes(min(_LOOK_S, limit_s)):  # the usual case needs no stopwatch
+            return True
+        watch = self.stopwatch()
+        while watch.read_s() < limit_s - _LOOK_S:
+            if comes(_LOOK_S):
+                return True
+        return False
 
     def end(self) -> None:
         """End the process for good."""
@@ -117,11 +132,11 @@ class PolicyProcess:
         if self._process is not None and self._process.poll() is not None:
             why = self._end()  # somebody ended it, and the next one answers
         process, pipe = self._start()
-        # A timer takes as long as a small decision.
+        # A thread takes as long as a small decision.
         with self._limited(limit_s) if len(content) > _BUFFERED_BYTES else nullcontext():
             try:
                 pipe.send((limit_s, content))
-                if not pipe.poll(limit_s + _MARGIN_S):
+                if not self._comes_within(limit_s, pipe.poll):
                     self._end_late()
                 answer: Answer = pickle.loads(pipe.recv_bytes())
                 self._failures = 0
@@ -164,7 +179,7 @@ class PolicyProcess:
         self._failures, self._why = self._failures + 1, why
         rests = self._failures >= PATIENCE
         if rests:
-            self._failures, self._rests_until_s = 0, time.monotonic() + REST_S
+            self._failures, self._rests_until_s = 0, time.monotonic() + REST_S  # noqa: TID251 - a relay is elsewhere
         again = threading.Timer(REST_S if rests else 0.0, self._start_again)
         again.daemon = True
         again.start()
@@ -172,7 +187,7 @@ class PolicyProcess:
 
     @property
     def _rests(self) -> bool:
-        return time.monotonic() < self._rests_until_s
+        return time.monotonic() < self._rests_until_s  # noqa: TID251 - a relay is elsewhere
 
     def _absent(self) -> NoAnswer:
         """Return the reason why there is no process now."""
@@ -194,7 +209,7 @@ class PolicyProcess:
         pipe.close()
         _kill(process)
         code = process.wait()
-        if code == -signal.SIGALRM or late:
+        if code == -signal.SIGPROF or late:
             return _too_slow(limit_s)
         if code < 0:
             return f"was ended by signal {-code} ({signal.Signals(-code).name})"
@@ -202,14 +217,18 @@ class PolicyProcess:
 
     @contextmanager
     def _limited(self, limit_s: float) -> Iterator[None]:
-        """End the process if the system has not done so after ``limit_s``."""
-        timer = threading.Timer(limit_s + _MARGIN_S, self._end_late)
-        timer.daemon = True
-        timer.start()
+        """End the process if the block takes it more than ``limit_s``."""
+        is_over = threading.Event()
+
+        def watch() -> None:
+            if not self._comes_within(limit_s, is_over.wait):
+                self._end_late()
+
+        threading.Thread(target=watch, daemon=True).start()
         try:
             yield
         finally:
-            timer.cancel()
+            is_over.set()
 
     def _end_late(self) -> None:
         self._late = True

@@ -106,13 +106,13 @@ class Decider:
 
 @contextmanager
 def _time_limit(limit_s: float) -> Iterator[None]:
-    """End the process if the block takes longer, even if code in C does not return."""
-    signal.signal(signal.SIGALRM, signal.SIG_DFL)
-    signal.setitimer(signal.ITIMER_REAL, limit_s)
+    """End the process if the block computes longer, also when the VRM is not there to do so."""
+    signal.signal(signal.SIGPROF, signal.SIG_DFL)
+    signal.setitimer(signal.ITIMER_PROF, limit_s * (os.cpu_count() or 1))
     try:
         yield
     finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.setitimer(signal.ITIMER_PROF, 0)
 
 
 def _limit_resources() -> None:

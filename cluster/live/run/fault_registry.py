@@ -93,6 +93,10 @@ class FaultRegistry:
             finally:
                 draft.unlink()
 
+    def is_used(self) -> bool:
+        """Return whether any fault was ever recorded; every process checks that all the time."""
+        return os.access(self.folder, os.F_OK)
+
     def faults(self) -> list[WrittenFault]:
         """Return the recorded faults in the order in which they began.
 
@@ -171,8 +175,6 @@ class FaultRegistry:
         return max(given, *map(_number, self._files()), 0)
 
     def _files(self) -> list[Path]:
-        if not self.folder.exists():  # the usual case, which every process checks all the time
-            return []
         return [file for file in self.folder.glob(f"{_PREFIX}*.json") if _number(file)]
 
     def _file(self, name: str) -> Path:

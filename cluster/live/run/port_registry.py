@@ -75,12 +75,12 @@ def choosing_ports() -> Iterator[PortRegistry]:
 
 def _take(lock: TextIO) -> None:
     """Lock a file. Raises ``FusionError`` where another launcher does not release it."""
-    give_up_at = time.monotonic() + _TURN_S
+    give_up_at = time.monotonic() + _TURN_S  # noqa: TID251 - time has not begun
     while True:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            if time.monotonic() > give_up_at:
+            if time.monotonic() > give_up_at:  # noqa: TID251 - time has not begun
                 raise FusionError(
                     f"another launcher has locked {lock.name} for {_TURN_S:.0f} s to choose its "
                     "ports; end it if it hangs"

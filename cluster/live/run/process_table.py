@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 from cluster.live.run.run_state import RecordedProcess
 
@@ -92,12 +93,22 @@ def _from_ps(*which: str) -> list[ListedProcess]:
     return found
 
 
-def waited_for_processor_s(pid: int, thread: int) -> float:
-    """Return how long a thread has been ready without a processor; 0 where that is not known."""
+class ThreadActivity(NamedTuple):
+    """Whether a thread runs or waits for a processor, and the processor time that it has used."""
+
+    is_runnable: bool
+    used_s: float
+
+
+def thread_activity(pid: int, thread: int) -> ThreadActivity:
+    """Return the activity of a thread; without /proc, or after its end, it seems to sleep."""
     try:
-        return int((PROC / f"{pid}/task/{thread}/schedstat").read_text().split()[1]) / 1e9
-    except (OSError, ValueError, IndexError):
-        return 0.0
+        stat = (PROC / f"{pid}/task/{thread}/stat").read_text(errors="replace")
+    except OSError:
+        return ThreadActivity(False, 0.0)
+    fields = stat.rpartition(") ")[2].split()
+    ticks = int(fields[11]) + int(fields[12])
+    return ThreadActivity(fields[0] == "R", ticks / os.sysconf("SC_CLK_TCK"))
 
 
 def identify(pid: int, what: str) -> RecordedProcess:

@@ -44,7 +44,7 @@ async def _serve(run: RunState, port: int, starts_at: datetime) -> None:
         datacenter=run.datacenter,
         user=first.user,
         password=first.password,
-        elapsed_s=time.monotonic,
+        elapsed_s=time.monotonic,  # noqa: TID251 - logins expire also in a pause
         new_token=lambda: secrets.token_hex(24),
         address=LOOPBACK,
         starts_at=starts_at,

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, ExitStack
 
 from cluster.live.run.origin import Origin
+from cluster.live.timing.delays import DelayWatch
 from cluster.live.timing.members import MemberKind
 from cluster.runtime.clock import Timer
 
@@ -30,6 +31,9 @@ class LiveClock:
     ``launched_at`` is the Unix time of the launch; after that, only the monotonic clock is read.
     ``SharedClock`` is the clock of one machine.
     """
+
+    #: Delays of the loop that has joined, if time does not wait for it.
+    watch: DelayWatch | None = None
 
     def __init__(self, launched_at: float, speed: float) -> None:
         self._speed = speed
@@ -76,8 +80,12 @@ class LiveClock:
         """Have time wait for the running event loop, until the result is closed.
 
         ``silence_s`` returns the shortest silence of others that the loop takes for a failure.
+        This clock cannot wait, so it records the delays of the loop.
         """
-        return ExitStack()
+        self.watch = DelayWatch(self.now, self._speed)
+        membership = ExitStack()
+        membership.callback(self.watch.stop)
+        return membership
 
     def wait_for_start(self, name: str, is_kept_down: Callable[[], bool]) -> ExitStack:
         """Have time wait until a process joins as ``name``, or until the result is closed.

@@ -7,8 +7,9 @@ from dataclasses import dataclass
 
 import structlog
 
-from cluster.live.run.process_table import look_up, waited_for_processor_s
+from cluster.live.run.process_table import look_up
 from cluster.live.timing.members import Member, MemberKind, MemberTable
+from cluster.live.timing.stopwatch import ProcessStopwatch
 
 log = structlog.get_logger()
 
@@ -19,11 +20,10 @@ PATIENCE_S = {MemberKind.LOOP: 60.0, MemberKind.START: 120.0, MemberKind.EXPERIM
 
 @dataclass(slots=True)
 class _Delay:
-    """Overdue promise of a member."""
+    """Overdue promise of a member, and the patience that it has used up."""
 
-    queued_s: float  # wait of its thread for a processor, as the delay began
+    stopwatch: ProcessStopwatch
     waited_s: float = 0.0
-    is_given_up: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,28 +64,27 @@ class MemberWatch:
                 stopped = process.stopped
                 if stopped and member.kind != MemberKind.EXPERIMENT:
                     continue  # so is a hang by a signal
-                delay = self._delays[member] = earlier.get(member) or _Delay(_queued_s(member))
-                is_progress = has_joined and member.kind == MemberKind.START
-                delay.waited_s = 0.0 if is_progress else delay.waited_s + elapsed_s
-                if self._hangs(member, delay):
+                delay = self._delays[member] = earlier.get(member) or _Delay(
+                    ProcessStopwatch(int(member.pid), int(member.thread))
+                )
+                if not self._is_awaited(member, delay, elapsed_s, has_joined):
                     continue
             if slowest is None or member.promise_s < slowest.promise_s:
                 slowest, is_stopped = member, stopped
         silence_s = min((member.silence_s for member in members), default=math.inf)
         return Slowest(slowest, is_stopped, silence_s)
 
-    def _hangs(self, member: Member, delay: _Delay) -> bool:
+    def _is_awaited(
+        self, member: Member, delay: _Delay, elapsed_s: float, has_joined: bool
+    ) -> bool:
         patience_s = PATIENCE_S[MemberKind(int(member.kind))]
-        if delay.is_given_up or delay.waited_s < patience_s:
-            return delay.is_given_up
-        if delay.waited_s - (_queued_s(member) - delay.queued_s) >= patience_s:
-            delay.is_given_up = True
+        if delay.waited_s >= patience_s:
+            return False
+        if member.kind == MemberKind.START:
+            delay.waited_s = 0.0 if has_joined else delay.waited_s + elapsed_s
+        else:
+            delay.waited_s = delay.stopwatch.read_s()
+        if delay.waited_s >= patience_s:
             name = self._members.name(member.slot)
             log.error("time goes on without a process that hangs", process_name=name)
-        return delay.is_given_up
-
-
-def _queued_s(member: Member) -> float:
-    if member.kind != MemberKind.LOOP:
-        return 0.0
-    return waited_for_processor_s(int(member.pid), int(member.thread))
+        return True

@@ -4,26 +4,29 @@ from __future__ import annotations
 
 import time
 
-from cluster.live.run.process_table import waited_for_processor_s
+from cluster.live.run.process_table import thread_activity
 
 #: A longer time between two readings was a stall of the machine.
-_LONGEST_STEP_S = 0.5
+_LONGEST_STEP_S = 0.3
 
 
 class ProcessStopwatch:
-    """Wall time since its creation, without stalls and without the waits of a process for a
-    processor. It has to be read several times a second.
+    """Time for which a thread has computed or slept: its waits for a processor do not count.
+
+    It has to be read several times a second. Without /proc, only stalls are left out.
     """
 
-    def __init__(self, pid: int) -> None:
-        self._pid = pid
+    def __init__(self, pid: int, thread: int | None = None) -> None:
+        self._ids = pid, thread or pid
         self._wall_s = time.monotonic()
-        self._queued_s = waited_for_processor_s(pid, pid)
+        self._used_s = thread_activity(*self._ids).used_s
         self._own_s = 0.0
 
     def read_s(self) -> float:
-        wall_s = time.monotonic()
-        queued_s = max(self._queued_s, waited_for_processor_s(self._pid, self._pid))
-        self._own_s += min(wall_s - self._wall_s - (queued_s - self._queued_s), _LONGEST_STEP_S)
-        self._wall_s, self._queued_s = wall_s, queued_s
+        wall_s, activity = time.monotonic(), thread_activity(*self._ids)
+        if activity.is_runnable:
+            self._own_s += activity.used_s - self._used_s
+        else:
+            self._own_s += min(wall_s - self._wall_s, _LONGEST_STEP_S)
+        self._wall_s, self._used_s = wall_s, activity.used_s
         return self._own_s

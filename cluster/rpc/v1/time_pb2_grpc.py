@@ -226,3 +226,78 @@ class Time(object):
             timeout,
             metadata,
             _registered_method=True)
+
+
+class DelaysStub(object):
+    """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ListDelays = channel.unary_unary(
+                '/fusion.v1.Delays/ListDelays',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.ListDelaysRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.DelayList.FromString,
+                _registered_method=True)
+
+
+class DelaysServicer(object):
+    """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
+    """
+
+    def ListDelays(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_DelaysServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ListDelays': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListDelays,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.ListDelaysRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.DelayList.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.Delays', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.Delays', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class Delays(object):
+    """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
+    """
+
+    @staticmethod
+    def ListDelays(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Delays/ListDelays',
+            cluster_dot_rpc_dot_v1_dot_time__pb2.ListDelaysRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_time__pb2.DelayList.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)

@@ -16,6 +16,7 @@ from cluster.tools.console.documents import Key, read_document, text, values_of
 from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.offers import look_at_host, look_at_vm
 from cluster.tools.console.orders import ORDERS, Away, Caller, Json
+from cluster.tools.console.time_requests import TimeRequests
 from fusion.errors import InvalidInput
 
 log = structlog.get_logger()
@@ -30,15 +31,15 @@ class RequestDispatcher:
     called.
     """
 
-    def __init__(self, channel: grpc.aio.Channel, faults: FaultRequests | None = None) -> None:
+    def __init__(self, channel: grpc.aio.Channel, *controls: FaultRequests | TimeRequests) -> None:
         self._caller = Caller(channel)
         self._questions: Mapping[str, tuple[Right, Question]] = {
             "vm.look": (Right.VIEW, self._describe_vm),
             "host.look": (Right.VIEW, self._describe_host),
         }
-        if faults:
+        for control in controls:
             self._questions |= {
-                do: (Right.MANAGE_HOSTS, question) for do, question in faults.questions.items()
+                do: (Right.MANAGE_HOSTS, question) for do, question in control.questions.items()
             }
 
     async def handle(self, request: Request, visitor: Visitor) -> Response:

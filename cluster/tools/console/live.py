@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress
@@ -42,16 +43,21 @@ class LiveState:
         now_s: Callable[[], float],
         beside: Callable[[Patch], None] | None = None,
         without_power: Callable[[], Awaitable[Collection[str]]] | None = None,
+        *,
+        time_facts: Callable[[], dict[str, Any]] | None = None,
     ) -> None:
         """``beside`` adds tables that do not come from the VRM.
 
         ``without_power`` returns hosts, and raises ``FusionError`` if nobody answers.
+        ``time_facts`` returns the speed of time, and why it stands still.
         """
         self._about = about
         self._recorder = recorder
         self._now_s = now_s
         self._beside = beside
         self._without_power = without_power
+        self._time_facts = time_facts
+        self._sampled_s = -math.inf
         self._tables = CurrentTables()
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
         self.pages = Broadcast()
@@ -70,11 +76,22 @@ class LiveState:
             await sleep(max(0.1, PERIOD_S - (time.monotonic() - began_s)))
 
     async def look(self) -> None:
-        sample = await self._recorder.look(self._now_s())
+        now_s = self._now_s()
+        stands_still = self._time_facts is not None and now_s == self._sampled_s
+        if stands_still and not self.pages.number:
+            return
+        sample = await self._recorder.look(now_s)
         if self._beside:
             self._beside(sample.patch)
+        has_news = bool(sample.patch)
+        if self._time_facts and (facts := self._time_facts()) != self._tables.facts.get("time"):
+            sample.patch.facts["time"] = facts
         self._whole = b""
         self._tables.apply(sample.patch)
+        if stands_still and not has_news:  # a long pause must not fill the history
+            self.pages.send(json_record(CHANGES, sample.patch.document()))
+            return
+        self._sampled_s = now_s
         seen = sample.frame
         if not seen.gap:
             seen = silenced(seen, self._row_of, await self._stopped())

@@ -29,6 +29,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.servers import login
 from cluster.live.servers.http_server import SETTINGS
+from cluster.live.time_control import TimeControl
 from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, VRM
@@ -44,6 +45,7 @@ from cluster.tools.console.listener import listener
 from cluster.tools.console.live import LiveState
 from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
+from cluster.tools.console.time_requests import TimeRequests, time_facts
 from cluster.tools.console.users import LoggedIn
 
 #: Wall time limit for the launcher's answer: a sample is taken once a second.
@@ -60,16 +62,17 @@ def main() -> None:
 async def _serve(run: RunState, port: int, place: Place) -> None:
     """Serve until this process gets a signal to stop."""
     folder = Path(run.folder)
-    datacenter, address = load_datacenter(folder), run.vrm_address
-    vrm = LiveNetwork(lambda _: address).channel(VRM)
+    datacenter, control = load_datacenter(folder), TimeControl(run)
     clock, everybody = clock_of(run), network_beside(run)
+    vrm = everybody.channel(VRM)
     faults = FaultRequests(FaultService(run, everybody), clock)
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
-        Recorder(vrm, datacenter, _sections(run)),
+        Recorder(vrm, datacenter, _sections(run, everybody)),
         clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
+        time_facts=lambda: time_facts(control.status()),
     )
     first = login.read(folder)
     users = LoggedIn(
@@ -91,7 +94,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
             access,
             {"/run.html": saved(live_state)},
             users=users,
-            orders={"/orders": RequestDispatcher(vrm, faults).handle},
+            orders={"/orders": RequestDispatcher(vrm, faults, TimeRequests(control)).handle},
         ),
         proxy_headers=False,  # clients could claim to be others, and guess more passwords
         **SETTINGS,
@@ -116,11 +119,11 @@ class _Server(uvicorn.Server):
         await super().shutdown(sockets)
 
 
-def _sections(run: RunState) -> Sequence[MakeSection]:
+def _sections(run: RunState, network: LiveNetwork) -> Sequence[MakeSection]:
     """Return the tables of the VRM, and those of the gateway where there are clients."""
-    if (address := run.addresses.get(GATEWAY)) is None:
+    if GATEWAY not in run.addresses:
         return SECTIONS
-    gateway = LiveNetwork(lambda _: address).channel(GATEWAY, Plane.SERVICE)
+    gateway = network.channel(GATEWAY, Plane.SERVICE)
     return (*SECTIONS, lambda _: Clients(gateway))
 
 

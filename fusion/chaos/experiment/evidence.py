@@ -328,6 +328,8 @@ class Run:
     protection: tuple[Span, ...] = ()  # of VMs with fault tolerance
     services: tuple[ServiceResult, ...] = ()
     site_recoveries: tuple[SiteRecovery, ...] = ()
+    waited_s: dict[str, float] = field(default_factory=dict)  # wall time without time, by cause
+    stalls: tuple[str, ...] = ()  # of processes without a fault, on several machines
 
 
 #: Control of an experiment without faults: it would be the same run again.

@@ -9,6 +9,7 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
+from fusion.base.time_status import format_waits
 from fusion.chaos.experiment.evidence import (
     Finding,
     Judgement,
@@ -53,6 +54,8 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
         *(_of_expectation(each, control, run) for each in experiment.expectations),
     ]
     judgement, why = _overall(experiment, run, findings, unsteady)
+    if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
+        judgement, why = INCONCLUSIVE, f"A machine did not keep up: {stalls[0]}, without a fault."
     return Verdict(judgement, why, tuple(findings))
 
 
@@ -341,3 +344,9 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
     if experiment.random_faults and not any(fault.observed for fault in run.faults):
         return "The seed drew no fault."
     return ""
+
+
+def explain_waits(run: Run) -> str:
+    """Return a sentence on how long the time of a live run stood still; empty if it did not."""
+    waits = format_waits(run.waited_s)
+    return waits and f"Time waited {waits}; that does not change the verdict."

@@ -94,7 +94,7 @@ class DetachedLaunch:
         return None
 
     async def _run(self, take_signals: Callable[[], None]) -> LaunchProgress:
-        began_s = time.monotonic()
+        began_s = time.monotonic()  # noqa: TID251 - shown to users
         nodes = await reach_ray(self._ray, self._prepared, self._report)
         take_signals()
         plan = self._plan(nodes)
@@ -102,7 +102,7 @@ class DetachedLaunch:
         # Ray ends with its head anyway, so the supervisor adds no machine that has to stay.
         head = next((node for node in nodes if node.head), nodes[0])
         try:
-            async with asyncio.timeout(_START_S):
+            async with asyncio.timeout(_START_S):  # noqa: TID251 - time waits for the supervisor
                 supervisor = await self._ray.create(
                     SUPERVISOR, SupervisorActor, (plan.place,), head, restarts=-1
                 )
@@ -112,7 +112,7 @@ class DetachedLaunch:
             ) from None
         last = await self._follow(supervisor, plan)
         if last.step is LaunchStep.UP:
-            return report_of_up(last.text, time.monotonic() - began_s)
+            return report_of_up(last.text, time.monotonic() - began_s)  # noqa: TID251 - shown to users
         return last
 
     def _plan(self, nodes: Sequence[Node]) -> Plan:

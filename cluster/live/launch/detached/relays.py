@@ -101,7 +101,7 @@ class Relays:
     def place_of(self, node: Node) -> RelayPlace | None:
         """Return the files of the run on the machine of ``node``; None unless its relay answers."""
         link = self._links.get(self.machine_of(node))
-        answers = link is not None and time.monotonic() - link.answered_s < _SILENT_S
+        answers = link is not None and time.monotonic() - link.answered_s < _SILENT_S  # noqa: TID251 - a relay is elsewhere
         return link.place if link is not None and answers else None
 
     async def wait_for_own(self) -> None:
@@ -133,12 +133,12 @@ class Relays:
         await asyncio.gather(*(actor.insist(method, *args) for actor in actors))
 
     async def _wait_for(self, links: Mapping[str, _Link], changes: int) -> None:
-        until_s = time.monotonic() + _START_S
+        until_s = time.monotonic() + _START_S  # noqa: TID251 - a relay is elsewhere
         while late := [machine for machine, link in links.items() if link.changes < changes]:
             for machine in late:
                 if failure := links[machine].failure:
                     raise type(failure)(f"on {machine}: {failure}")
-            if time.monotonic() > until_s:
+            if time.monotonic() > until_s:  # noqa: TID251 - a relay is elsewhere
                 raise FusionError(
                     f"no relay answers on {', '.join(late)} after {_START_S:.0f} s; see the logs "
                     "of Ray there"
@@ -179,9 +179,9 @@ class Relays:
             link.changed.clear()
             changes = self._record.changes
             await actor.insist("follow", self._news() if changes != link.changes else None)
-            link.changes, link.answered_s = changes, time.monotonic()
+            link.changes, link.answered_s = changes, time.monotonic()  # noqa: TID251 - a relay is elsewhere
             with suppress(TimeoutError):
-                async with asyncio.timeout(_INTERVAL_S):
+                async with asyncio.timeout(_INTERVAL_S):  # noqa: TID251 - it only polls
                     await link.changed.wait()
 
     def _news(self) -> News:

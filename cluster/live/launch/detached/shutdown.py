@@ -39,7 +39,7 @@ async def end_datacenter(ray: RayConnection, namespace: str, last: str = "") -> 
     It needs no answer of the supervisor, which may hang.
     """
     try:
-        async with asyncio.timeout(_ALL_S):
+        async with asyncio.timeout(_ALL_S):  # noqa: TID251 - time has ended
             for supervisor in await ray.find(namespace):
                 if supervisor.name == SUPERVISOR:
                     await supervisor.kill()  # first, since it would start the others again
@@ -55,7 +55,7 @@ async def end_datacenter(ray: RayConnection, namespace: str, last: str = "") -> 
 
 async def _clean_up(relay: LiveActor) -> None:
     with suppress(Exception):  # its machine is lost
-        async with asyncio.timeout(_RELAY_S):
+        async with asyncio.timeout(_RELAY_S):  # noqa: TID251 - time has ended
             await relay.ask("end")
 
 

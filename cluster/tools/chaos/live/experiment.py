@@ -12,8 +12,10 @@ from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.calendar import calendar_of
+from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
 from cluster.simulated.runs import provenance
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.blast_radius import blast_radius
@@ -25,6 +27,7 @@ from cluster.tools.chaos.live.clients import (
     choose_clients,
     needs_own_gateway,
 )
+from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
 from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.retries import PATIENCE_S
 from cluster.tools.chaos.runner import (
@@ -102,13 +105,13 @@ async def carry_out(
             if not loaded.experiment.has_faults:
                 control = NO_CONTROL
             if control is None:
-                control = await _run_once(loaded, context, disturbed=False)
+                control = await _run_once(loaded, context, run, clock, disturbed=False)
                 # The datacenter settled before the control; only the effects of the control must
                 # have ended.
                 then = _settled(loaded)
             disturbed = control
             if not control.aborted:
-                disturbed = await _run_once(then, context, disturbed=True)
+                disturbed = await _run_once(then, context, run, clock, disturbed=True)
                 disturbed = replace(disturbed, alerts=await _alerts(run, disturbed))
     finally:
         membership.close()
@@ -168,15 +171,30 @@ def _settled(loaded: Loaded) -> Loaded:
     return replace(loaded, experiment=replace(loaded.experiment, settle_s=0.0))
 
 
-async def _run_once(loaded: Loaded, context: RunContext, *, disturbed: bool) -> Run:
+async def _run_once(
+    loaded: Loaded, context: RunContext, state: RunState, clock: LiveClock, *, disturbed: bool
+) -> Run:
     """Run the time of an experiment once. Failures and violations are recorded in the evidence."""
     try:
         await settle(loaded.experiment, context)
         await wait_for_random_phase(loaded.experiment, context)
+        before_s = status_of(clock).waited_s
         run = await measure(loaded.experiment, context, disturbed=disturbed)
+        run = await _with_waits(run, before_s, state, clock, context.datacenter)
         found = await violations_of_sites(context.datacenter, context.network, context.clock)
     except FusionError as problem:
         why = "It was interrupted." if context.interrupted() else f"{NOT_DONE}: {problem}."
         return Run((), {}, aborted=why)
     outcomes = {**run.outcomes, "violations": float(len(found))}
     return replace(run, outcomes=outcomes, violations=found)
+
+
+async def _with_waits(
+    run: Run, before_s: dict[str, float], state: RunState, clock: LiveClock, datacenter: Datacenter
+) -> Run:
+    """Add how long time has waited since ``before_s``, or the stalls for which it could not."""
+    if clock.watch is None:
+        after_s = status_of(clock).waited_s
+        return replace(run, waited_s={why: after_s[why] - before_s[why] for why in after_s})
+    delays = {"the experiment": list(clock.watch.delays), **await delays_of_processes(state)}
+    return replace(run, stalls=tuple(stalls_in(run, delays, datacenter.heartbeat_interval_s)))

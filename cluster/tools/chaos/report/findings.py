@@ -24,6 +24,7 @@ from fusion.chaos.experiment.reaction_times import (
     recovered_after_s,
 )
 from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.experiment.verdict import explain_waits
 
 #: Figures of the answers that clients get.
 OF_ANSWERS = ("answered_share", "latency_p95_s", "longest_gap_s", "availability", "errors")
@@ -159,6 +160,7 @@ def measures(evidence: Evidence) -> list[Markup]:
         notes.append(_ALARM_AND_DETECT)
     if run.alerts is None and run.faults:
         notes.append("Without Prometheus, alerts are unknown.")
+    notes += filter(None, [explain_waits(run)])
     return [
         element("dl", drawn, class_="measures", style=f"--in-a-row: {in_a_row}"),
         *([element("p", " ".join(notes), class_="note explained")] if notes else []),

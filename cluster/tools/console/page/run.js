@@ -5,7 +5,8 @@
  *   vmState: Uint8Array, vmLoad: Uint8Array, hostDemand: Uint8Array, count: Uint32Array }} Frame
  *
  * Constant facts, and each table as a list; the sections in `cluster/telemetry/state_history/sections/` have their rows.
- * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number, racks: string[],
+ * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number,
+ *   time?: { speed: number, paused: boolean, hindrance: string, fixed: boolean }, racks: string[],
  *   rack: number[], hosts: string[], clusters: string[], cluster: string[], vms: string[], launched?: number,
  *   [table: string]: any }} About
  *

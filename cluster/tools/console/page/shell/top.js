@@ -5,13 +5,14 @@ import { isDown, struck, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
 import { h } from "../ui.js";
 import { Find } from "./find.js";
+import { Pace } from "./pace.js";
 
 /** @param {Page} page */
 export function Top(page) {
   const { run, frame, go } = page, { about } = run, all = about.hosts.length;
   const up = all - frame.hostState.reduce((n, look) => n + Number(isDown(look)), 0), running = working(frame.count),
     down = struck(frame.count), services = servicesAt(run, page.time), served = services.filter(answers).length, other = isLight() ? "dark" : "light";
-  return h("header", h("h1", { title: about.datacenter }, about.datacenter), When(page),
+  return h("header", h("h1", { title: about.datacenter }, about.datacenter), When(page), Pace(page),
     h("div.figures",
       h("span.figure", { class: up < all && "alert" }, h("b", number(up)),
         up < all ? `of ${number(all)} hosts` : all === 1 ? "host" : "hosts"),
@@ -39,5 +40,6 @@ function When({ run, frame, time, state, trouble, go }) {
     return h("button.when.past", { title: "Return to the present", onclick: () => go({ at: null, playing: false }) },
       `${ago < 60 ? plural(ago, "second") : plural(ago / 60, "minute")} ago`);
   if (trouble) return h("span.when", "not connected");
+  if (run.about.time?.paused) return h("span.when", "paused");
   return frame.gap ? h("span.when", "no news") : h("span.when.live", "live");
 }

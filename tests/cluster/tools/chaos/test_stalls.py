@@ -1,0 +1,66 @@
+"""Waits of time and stalls of machines in the evidence of live experiments."""
+
+import asyncio
+from dataclasses import replace
+
+import pytest
+
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run.process_table import myself
+from cluster.live.run.run_state import RunState
+from cluster.live.timing.clock import LiveClock
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
+from fusion.chaos.experiment.evidence import Judgement, Measurement, ObservedFault, Run
+from fusion.chaos.experiment.verdict import explain_waits, judge
+from tests.support.live_launch import free_address
+
+HANG = ObservedFault("hang", "host_hang", ("cna-01",), (), 10.0, 20.0, True)
+RUN = Run((Measurement(60.0, {}),), {}, faults=(HANG,), began_s=100.0)
+
+
+@pytest.mark.parametrize(
+    ("until_s", "late_s", "stalls"),
+    [
+        (135.0, 5.0, ["vrm did not run for 5s at 30s"]),
+        (135.0, 0.9, []),  # less than a heartbeat
+        (120.3, 10.1, []),  # the fault
+        (126.0, 16.0, ["vrm did not run for 16s at 10s"]),
+        (99.0, 5.0, []),  # before the run
+        (170.0, 5.0, []),  # after it
+    ],
+)
+def test_only_long_delays_without_a_hang_are_stalls(until_s, late_s, stalls):
+    assert list(stalls_in(RUN, {"vrm": [(until_s, late_s)]}, heartbeat_s=1.0)) == stalls
+
+
+def test_a_stall_makes_a_run_inconclusive_and_a_wait_does_not():
+    experiment = load("a-noisy-neighbour").experiment
+    calm = judge(experiment, RUN, RUN)
+    waited = replace(RUN, waited_s={"stalled": 29.8, "behind": 0.4, "paused": 0.2})
+    assert judge(experiment, RUN, waited) == calm
+    assert explain_waits(waited).startswith("Time waited 30s for this machine;")
+    verdict = judge(experiment, RUN, replace(RUN, stalls=("vrm did not run for 5s at 30s",)))
+    assert verdict.judgement is Judgement.INCONCLUSIVE
+    assert "vrm did not run for 5s" in verdict.why
+
+
+def test_a_process_that_follows_the_wall_clock_serves_its_delays():
+    address, gone = free_address(), free_address()
+    addresses = {"cna-01": address, "cna-02": address, "cna-03": gone}
+    state = RunState("lab", "", myself("launcher"), "up", addresses=addresses)
+
+    async def scenario():
+        clock = LiveClock(0.0, 1.0)
+        with clock.join("cna-01"):
+            server = await LiveNetwork(addresses.__getitem__, clock).serve("cna-01", lambda _: None)
+            clock._origin -= 30.0  # as if the loop had not run for so long
+            while not any(late_s > 29 for _, late_s in clock.watch.delays):  # noqa: ASYNC110
+                await asyncio.sleep(0.05)
+            found = await delays_of_processes(state)
+            await server.stop()
+        return found
+
+    found = asyncio.run(scenario())
+    assert (set(found), list(found["cna-03"])) == ({"cna-01", "cna-03"}, [])
+    assert max(late_s for _, late_s in found["cna-01"]) > 29
