@@ -76,13 +76,14 @@ def test_a_stall_of_all_processes_during_a_migration_is_no_failure(up):
     assert [each["failed"] for each in up.told("client", "list")["clients"]] == [0, 0]
 
 
-def test_a_paused_datacenter_answers_and_its_tasks_wait(up):
+def test_a_paused_datacenter_answers_and_no_time_passes(up):
     with without_complaints(up):
         paused_s = up.told("time", "pause")["now_s"]
         assert up.told("status")["time"]["paused"]
         assert ", paused" in up.fusion("status").stdout
-        for words in ("vm list", "host list", "client list --verify", "vrm status", "chaos status"):
+        for words in ("vm list", "host list", "client list", "vrm status", "chaos status"):
             up.told(*words.split())
+        assert up.fusion("client", "list", "--verify").returncode == 2
         with urllib.request.urlopen(up.state.metrics_urls[LAUNCHER]) as page:
             assert b'fusion_time_speed{datacenter="timed"} 0.0' in page.read()
         assert up.told("time", "speed", "4")["now_s"] == paused_s
@@ -95,6 +96,9 @@ def test_a_host_that_a_signal_has_stopped_is_still_found_dead(up):
     pid = up.pid_of(host)
     os.kill(pid, signal.SIGSTOP)
     try:
+        up.told("time", "pause")
+        assert up.told("vm", "show", "web")["host"] == host  # for which the VRM asks that host
+        up.told("time", "resume")
         becomes(lambda: up.told("vm", "show", "web")["host"] not in (host, None, ""), True)
     finally:
         os.kill(pid, signal.SIGCONT)

@@ -8,15 +8,19 @@ import grpc
 
 from cluster.cli.terminal.client import CONNECT_TIMEOUT_S, killed, remedy_of_silence
 from cluster.cli.terminal.exits import Unreachable
+from cluster.cli.terminal.time_rows import why_time_waits
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version
 from cluster.live.run.site_gateway import gateway_address
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
+from fusion.errors import Refused
 
 #: Ledgers that cannot be read within this time are reported as not verified.
 CALL_TIMEOUT_S = 15.0
@@ -34,6 +38,11 @@ async def read_clients(
     """
     if not processes.alive(run.launcher):
         raise killed(run)
+    status = status_of(clock_of(run))
+    if verify and (status.paused or status.waits_for_disk):
+        raise Refused(
+            f"--verify: guests need time to read their ledgers, but {why_time_waits(run)}"
+        )
     request = pb.ReadClientsRequest(verify=verify, gaps=gaps)
     addresses = filter(None, (run.addresses.get(GATEWAY), gateway_address(run)))
     return [client for address in addresses for client in await _read(run, address, request)]

@@ -11,12 +11,14 @@ import grpc
 
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.limited_call import LimitedCall, LimitedReply, LimitedStream
+from cluster.live.network.questions import is_answering_question
 from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.timing.clock import LiveClock
+from cluster.live.timing.patience import patience_of
 from cluster.rpc.callers import Identity, identity_of
 from cluster.rpc.wrapped_channel import WrappedChannel
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Plane, Registration
-from cluster.runtime.parties import GATEWAY
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:  # the command line needs none of them
@@ -86,6 +88,9 @@ class _OwnChannel(WrappedChannel):
             kwargs["metadata"] = (*self._identity, *(kwargs.get("metadata") or ()))
         if timeout is None or self._clock is None:
             return method(*args, timeout=timeout, **kwargs)
+        if is_answering_question() and isinstance(self._clock, LiveClock):
+            wall_s = timeout / min(self._clock.speed, 1.0)
+            return limited(method(*args, **kwargs), wall_s, patience_of(self._clock))
         return limited(method(*args, **kwargs), timeout, self._clock)
 
 
@@ -166,8 +171,7 @@ class LiveNetwork:
             for address in filter(None, (own, self._public_address)):
                 self._listen(server, name, address)
 
-        # Only the gateway reads the deadlines of its callers, who are outside of the datacenter.
-        return await start_server(register, listen, self._clock, scales_deadlines=name == GATEWAY)
+        return await start_server(register, listen, self._clock, name=name)
 
     def _listen(self, server: grpc.aio.Server, name: str, address: str) -> None:
         try:

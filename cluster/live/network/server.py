@@ -9,15 +9,18 @@ import grpc
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
+from cluster.live.network.questions import MarkQuestions
 from cluster.live.network.scaled_time import ScaledTime
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.delays import DelayWatch
+from cluster.live.timing.shared_clock import SharedClock
 from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1.time_pb2 import DelayList, ListDelaysRequest
 from cluster.rpc.v1.time_pb2_grpc import DelaysServicer
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Registration
+from cluster.runtime.parties import GATEWAY, VRM
 
 #: Without so_reuseport=0, two servers could share a port without an error. With ping strikes, a
 #: server would close idle connections that clients ping, and fail the next call.
@@ -76,14 +79,20 @@ async def start_server(
     listen: Callable[[grpc.aio.Server], None],
     clock: Clock | None,
     *,
-    scales_deadlines: bool,
+    name: str,
 ) -> LiveServer:
     """Start a server with the services that ``register`` adds; ``listen`` adds its ports.
 
-    If it ``scales_deadlines``, handlers see those of their callers in emulated seconds.
+    ``name`` is that of its party.
     """
     own = clock if isinstance(clock, LiveClock) else None
-    interceptors = (ScaledTime(own),) if own is not None and scales_deadlines else ()
+    interceptors: list[grpc.aio.ServerInterceptor] = []
+    if own is not None and name == GATEWAY:  # it alone reads the deadlines of its callers
+        interceptors.append(ScaledTime(own))
+    if isinstance(own, SharedClock) and name == VRM:
+        from cluster.roles.vrm.request_log.methods import QUESTIONS
+
+        interceptors.append(MarkQuestions(QUESTIONS))
     server = grpc.aio.server(options=SERVER_OPTIONS, interceptors=interceptors)
     services = _Services(server)
     register(services)  # type: ignore[arg-type]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
+from functools import cache
 
 from cluster.live.timing import timers
 from cluster.live.timing.clock import POLL_S, LiveClock
@@ -35,3 +36,9 @@ class Patience:
     def _wait_s(self, due_s: float) -> float:
         left_s = due_s - self.now()
         return max(left_s, POLL_S) if left_s > 0 else 0.0
+
+
+@cache
+def patience_of(clock: LiveClock) -> Patience:
+    """Return the one ``Patience`` of the clock of a process."""
+    return Patience(clock)
