@@ -37,7 +37,7 @@ def search(run: RunState, host: str) -> ReadBlackBoxesReply:
         hint = suggestion(host, names, "see 'fusion host list'")
         raise NotFound(f"there is no host {host}; {hint}")
     [found] = asyncio.run(
-        _ask_all(run, [VRM], host, ANSWER_S + datacenter.renewal_s / clock_of(run).speed)
+        _ask_all(run, [VRM], host, ANSWER_S + datacenter.renewal_s / min(clock_of(run).speed, 1.0))
     )
     if found is None:
         found = ReadBlackBoxesReply(missing=["the VRM does not answer"])
