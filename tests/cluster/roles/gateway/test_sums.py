@@ -11,6 +11,7 @@ from cluster.roles.gateway import log
 from cluster.roles.gateway.clients import client_to_message
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.runtime.parties import GATEWAY
+from cluster.runtime.stores import opening
 from cluster.simulated.world.stores import SimulatedStores
 from tests.support.gateway_world import World, a_client, running
 from tests.support.virtual_time import in_virtual_time
@@ -73,9 +74,13 @@ def test_the_requests_in_a_store_without_sums_are_summed(monkeypatch: pytest.Mon
         async with running(world):
             await world.at(30.5)
             world.process.kill()
-            store = SimulatedStores(world.disk).open(GATEWAY)
-            store.execute("DROP TABLE sums")
-            store.execute(f"PRAGMA user_version = {log._STEPS.index(log._SUMS)}")
+            attempts = world.facts.attempts()[0].tolist()
+            del world.disk.images[GATEWAY]
+            steps = log.STEPS[: log.STEPS.index(log._SUMS)]
+            with opening(SimulatedStores(world.disk), GATEWAY, steps, title="") as store, store:
+                store.execute("INSERT INTO clients VALUES (0, 'shop')")
+                store.execute("INSERT INTO sessions VALUES (1, 0.0)")
+                store.executemany(f"INSERT INTO attempts VALUES (?{', ?' * 8})", attempts)
             store.close()
             monkeypatch.setattr(log, "KEPT_S", 5.0)
             await world.gateway_on()

@@ -10,7 +10,7 @@ import pytest
 
 from cluster.roles.storage import block_store
 from cluster.roles.storage.block_store import BlockStore, Where
-from cluster.roles.storage.store import _STEPS, ArrayStore
+from cluster.roles.storage.store import STEPS, ArrayStore
 from cluster.runtime.stores import opening
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.storage.blocks import Blocks
@@ -138,7 +138,7 @@ def test_layers_that_are_merged_again_and_again_leave_one_range() -> None:
 
 def test_the_blocks_of_a_store_without_ranges_are_kept_and_folded_at_the_next_write() -> None:
     disk = MemoryDisk()
-    steps = _STEPS[: _STEPS.index(block_store.RANGE_TABLES)]
+    steps = STEPS[: STEPS.index(block_store.RANGE_TABLES)]
     old = [StoredBlock(4096 * k, 4096, encoded("a", k + 1)) for k in range(1000)]
     connection: sqlite3.Connection
     with opening(SimulatedStores(disk), "san-1", steps, title="") as connection, connection:
