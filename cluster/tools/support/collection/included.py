@@ -149,19 +149,19 @@ DATACENTER_FIELDS = _words(
 #: entry in messages.
 TEXTS = _words(
     """
-    across action added_volumes address addresses admission array at_s automation between binding
-    bonding broken by cluster compression cpu_baseline cpu_generation criterion currency datacenter
-    datastore destination devices direction directions disk_device disk_error durability ended
-    ended_with ends entity entity_name exact exported gateway gpu group guest guest_system here high
-    holder host hosts id ids initial_host isolation_response key kind last_host levels low mac
-    meaning members metrics_url mode model name network networks nic no_convergence notes object
-    on_guest_fault order outcome over overload paths peer_group peer_network peers percents physical
-    pinned_to placement planes policy port port_group port_groups ports problem profile protocol
-    rack reason receiver refusal request_id reserved restart_priority rights role router
-    security_groups selection sender service site snapshot source sources spare_hosts starts_at
-    state stopped storage_fault strength subnet switch syslog target task template text there to
-    to_address to_port together traffic uncopied uplinks victim vlans vm vm_name vms volume
-    vrm_address vrm_metrics_url wake_on_request why world
+    across action added_volumes address addresses admission array assumed_peak at_s automation
+    between binding bonding broken by cluster compression cpu_baseline cpu_generation criterion
+    currency datacenter datastore destination devices direction directions disk_device disk_error
+    durability ended ended_with ends entity entity_name exact exported gateway gpu group guest
+    guest_system here high holder host hosts id ids initial_host isolation_response key kind
+    last_host levels low mac meaning members metrics_url mode model name network networks nic
+    no_convergence notes object on_guest_fault order outcome over overload paths peer_group
+    peer_network peers percents physical pinned_to placement planes policy port port_group
+    port_groups ports problem profile protocol rack reason receiver refusal request_id reserved
+    restart_priority rights role router security_groups selection sender service site snapshot
+    source sources spare_hosts starts_at state stopped storage_fault strength subnet switch syslog
+    target task template text there to to_address to_port together traffic uncopied uplinks victim
+    vlans vm vm_name vms volume vrm_address vrm_metrics_url wake_on_request why world
     """
 )
 
