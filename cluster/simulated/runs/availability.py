@@ -9,7 +9,9 @@ from dataclasses import dataclass
 import grpc
 import numpy as np
 
+from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.inventory.failover_log import RUNNING
+from cluster.roles.vrm.volumes.procedure import DETACH
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
 from cluster.runtime.network import Plane
@@ -20,6 +22,8 @@ from fusion.availability.services.clients import own_clients
 from fusion.policy.availability.failover_times import failover_bound
 from fusion.spec import Datacenter
 from fusion.storage.attached_volumes import id_of
+from fusion.storage.volume_id import VolumeId
+from fusion.vms.states import vm_id
 
 #: Time limit for the check of all ledgers.
 READ_BACK_S = 60.0
@@ -175,3 +179,20 @@ def _with_other_volumes(world: SimulatedWorld) -> Iterator[str]:
             own = {at for at in ids if ids[at] == (vm.number, at) and str(ids[at]) not in replaced}
             if ids and not used[vm.spec.name] <= own:
                 yield vm.spec.name
+        if site.vrm_facts is not None:
+            yield from (
+                vm for vm, index in _detached_of_deleted(site.vrm_facts) if index in used[vm]
+            )
+
+
+def _detached_of_deleted(facts: VrmInspection) -> Iterator[tuple[str, int]]:
+    """Yield the volumes that were detached from VMs which are gone, as their names and indexes.
+
+    Copies at the other site live on with the new volumes as their own.
+    """
+    present = {vm.number for vm in facts.vms()}
+    names = {task.entity: task.entity_name for task in facts.tasks()}
+    for task in facts.tasks():
+        volume = VolumeId.parse(task.entity) if task.kind == DETACH else None
+        if volume and volume.number not in present and vm_id(volume.number) in names:
+            yield names[vm_id(volume.number)], volume.place

@@ -14,6 +14,7 @@ from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.volume_moves_pb2 import EvacuateDatastoreOrder
 from cluster.rpc.v1.volume_moves_pb2_grpc import EvacuationsStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from cluster.simulated.runs.availability import read_back
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.units import GIB
 from tests.support import copy_bugs
@@ -115,6 +116,22 @@ def test_a_vm_without_the_volume_of_its_client_holds_the_start_up():
         assert "there is no answer of db" in lyon.end(lyon.fail_over()).reason
         assert "site.start" in lyon.alarms()
         assert paris.finish(settled=True) == []
+
+
+def test_a_volume_that_was_exchanged_loses_no_entries_also_after_its_vm_is_gone():
+    with paired_sites(shop(*[{"size": "10GiB"}] * 2, client=1), checked=False) as (paris, lyon):
+        end = pb.UnprotectGroupRequest(group=GROUP)
+        paris.order(lambda: paris.sites.UnprotectGroup(end))
+        volume_order(paris, "DetachVolume", volumes.DetachVolumeOrder, volume="vol-00000001-1")
+        attach(paris, "other")
+        request = pb.ProtectGroupRequest(group=GROUP, vms=["db"], interval_s=60.0)
+        paris.call(paris.sites.ProtectGroup, request)
+        lyon.await_copy()
+        take_over(lyon)
+        lyon.order(lambda: lyon.sites.UnprotectGroup(end))
+        paris.until(lambda: not paris.vms(), "the end of the copy")
+        assert lost(paris)[0][0] > 0
+        assert paris.world.run(read_back(paris.world)).lost == 0
 
 
 def test_limits_and_loads_follow_in_both_directions():

@@ -65,6 +65,7 @@ class TaskFact(NamedTuple):
     started_s: float
     ended: bool
     ended_s: float
+    entity_name: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,6 +204,7 @@ class VrmInspection:
                 task.started_s,
                 task.ended,
                 task.ended_s,
+                task.entity_name,
             )
             for task in self._tasks.all()
         ]
