@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 import shutil
 import sqlite3
 import struct
@@ -29,6 +30,7 @@ from fusion.spec import Datacenter
 
 MANIFEST, DATACENTER = "state.json", "datacenter.json"
 _ENDING = ".sqlite"
+_NAME = re.compile(r"\w[^/]*")  # of a datacenter, which gets a folder
 
 #: Header of an SQLite file, up to its version of the schema: the magic text, the counter of
 #: changes, and ``user_version``.
@@ -180,7 +182,7 @@ def read_state(folder: Path) -> SavedState:
         raise damaged(folder, str(error)) from error
     except InvalidInput as error:  # the file is intact, and has keys that this version lacks
         raise newer(folder, str(error).partition(";")[0]) from error
-    if datacenter.name != manifest.datacenter:
+    if datacenter.name != manifest.datacenter or not _NAME.fullmatch(datacenter.name):
         raise damaged(folder, f"{MANIFEST} names another datacenter than {DATACENTER}")
     return SavedState(folder, manifest, datacenter)
 

@@ -86,20 +86,20 @@ class ClientGroups:
                 group.clients.remove(client)
 
     async def _join(self, client: LedgerClient, rank: int) -> None:
-        """Add a client to a group once its VM is on a host."""
+        """Add a client to a group once its VM is on a host, or a request may wake it."""
         spec = client.spec
-        while not (host := await self._first_host(spec.vms)):
+        while (host := await self._first_host(spec.vms)) is None:
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
         del self._joining[client]
         self._assign(client, _GroupKey(host, spec.every_s, spec.time_limit_s, rank))
 
-    async def _first_host(self, vms: Sequence[str]) -> str:
-        """Return the host of the first of ``vms`` that is on one; empty if none is."""
+    async def _first_host(self, vms: Sequence[str]) -> str | None:
+        """Return the host of the first of ``vms`` that takes requests; empty if it has to wake."""
         for vm in vms:
             location = await self._guests.locations.locate(vm, math.inf)
-            if location is not None and location.host:
+            if location is not None and (location.host or location.waits):
                 return location.host
-        return ""
+        return None
 
     def _assign(self, client: LedgerClient, key: _GroupKey) -> None:
         """Add a client to the group with ``key``."""

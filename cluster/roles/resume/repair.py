@@ -70,6 +70,8 @@ class Repair:
                 vm = self._inventory.vms.get(number)
                 if vm is not None and epoch >= vm.next_epoch:
                     self._inventory.epochs.reserve(vm, epoch + 1 - vm.next_epoch)
+                    if vm.state is VmState.STOPPED:  # others get theirs when they start
+                        self._inventory.epochs.note_epoch(vm, epoch)
                     self._findings.torn = True
 
     def _raise_counters(self) -> None:

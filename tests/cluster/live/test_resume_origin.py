@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from cluster.cli.launch.resuming import report_origin
 from cluster.cli.main import run
 from cluster.files.datacenter import load
 from cluster.files.output_files import Unwritten
@@ -24,6 +25,7 @@ from cluster.live.resume.origin import find_origin
 from cluster.live.resume.places import state_folder
 from cluster.live.resume.restoring import restored
 from cluster.live.run import run_state
+from cluster.live.run.ending import save_end
 from cluster.live.run.launch_record import LaunchRecord
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.process_table import alive, myself
@@ -123,6 +125,29 @@ def test_a_run_of_another_boot_is_resumed_with_a_warning() -> None:
         (warning,) = stores.record.warnings
         assert "may be missing" in warning
         assert stores.record.began_s > 2.0
+
+
+def test_a_resume_that_was_killed_before_its_roles_started_can_be_resumed() -> None:
+    first = ended_run(1)
+    second = NameClaim("small").new_folder()
+    with restored(find_origin("small", ""), OPTIONS) as stores:
+        stores.move_to(second)
+    stores.record.save(second)
+    assert find_origin("small", "").folder == first
+    save_datacenter(stores.datacenter, second)
+    with restored(find_origin("small", ""), OPTIONS) as stores:
+        assert (stores.record.resumed_from, stores.record.began_s) == (str(second), 50.0)
+        assert stores.record.warnings == ()
+
+
+def test_a_plain_launch_names_the_run_that_has_crashed(capsys: pytest.CaptureFixture[str]) -> None:
+    first, second = ended_run(1), ended_run(2)
+    state = run_state.RunState("small", str(second), myself("launcher"), "up")
+    assert report_origin(state)["resumed_from"] is None
+    assert f"--resume --state {first}" in " ".join(capsys.readouterr().err.split())
+    save_end(first, 50.0)
+    report_origin(state)
+    assert capsys.readouterr().err == ""
 
 
 def test_a_record_of_another_boot_names_no_process(home: Path) -> None:

@@ -15,9 +15,11 @@ from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.simulated.world.saved_states import WorldState
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.faults.ports import PortMistake
 from fusion.errors import Refused
 from fusion.spec import Datacenter
 from tests.simulated.bugs.replacing import replaced
+from tests.support.guest_clusters import VM, datacenter_of
 from tests.support.resume_trial import (
     complaints,
     create,
@@ -31,6 +33,7 @@ from tests.support.resume_trial import (
     wait_for_resume,
 )
 from tests.support.site import RUNNING, SUCCEEDED, Site, site
+from tests.support.switched_datacenter import web_datacenter
 from tests.support.trial import small_datacenter, stored_datacenter
 
 STOPPED = common_pb2.VM_STATE_STOPPED
@@ -217,6 +220,47 @@ def test_vms_that_were_to_shut_down_with_their_host_stay_stopped() -> None:
         assert there.end(task).status == SUCCEEDED
         expected = {vm: (STOPPED, "") if at[1] == host else at for vm, at in before.items()}
         assert (places(there), there.found) == (expected, [])
+
+
+def test_a_client_wakes_its_hibernated_vm_after_a_resume() -> None:
+    desk = {"name": "desk", "hibernation": {"idle": "10m", "wake_on_request": "always"}, **VM}
+    clients = [{"vms": "desk", "every": "20s", "time_limit": "15s"}]
+    with site(datacenter_of(vms=[desk], clients=clients, guest_clusters=[])) as there:
+        there.order(lambda: there.vrm.HibernateVm(vrm_pb2.VmOrder(vm="desk")))
+        state = WorldState.of(there.world)
+    with resumed(state) as there:
+        there.wait(25.0)
+        assert (there.vms()["desk"].state, there.found) == (RUNNING, [])
+
+
+def test_tiers_that_boot_one_after_the_other_are_no_outage_also_for_the_next_vrm() -> None:
+    tiers = datacenter_of(
+        vms=[{"name": "web", **VM}, {"name": "db", **VM, "boot": "20s"}],
+        traffic=[{"name": "sql", "from": "web", "to": "db", "port": 5432, "every": "1s"}],
+        clients=[{"vms": "web", "every": "1s"}],
+        services=[{"name": "shop", "needs": [{"any": "web"}, {"any": "db", "over": "sql"}]}],
+        guest_clusters=[],
+    )
+    with site(tiers) as there:
+        there.wait(15.0)
+        before, state = service_of(there), WorldState.of(there.world)
+    with resumed(state) as there:
+        there.wait(15.0)
+        there.world.kill_vrm()
+        there.world.run(there.world.start_vrm())
+        there.wait(15.0)
+        after = service_of(there)
+        assert (after.state, after.lost_s) == (services_pb2.SERVICE_STATE_UP, before.lost_s)
+        assert complaints(there) == ["vrm.restarted"]
+
+
+def test_faults_are_not_kept() -> None:
+    with site(web_datacenter()) as there:
+        vm = next(iter(there.vms()))
+        there.world.vrm_facts.network.mistakes.replace({vm: PortMistake(closed=True)})
+        state = WorldState.of(there.world)
+    with resumed(state) as there:
+        assert there.world.vrm_facts.network.mistakes.by_vm == {}
 
 
 def test_vms_without_volumes_return_too() -> None:

@@ -109,9 +109,9 @@ class ClusterAlarms:
         resumed_s = self._core.hooks.resumed_until_s()
         if condition.state is State.REDUNDANT:
             self._formed.add(name)
-        if resumed_s and name not in self._formed:
-            return now_s < resumed_s + FORMING_S
-        if condition.state is State.REDUNDANT or condition.takeovers:
+        if resumed_s and now_s < resumed_s + FORMING_S and name not in self._formed:
+            self._forming_until_s[name] = resumed_s + FORMING_S
+        elif condition.state is State.REDUNDANT or condition.takeovers:
             self._forming_until_s[name] = now_s
         elif condition.hosts and name not in self._forming_until_s:
             vms = map(self._core.inventory.vm_named, condition.hosts)

@@ -303,6 +303,8 @@ class ImageProcedure:
     def _fail(self, order: ImageOrder, reason: str) -> None:
         """End an order that did not succeed, or was cancelled."""
         title, did = order.vm.title, "wake" if order.wakes else "hibernate"
+        if order.vm.awaits_resume:  # no host has failed
+            reason = "the datacenter ended before that was complete"
         if order.task.mode == CANCELLING:
             self.orders.end(order, CANCELLED)
             self.core.tasks.end_cancelled(order.task)

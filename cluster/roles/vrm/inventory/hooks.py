@@ -147,7 +147,7 @@ class Hooks:
     wait_until_serving: Question[[Vm], Awaitable[None]] = field(
         default_factory=lambda: Question(_settled)
     )
-    #: The last instant at which a resume was under way in this run of the VRM; 0 if none was.
+    #: The last instant at which a resume of the datacenter was under way; 0 if none was.
     resumed_until_s: Question[[], float] = field(default_factory=lambda: Question(float))
     #: Whether a VM is a linked clone.
     is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))

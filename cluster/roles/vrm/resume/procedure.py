@@ -62,7 +62,8 @@ class DatacenterResume:
         }
         self._total = len(self._entries)
         self._failures: list[StartFailure] = []
-        self._ended_s = 0.0
+        ends_s = (task.ended_s for task in core.tasks.all() if task.kind == KIND and task.ended)
+        self._ended_s = max(ends_s, default=0.0)
         for vm, entry in self._entries.items():
             vm.awaits_resume, vm.recovering = not entry.started, entry.started
         core.kinds.register(KIND, lambda _: None)  # the launch continues it

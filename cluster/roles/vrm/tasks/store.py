@@ -138,7 +138,7 @@ class VrmStore:
 
     def skip_numbers(self, last_object: int, last_snapshot: int) -> bool:
         """Number new objects and snapshots after these; return whether any was not on record."""
-        counters = dict(self.read("SELECT key, value FROM meta"))
+        counters: dict[str, int] = dict(self.read("SELECT key, value FROM meta"))
         planned, snapshot = counters.get("vm", 0), counters.get("snapshot", 0)
         objects = last_object > max(planned, counters.get(_UNPLANNED, 0))
         if objects:  # one counter for all, since planned VMs may be among the forgotten ones
