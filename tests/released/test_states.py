@@ -1,0 +1,87 @@
+"""States that released versions have saved still run."""
+
+from __future__ import annotations
+
+import re
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from cluster.roles.resume.catalog import STEPS
+from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
+from cluster.rpc.v1 import snapshots_pb2, vrm_pb2
+from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
+from cluster.runtime.stores import opening
+from cluster.simulated.world.saved_states import WorldState
+from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
+from tests.released.interfaces import ROOT
+from tests.released.states import STATES, STORES, stored_messages, stores
+from tests.support.resume_trial import complaints, resumed, verified_clients
+
+
+def test_released_steps_and_stored_fields_are_unchanged() -> None:
+    released, present = STORES.read_text(encoding="utf-8").splitlines(), set(stores())
+    assert released
+    assert [line for line in released if line not in present] == []
+
+
+def test_all_messages_that_are_read_from_stores_count_as_stored() -> None:
+    files = [
+        file for role in ("vrm", "storage") for file in ROOT.glob(f"cluster/roles/{role}/**/*.py")
+    ]
+    text = "".join(file.read_text(encoding="utf-8") for file in files)
+    read = set(re.findall(r"\b([A-Z]\w+)\.FromString\(", text))
+    assert read - set(stored_messages()) == {"StoredCopy"}  # a part of StoredGroup
+
+
+@pytest.mark.parametrize("kind", STEPS)
+def test_each_earlier_schema_migrates_to_that_of_a_new_store(kind: str) -> None:
+    def schema_after(*versions: int) -> list[str]:
+        disk = SimulatedStores(MemoryDisk())
+        for version in versions:
+            with opening(disk, kind, STEPS[kind][:version], title=kind) as store, closing(store):
+                statements = list(store.iterdump())
+        return statements
+
+    last = len(STEPS[kind])
+    assert all(schema_after(version, last) == schema_after(last) for version in range(1, last + 1))
+
+
+@pytest.mark.parametrize("folder", sorted(STATES.iterdir()), ids=lambda folder: folder.name)
+def test_a_saved_state_runs(folder: Path) -> None:
+    with resumed(WorldState.read(folder)) as there:
+        vms = {name: VM_STATE_OF[vm.state] for name, vm in there.vms().items()}
+        resting = {"stopped": "stopped", "paused": "paused", "asleep": "hibernated"}
+        assert vms == dict.fromkeys(vms, "running") | resting
+        assert {"mine", "plain", "safe"} <= vms.keys()
+        hosts = [HOST_STATE_OF[state] for state in there.host_states().values()]
+        assert hosts == [*["normal"] * 3, "maintenance", "powered-off"]
+        clients = verified_clients(there)
+        assert all(client.answered and client.verified and not client.lost for client in clients)
+        there.order(lambda: there.vrm.WakeVm(vrm_pb2.VmOrder(vm="asleep")))
+        there.order(lambda: there.vrm.StopVm(vrm_pb2.VmOrder(vm="web-1")))
+        snapshot = snapshots_pb2.SnapshotOrder(vm="web-1", name="first")
+        there.order(lambda: VmSnapshotsStub(there.channel).RestoreSnapshot(snapshot))
+        assert (complaints(there), there.finish(settled=True)) == ([], [])
+
+
+def test_stores_from_before_the_first_saved_state_are_resumed() -> None:
+    """Runs of those versions have no record of resumes, and two stores without a version."""
+    state = WorldState.read(min(STATES.glob("0.2.0-*")))
+    undone = {
+        "vrm": "ALTER TABLE vms DROP COLUMN paused; DROP TABLE resumed_vms; "
+        "DROP TABLE resume_events; PRAGMA user_version = 32",
+        "power": "PRAGMA user_version = 0",
+        "arbiter": "PRAGMA user_version = 0",
+    }
+    images = dict(state.images)
+    for name, script in undone.items():
+        with closing(sqlite3.connect(":memory:")) as store:
+            store.deserialize(images[name])
+            store.executescript(script)
+            images[name] = store.serialize()
+    with resumed(WorldState(state.datacenter, state.moment, images)) as there:
+        assert VM_STATE_OF[there.vms()["mine"].state] == "running"
+        assert (complaints(there), there.found) == ([], [])
