@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import sqlite3
 from collections.abc import Callable, Mapping
+from contextlib import closing
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -10,6 +12,7 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.common_pb2 import VM_STATE_PAUSED
 from cluster.simulated.operators.operations import EVERYTHING, MIXES
 from cluster.simulated.runs.availability import read_back
 from cluster.simulated.world.saved_states import WorldState
@@ -20,10 +23,12 @@ from tests.support.array_pairs import ARRAY_NODE_FAULTS
 from tests.support.resume_trial import (
     complaints,
     events_since_resume,
+    places,
     resuming,
     states_of,
     wait_for_resume,
 )
+from tests.support.site import RUNNING
 from tests.support.trial import STORED_PLAN, seeds_from, stored_datacenter
 from tests.support.vrm_pair_faults import NODE_FAULTS
 
@@ -55,6 +60,22 @@ SCENARIOS: Mapping[str, Callable[[], Scenario]] = {
 }
 
 
+def undisturbed(state: WorldState) -> dict[str, tuple[int, str]]:
+    """Return state and host of the VMs that were on a host in use, and that no task was about."""
+    if "vrm" not in state.images:  # it has a standby
+        return {}
+    with closing(sqlite3.connect(":memory:")) as store:
+        store.deserialize(state.images["vrm"])
+        rows = store.execute(
+            "SELECT vms.name, paused, host FROM vms JOIN hosts ON host = hosts.name "
+            "WHERE desired = 'running' AND NOT (switched_off OR maintenance) "
+            "AND number NOT IN (SELECT vm_number FROM restart_changes) "
+            "AND number NOT IN (SELECT vm_number FROM resumed_vms) "
+            "AND printf('i-%08d', number) NOT IN (SELECT entity FROM tasks WHERE ended_s < 0)"
+        )
+        return {name: (VM_STATE_PAUSED if paused else RUNNING, host) for name, paused, host in rows}
+
+
 @pytest.mark.parametrize("seed", seeds_from(1, 2))
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_a_resume_at_any_instant_comes_to_rest_without_a_failover(scenario: str, seed: int) -> None:
@@ -68,6 +89,7 @@ def test_a_resume_at_any_instant_comes_to_rest_without_a_failover(scenario: str,
     for state in (first, second):
         with resuming(state, seed) as there:
             wait_for_resume(there)
+            assert undisturbed(state).items() <= places(there).items()
             assert there.finish(settled=True) == []
             assert events_since_resume(there)[0].severity == vrm_pb2.SEVERITY_INFO
             assert not {"vm.halted", "host.dead", "vrm.restarted"} & {*complaints(there)}
