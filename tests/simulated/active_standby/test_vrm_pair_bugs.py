@@ -212,10 +212,13 @@ IN_THE_MODEL = {
     *("run-generation", "refuse-older", "terms-in-messages"),
 }
 
+#: Rules whose bugs are planted in tests/simulated/resume/test_resume.py.
+OF_A_RESUME = {"resume-alone", "resume-holder", "resume-with-store"}
+
 
 def test_every_rule_has_a_planted_bug() -> None:
     assert CASES.keys() == BUGS.keys()
-    assert VrmPair.RULES.keys() - BUGS.keys() == IN_THE_MODEL
+    assert VrmPair.RULES.keys() - BUGS.keys() == IN_THE_MODEL | OF_A_RESUME
 
 
 @pytest.mark.parametrize("schedule", dict.fromkeys(each for each, _ in CASES.values()))

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
 import pytest
 
-from cluster.roles.resume import pairs
+from cluster.roles.resume import pairs, preparation
 from cluster.roles.vrm.resume.procedure import KIND, RESUMED
 from cluster.rpc.v1 import common_pb2, services_pb2, snapshots_pb2, vrm_pb2
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
@@ -310,6 +311,51 @@ def test_the_store_of_the_other_node_would_lack_orders() -> None:
     ):
         assert "mine" not in there.vms()
         assert "2 (durable)" in {violation.invariant for violation in there.found}
+
+
+@cache
+def while_paired() -> WorldState:
+    """Return the state of a VRM whose first node is active, with the second as its standby."""
+    with site(varied_datacenter(vrm={"standby": True})) as there:
+        there.until(lambda: there.world.vrm_pair.paired, "the standby")
+        create(there, "mine")
+        return WorldState.of(there.world)
+
+
+def without_the_active_store() -> WorldState:
+    state = while_paired()
+    images = {name: image for name, image in state.images.items() if name != "vrm-1/vrm"}
+    return replace(state, moment=replace(state.moment, complete=False), images=images)
+
+
+def resume_after_a_restart_of_the_machine(state: WorldState) -> dict[str, tuple[int, str]]:
+    with state.resume(1, boots=1) as world:
+        there = Site(world)
+        world.launch()
+        wait_for_resume(there)
+        return places(there)
+
+
+@pytest.mark.parametrize("state", [while_paired, without_the_active_store])
+def test_a_paired_vrm_continues_with_a_node_that_has_all_orders(
+    state: Callable[[], WorldState],
+) -> None:
+    assert resume_after_a_restart_of_the_machine(state())["mine"][0] == RUNNING
+
+
+@pytest.mark.planted
+def test_nodes_that_decide_for_themselves_would_both_distrust_their_stores() -> None:
+    with (
+        replaced(preparation, "resume_pair", lambda _: lambda _, nodes, __: nodes[0].node),
+        pytest.raises(AssertionError, match="the end of the resume"),
+    ):
+        resume_after_a_restart_of_the_machine(while_paired())
+
+
+@pytest.mark.planted
+def test_a_holder_without_its_store_would_lack_orders() -> None:
+    with replaced(pairs.active_standby, "choose_heir", lambda _: lambda term, _: term.holder):
+        assert "mine" not in resume_after_a_restart_of_the_machine(without_the_active_store())
 
 
 # --- stores that a power failure has torn apart
