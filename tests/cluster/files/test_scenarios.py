@@ -34,7 +34,7 @@ def test_every_scenario_starts_with_what_it_is_for() -> None:
         *("consolidation", "demo", "desktops", "evacuation", "everything", "growth"),
         *("ha", "hosting"),
         *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
-        *("seeds", "storage-seeds", "thousand", "two-sites", "two-vrms"),
+        *("seeds", "storage-seeds", "thousand", "tour", "two-sites", "two-vrms"),
         *("virtual-desktops", "vrm-seeds"),
     ]
     for name in scenarios():
