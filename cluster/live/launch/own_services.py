@@ -27,6 +27,7 @@ from cluster.runtime.network import Plane, Registration
 from cluster.runtime.parties import ARBITER, BMC
 from cluster.telemetry.metrics.emulated_time import TimeMetrics
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
+from cluster.telemetry.metrics.faults import ENDED_SHOWN, FaultMetrics
 
 
 class OwnServices:
@@ -74,10 +75,11 @@ class OwnServices:
 
 
 def serve_metrics(layout: ProcessLayout, record: RunRecord) -> None:
-    """Serve metrics on time and experiments, from a process that no fault affects."""
+    """Serve metrics on time, experiments and faults, from a process that no fault affects."""
     book, name, clock = ExperimentRegistry(record.folder), record.state.datacenter, record.clock
     metrics = [
         ExperimentMetrics(name, lambda: book.names(clock.now())),
+        FaultMetrics(name, lambda: book.spans(clock.now(), ENDED_SHOWN)),
         TimeMetrics(name, lambda: status_of(clock)),
     ]
     Exporter(f"{LOOPBACK}:{layout.launcher_metrics_port}", metrics)

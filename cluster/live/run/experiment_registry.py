@@ -13,9 +13,11 @@ from dataclasses import asdict
 from pathlib import Path
 
 from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.permissions import write_private
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_state import RecordedProcess
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
 
 _FOLDER = "experiments"
@@ -28,6 +30,7 @@ class ExperimentRegistry:
         """``folder`` is that of the run."""
         self._folder = folder / _FOLDER
         self._faults = FaultRegistry(folder)
+        self._healed = HealedFaults(folder)
 
     @contextmanager
     def running(self, name: str) -> Iterator[None]:
@@ -48,6 +51,21 @@ class ExperimentRegistry:
         """
         running = self._running()
         return [*running.values(), *self._by_hand(set(running), now_s)]
+
+    def spans(self, now_s: float, healed: int) -> list[FaultSpan]:
+        """Return the recorded faults, and the last ``healed`` ones; none of unreadable records."""
+        spans = []
+        with suppress(OSError, FusionError):
+            spans += [
+                FaultSpan(it.fault, it.fault.at_s, ended_s=now_s if it.is_over(now_s) else None)
+                for it in self._faults.faults()
+            ]
+        with suppress(OSError, FusionError):
+            spans += [
+                FaultSpan(fault, fault.at_s, ended_s=fault.ends_s)
+                for fault in self._healed.faults(healed)
+            ]
+        return spans
 
     def _running(self) -> dict[RecordedProcess, str]:
         found = {}

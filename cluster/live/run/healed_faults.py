@@ -47,10 +47,16 @@ class HealedFaults:
         draft.replace(self._folder / f"{name}.json")
         self._file(_number(name) - KEPT).unlink(missing_ok=True)
 
-    def faults(self) -> Schedule:
-        """Return the kept faults. Raises ``FusionError`` where a file is damaged."""
+    def faults(self, last: int | None = None) -> Schedule:
+        """Return the kept faults, or the ``last`` ones of them to begin.
+
+        Raises ``FusionError`` where a file is damaged.
+        """
+        files = list(self._folder.glob(f"{_PREFIX}*.json"))
+        if last is not None:
+            files = sorted(files, key=lambda file: (len(file.name), file.name))[-last:]
         found: list[Fault] = []
-        for file in self._folder.glob(f"{_PREFIX}*.json"):
+        for file in files:
             try:
                 found += from_records(json.loads(file.read_text(encoding="utf-8")))
             except (ValueError, InvalidInput) as error:

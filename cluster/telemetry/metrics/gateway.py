@@ -54,10 +54,13 @@ class ClientCounters:
             self.longest_gap_s = max(self.longest_gap_s, ended_s - self.since_s)
             self.since_s = self.answered_s = ended_s
 
+    def gap_s(self, now_s: float) -> float:
+        """Return the current time without an answer."""
+        return 0.0 if self.since_s is None else max(0.0, now_s - self.since_s)
+
     def longest_s(self, now_s: float) -> float:
         """Return the longest time without an answer, including the current gap."""
-        open_s = 0.0 if self.since_s is None else now_s - self.since_s
-        return max(self.longest_gap_s, open_s)
+        return max(self.longest_gap_s, self.gap_s(now_s))
 
 
 class GatewayMetrics(Collector):
@@ -92,6 +95,12 @@ class GatewayMetrics(Collector):
             "Longest time without an answer since the gateway started (emulated seconds)",
             labels=labels,
         )
+        age = GaugeMetricFamily(
+            "fusion_client_answer_age_seconds",
+            "Time since the last answer to a client, or its first request (emulated seconds)",
+            labels=labels,
+        )
+        now_s = self._now()
         for client in self._clients:
             if client.hidden:
                 continue
@@ -101,8 +110,9 @@ class GatewayMetrics(Collector):
             latency.add_metric(values, _buckets(client.latency_counts), client.latency_sum_s)
             if client.answered_s is not None:
                 last.add_metric(values, client.answered_s)
-            longest.add_metric(values, client.longest_s(self._now()))
-        yield from (requests, latency, last, longest)
+            longest.add_metric(values, client.longest_s(now_s))
+            age.add_metric(values, client.gap_s(now_s))
+        yield from (requests, latency, last, longest, age)
 
 
 def _name(outcome: Outcome) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import AsyncIterator, Iterable, Sequence
 from dataclasses import dataclass
+from heapq import nsmallest
 from typing import NamedTuple
 
 from cluster.roles.vrm.tasks.broadcast import Broadcast
@@ -18,6 +19,9 @@ from fusion.errors import NotFound, Refused
 #: Number of changes after which a cleared alarm is deleted.
 KEPT = KEPT_RECORDS
 _PAGE = 500
+
+#: Number of active alarms that metrics name.
+_NAMED = 50
 
 
 class AlarmObject(NamedTuple):
@@ -91,6 +95,14 @@ class AlarmLog:
         """Return the number of active alarms by level."""
         levels = Counter(each.level for of in self._active.values() for each in of.values())
         return {(level.name.lower(),): levels[level] for level in Level}
+
+    def most_urgent(self) -> dict[tuple[str, ...], float]:
+        """Return when the most urgent active alarms were raised, by the labels of their metric."""
+        active = (each for of in self._active.values() for each in of.values())
+        return {
+            (it.name, it.level.name.lower(), it.vm or it.object, it.vm, it.host): it.raised_s
+            for it in nsmallest(_NAMED, active, key=lambda it: (it.level, -it.serial))
+        }
 
     def raise_alarm(
         self,

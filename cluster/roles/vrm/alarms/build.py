@@ -21,5 +21,11 @@ def build(core: Core) -> ThresholdScan:
                 follower.apply(event)
     core.published.serve(AlarmsService(log, thresholds))
     core.published.gauge("fusion_vrm_alarms", "Active alarms by level", log.totals, "level")
+    core.published.gauge(
+        "fusion_vrm_alarm_raised_seconds",
+        "Begin of each of the most urgent active alarms (emulated seconds since the launch)",
+        log.most_urgent,
+        *("alarm", "level", "object", "vm_name", "host"),
+    )
     core.published.show(log)
     return ThresholdScan(core, log, thresholds)
