@@ -25,6 +25,7 @@ from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import find
+from cluster.telemetry.observe.alert_rules import condition_ages
 from cluster.telemetry.observe.alerts import alerts
 from cluster.telemetry.observe.dashboard import Dashboard, Variable
 from cluster.telemetry.observe.dashboards import ALL
@@ -214,7 +215,8 @@ def test_every_rule_is_evaluated_without_an_error(story: Story) -> None:
     groups = story.prometheus.ask("rules")["groups"]
     rules = [rule for group in groups for rule in group["rules"]]
     timing = Timing.of(load("demo"))
-    assert len(rules) == len(alerts("watched", timing)) + len(recordings("watched", timing))
+    written = (alerts, recordings, condition_ages)
+    assert len(rules) == sum(len(each("watched", timing)) for each in written)
     assert {rule["name"]: rule["health"] for rule in rules if rule["health"] != "ok"} == {}
 
 

@@ -29,8 +29,8 @@ class AlertSeverity(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Alert:
-    """Fires for every series of ``expression`` that has existed for ``lasting`` (a duration of
-    Prometheus), or at once.
+    """Fires for every series of ``expression`` that has existed for ``lasting`` emulated seconds,
+    or at once.
     """
 
     name: str
@@ -39,21 +39,6 @@ class Alert:
     summary: str
     description: str
     lasting: str = ""
-
-    def document(self, datacenter: str) -> dict[str, object]:
-        """Return the alert in the format of a rule file.
-
-        Dashboards and reports select alerts by ``datacenter``, a label that not every expression
-        has.
-        """
-        lasting = {"for": self.lasting} if self.lasting else {}
-        return {
-            "alert": self.name,
-            "expr": self.expression,
-            **lasting,
-            "labels": {"severity": self.severity.value, "datacenter": datacenter},
-            "annotations": {"summary": self.summary, "description": self.description},
-        }
 
 
 def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
@@ -87,7 +72,15 @@ def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
     )
 
 
+def _recently(of: str, times: RuleTimes) -> str:
+    """Return the emulated seconds for which an event is reported, also at a raised speed."""
+    clock = f"fusion_vrm_clock_seconds{{{of}}}[{times.window}]"
+    passed = f"max(max_over_time({clock})) - min(min_over_time({clock}))"
+    return f"scalar(clamp_min({passed}, {times.news}))"
+
+
 def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+    speed = f"fusion_time_speed{{{of}}}[{times.window}]"
     return (
         Alert(
             "FusionHostDown",
@@ -103,7 +96,9 @@ def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionHeartbeatLate",
             AlertSeverity.WARNING,
             f"avg_over_time(host:fusion_heartbeat_age:seconds{{{of}}}[{times.window}])"
-            f" > {times.late}",
+            f" > {times.late}"
+            # An age at which time has stood still, or crawled, outweighs all others.
+            f" unless on (datacenter) min_over_time({speed}) <= 0.1 * max_over_time({speed})",
             "Heartbeats of {{ $labels.host }} are late",
             "The last one is {{ $value | humanizeDuration }} old on average, with an interval of "
             f"{times.heartbeat} s: the host or its management network is overloaded. After "
@@ -146,7 +141,7 @@ def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionVrmRestarted",
             AlertSeverity.WARNING,
             f"fusion_vrm_clock_seconds{{{of}}} - fusion_vrm_started_seconds{{{of}}}"
-            f" < {times.news} and fusion_vrm_generation{{{of}}} > 1",
+            f" < {_recently(of, times)} and fusion_vrm_generation{{{of}}} > 1",
             "The VRM of {{ $labels.datacenter }} has restarted",
             "It resumes operations from its store; its logs have the reason for the restart.",
         ),
@@ -195,7 +190,7 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionTakeover",
             AlertSeverity.WARNING,
             f"max by (datacenter) (fusion_vrm_clock_seconds{{{of}}}) - on (datacenter)"
-            f" group_right () max by (datacenter, pair) ({taken}) < {times.news}",
+            f" group_right () max by (datacenter, pair) ({taken}) < {_recently(of, times)}",
             "The standby of {{ $labels.pair }} has taken over",
             "The node that was active fell silent. Nothing that it had acknowledged is lost.",
         ),
@@ -250,7 +245,7 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionVmRestarted",
             AlertSeverity.WARNING,
             f"fusion_vrm_clock_seconds{{{of}}} - on (datacenter) group_right ()"
-            f" fusion_vrm_vm_restarted_seconds{{{of}}} < {times.news}",
+            f" fusion_vrm_vm_restarted_seconds{{{of}}} < {_recently(of, times)}",
             "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
             "High availability restarted it after its loss ({{ $labels.cause }}). See "
             "'fusion client list' for the effect on clients.",

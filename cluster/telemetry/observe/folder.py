@@ -40,13 +40,15 @@ def write(
     prometheus_url: str = DEFAULT_PROMETHEUS_URL,
     configuration: str | None = None,
     scrape_s: float = SCRAPE_S,
+    *,
+    steady: bool = False,
 ) -> list[Path]:
     """Write all files, and return them.
 
     ``configuration`` is that of Prometheus, where there is one, and ``scrape_s`` its scrape
-    interval.
+    interval. Rules for ``steady`` time do not read their own results, so they can be backfilled.
     """
-    timing = Timing.of(datacenter, scrape_s)
+    timing = Timing.of(datacenter, scrape_s, steady=steady)
     dashboards = folder.absolute() / DASHBOARDS
     contents = {
         f"{RULES}/alerts.yaml": alerts_yaml(datacenter.name, timing),

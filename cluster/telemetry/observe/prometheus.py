@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from cluster.telemetry.metrics.discovery import REFRESH_S, SCRAPE_S
-from cluster.telemetry.observe.alerts import alerts
+from cluster.telemetry.observe.alert_rules import alert_rules, condition_ages
 from cluster.telemetry.observe.places import RULES
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing
@@ -57,13 +57,13 @@ def prometheus_yml(datacenter: str, discovery_url: str, tls: ScrapeTls | None = 
 
 def alerts_yaml(datacenter: str, timing: Timing) -> str:
     """Return the file of alert rules."""
-    rules = [alert.document(datacenter) for alert in alerts(datacenter, timing)]
-    return _rule_file(f"fusion-{datacenter}-alerts", rules)
+    return _rule_file(f"fusion-{datacenter}-alerts", alert_rules(datacenter, timing))
 
 
 def recordings_yaml(datacenter: str, timing: Timing) -> str:
     """Return the file of recording rules."""
-    rules = [recording.document() for recording in recordings(datacenter, timing)]
+    recorded = (*recordings(datacenter, timing), *condition_ages(datacenter, timing))
+    rules = [recording.document() for recording in recorded]
     return _rule_file(f"fusion-{datacenter}-recordings", rules)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from cluster.telemetry.observe.timing import Timing
 
@@ -13,10 +14,12 @@ class Recording:
 
     record: str
     expression: str
+    labels: Mapping[str, str] = field(default_factory=dict)
 
     def document(self) -> dict[str, object]:
         """Return the rule in the format of a rule file."""
-        return {"record": self.record, "expr": self.expression}
+        labels = {"labels": dict(self.labels)} if self.labels else {}
+        return {"record": self.record, "expr": self.expression, **labels}
 
 
 def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
@@ -80,11 +83,11 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
         Recording(
             "client:fusion_availability:ratio",
             f'{by_client} (rate({requests}{{{of},outcome="answered"}}[{window}]))'
-            f" / {by_client} (rate({requests}{{{of}}}[{window}]))",
+            f" / ({by_client} (rate({requests}{{{of}}}[{window}])) > 0)",
         ),
         Recording(
-            # Emulated seconds per second: the divisor for rates of emulated seconds.
+            # Emulated seconds per second: 0 in a pause. After a takeover, both nodes have a rate.
             "datacenter:fusion_clock:rate",
-            f"deriv(fusion_vrm_clock_seconds{{{of}}}[{window}])",
+            f"max by (datacenter) (deriv(fusion_vrm_clock_seconds{{{of}}}[{window}]))",
         ),
     )

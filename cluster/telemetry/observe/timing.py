@@ -8,6 +8,9 @@ from dataclasses import dataclass
 from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.spec import Datacenter
 
+#: Wall time for which a condition must last at any speed.
+LEAST_WALL_S = SCRAPE_S
+
 #: Minimum window of a rate or an average: twelve scrapes of the Prometheus of a launch.
 _WINDOW_S = 12 * SCRAPE_S
 
@@ -27,14 +30,15 @@ _MISSED_PLANS = 3
 
 @dataclass(frozen=True, slots=True)
 class RuleTimes:
-    """Times as rules have them: first emulated seconds and a number of heartbeats, then durations
-    of Prometheus. The Helm chart computes the same from its datacenter file.
+    """Times as rules have them: emulated seconds, but for a number of heartbeats, the speed of the
+    file, and ``window``, a duration of Prometheus. The Helm chart computes the same from its file.
     """
 
     heartbeat: str
     misses: str
     late: str
     news: str
+    speed: str
     window: str
     settled: str
     ignored: str
@@ -45,7 +49,8 @@ class Timing:
     """Durations for the rules of a datacenter.
 
     Heartbeats are in emulated time, and Prometheus' durations in wall-clock time. None of these is
-    shorter than a scrape interval.
+    shorter than a scrape interval. Time is ``steady`` if it cannot pause or change its speed, as in
+    the replay of a simulated run.
     """
 
     heartbeat_s: float
@@ -53,9 +58,12 @@ class Timing:
     speed: float
     scrape_s: float = SCRAPE_S
     balancing_s: float = 600.0  # longest interval of a cluster
+    steady: bool = False
 
     @classmethod
-    def of(cls, datacenter: Datacenter, scrape_s: float = SCRAPE_S) -> Timing:
+    def of(
+        cls, datacenter: Datacenter, scrape_s: float = SCRAPE_S, *, steady: bool = False
+    ) -> Timing:
         """Return the timing of ``datacenter`` where Prometheus scrapes it every ``scrape_s``."""
         return cls(
             datacenter.heartbeat_interval_s,
@@ -63,21 +71,28 @@ class Timing:
             datacenter.speed,
             scrape_s,
             max((each.balancing.interval_s for each in datacenter.clusters), default=0.0),
+            steady,
         )
 
     @property
-    def settled_wall_s(self) -> int:
+    def settled_s(self) -> float:
         """Minimum duration of a state before its alert fires, so that short changes are ignored.
 
-        It is the time to detect a lost host. It does not grow with the scrape interval, since rules
-        are evaluated less often then as well.
+        It is the emulated time to detect a lost host.
         """
-        return max(_whole(self.misses * self.heartbeat_s / self.speed), _whole(SCRAPE_S))
+        return self.misses * self.heartbeat_s
 
     @property
-    def ignored_wall_s(self) -> int:
-        """Time for which recommendations may wait for an operator before an alert fires."""
-        return max(_whole(_MISSED_PLANS * self.balancing_s / self.speed), self.settled_wall_s)
+    def ignored_s(self) -> float:
+        """Emulated time for which recommendations may wait for an operator without an alert."""
+        return max(_MISSED_PLANS * self.balancing_s, self.settled_s)
+
+    def wall_s(self, lasting_s: float) -> int:
+        """Return the wall time for which a condition must last, at the speed of the file.
+
+        It does not grow with the scrape interval, since rules are then evaluated less often too.
+        """
+        return max(_whole(lasting_s / self.speed), LEAST_WALL_S)
 
     @property
     def window_wall_s(self) -> int:
@@ -107,9 +122,10 @@ class Timing:
             misses=str(self.misses),
             late=f"{self.late_s:.10g}",
             news=f"{self.news_s:.10g}",
+            speed=f"{self.speed:.10g}",
             window=f"{self.window_wall_s}s",
-            settled=f"{self.settled_wall_s}s",
-            ignored=f"{self.ignored_wall_s}s",
+            settled=f"{self.settled_s:.10g}",
+            ignored=f"{self.ignored_s:.10g}",
         )
 
 

@@ -53,8 +53,8 @@ the wrong kind count as missing: the launcher refuses them with a better message
 {{- $interval := kindIs "map" $cluster.drs | ternary $cluster.drs dict | dig "interval" 600 -}}
 {{- $plans = maxf $plans (include "fusion.seconds" $interval | float64) -}}
 {{- end -}}
-{{- $settled := maxf (divf (mulf $misses $beat) $speed) 5 -}}
-{{- $ignored := maxf (divf (mulf 3 $plans) $speed) $settled -}}
+{{- $settled := mulf $misses $beat -}}
+{{- $ignored := maxf (mulf 3 $plans) $settled -}}
 {{- $window := maxf 60 (mulf 4 (last .)) (divf (mulf 4 $beat) $speed) -}}
 {{- $windowWhole := round $window 6 | ceil -}}
 {{- $news := maxf (mulf 60 $beat) (mulf $windowWhole $speed) -}}
@@ -63,6 +63,7 @@ misses: {{ toString $misses | quote }}
 late: {{ printf "%.10g" (mulf 1.5 $beat) | quote }}
 news: {{ printf "%.10g" $news | quote }}
 window: {{ include "fusion.wholeSeconds" $window }}
-settled: {{ include "fusion.wholeSeconds" $settled }}
-ignored: {{ include "fusion.wholeSeconds" $ignored }}
+speed: {{ printf "%.10g" $speed | quote }}
+settled: {{ printf "%.10g" $settled | quote }}
+ignored: {{ printf "%.10g" $ignored | quote }}
 {{- end }}

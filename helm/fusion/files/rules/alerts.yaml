@@ -2,9 +2,12 @@ groups:
 - name: fusion-@datacenter@-alerts
   rules:
   - alert: FusionHostDown
-    expr: max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
-      == 1
-    for: '@settled@'
+    expr: (max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
+      == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -13,8 +16,14 @@ groups:
       description: It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats ended too,
         its VMs are fenced and restarted elsewhere; see 'fusion failover list'.
   - alert: FusionHeartbeatLate
-    expr: avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) > @late@
-    for: '@settled@'
+    expr: (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) > @late@
+      unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]) <=
+      0.1 * max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -24,8 +33,12 @@ groups:
         @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed ones it
         counts as disconnected.'
   - alert: FusionHostSwapping
-    expr: fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0
-    for: '@settled@'
+    expr: (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -34,8 +47,12 @@ groups:
       description: 'They need more than it has, and wait for pages that are read back: see ''fusion host
         memory {{ $labels.host }}''. Move some away, or lower the ratio of the cluster.'
   - alert: FusionRealtimeVmsWait
-    expr: fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001
-    for: '@settled@'
+    expr: (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -44,8 +61,12 @@ groups:
       description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM wants more than
         its share, or the host has fewer processors than realtime vCPUs. Move some away.
   - alert: FusionVrmDown
-    expr: absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})
-    for: '@settled@'
+    expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"} + (time() + 5
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -54,7 +75,9 @@ groups:
       description: VMs keep running, but none is placed, migrated or restarted until the VRM is back.
   - alert: FusionVrmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
-      < @news@ and fusion_vrm_generation{datacenter="@datacenter@"} > 1
+      < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
+      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@)) and
+      fusion_vrm_generation{datacenter="@datacenter@"} > 1
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -62,8 +85,11 @@ groups:
       summary: The VRM of {{ $labels.datacenter }} has restarted
       description: It resumes operations from its store; its logs have the reason for the restart.
   - alert: FusionProcessDown
-    expr: up{job="fusion-@datacenter@"} == 0
-    for: '@settled@'
+    expr: (up{job="fusion-@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -71,8 +97,12 @@ groups:
       summary: '{{ $labels.process }} does not respond to scrapes'
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
   - alert: FusionNoStandby
-    expr: max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) == 0
-    for: '@settled@'
+    expr: (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) ==
+      0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -81,8 +111,12 @@ groups:
       description: Only one node has its records, and must not be lost. The other one is down, cut off
         or too slow; it joins by itself once that is over.
   - alert: FusionWitnessAway
-    expr: max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1
-    for: '@settled@'
+    expr: (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -91,8 +125,12 @@ groups:
       description: 'Roles cannot change: the standby cannot take over, and without it the active node
         stands still. Check the arbiter, and the management network.'
   - alert: FusionStandbyLags
-    expr: max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@
-    for: '@settled@'
+    expr: (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -103,7 +141,8 @@ groups:
   - alert: FusionTakeover
     expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
       group_right () max by (datacenter, pair) (fusion_node_last_takeover_seconds{datacenter="@datacenter@",kind="unplanned"})
-      < @news@
+      < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
+      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@))
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -111,8 +150,12 @@ groups:
       summary: The standby of {{ $labels.pair }} has taken over
       description: The node that was active fell silent. Nothing that it had acknowledged is lost.
   - alert: FusionNodeDiskFailed
-    expr: max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1
-    for: '@settled@'
+    expr: (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1)
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -121,8 +164,11 @@ groups:
       description: It can be neither active nor the standby. Free space on its machine; the node then
         joins by itself.
   - alert: FusionSiteCopyLate
-    expr: fusion_site_copy_late{datacenter="@datacenter@"} == 1
-    for: '@settled@'
+    expr: (fusion_site_copy_late{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -131,8 +177,11 @@ groups:
       description: The loss of its site would cost more data than the interval promises. The other site
         is silent, or the link is too slow for what the VMs write.
   - alert: FusionSiteSilent
-    expr: fusion_site_peer_up{datacenter="@datacenter@"} == 0
-    for: '@settled@'
+    expr: (fusion_site_peer_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -141,8 +190,12 @@ groups:
       description: It is lost, or the link to it is cut. No group fails over until an operator requests
         that.
   - alert: FusionSiteOvertaken
-    expr: fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1
-    for: '@settled@'
+    expr: (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -152,7 +205,8 @@ groups:
         last copy.
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
-      < @news@
+      < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
+      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@))
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -161,8 +215,11 @@ groups:
       description: High availability restarted it after its loss ({{ $labels.cause }}). See 'fusion client
         list' for the effect on clients.
   - alert: FusionGuestFaulty
-    expr: fusion_vm_guest_fault{datacenter="@datacenter@"} == 1
-    for: '@settled@'
+    expr: (fusion_vm_guest_fault{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -171,10 +228,13 @@ groups:
       description: '{{ $labels.host }} leaves it as it is. Reboot the VM, or change its response: ''fusion
         vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
   - alert: FusionMigrationNotConverging
-    expr: fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
+    expr: (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
       and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"}
-      >= 3
-    for: '@settled@'
+      >= 3) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionMigrationNotConverging"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionMigrationNotConverging"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -183,8 +243,12 @@ groups:
       description: Its guest writes memory as fast as {{ $labels.source }} sends it, although it is slowed
         down as far as its cluster allows. Cancel it, or retry at lower load.
   - alert: FusionVmUnprotected
-    expr: fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0
-    for: '@ignored@'
+    expr: (fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @ignored@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -193,8 +257,12 @@ groups:
       description: It would lose its memory with its host. No suitable host has room, or the copy is not
         complete; 'fusion ft list' has the reason.
   - alert: FusionCheckpointsLate
-    expr: fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"}
-    for: '@settled@'
+    expr: (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -203,8 +271,11 @@ groups:
       description: 'One every {{ $value | humanizeDuration }}: its guest writes memory faster than the
         migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
   - alert: FusionHibernationPlanLate
-    expr: fusion_vrm_vms_due{datacenter="@datacenter@"} > 0
-    for: '@ignored@'
+    expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @ignored@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -213,8 +284,11 @@ groups:
       description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
         name a VM and its reason.
   - alert: FusionServiceDown
-    expr: fusion_service_up{datacenter="@datacenter@"} < 1
-    for: '@settled@'
+    expr: (fusion_service_up{datacenter="@datacenter@"} < 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -223,9 +297,12 @@ groups:
       description: '{{ $value | humanizePercentage }} of its users have answers. ''fusion status'' names
         the VMs that are silent, and their hosts.'
   - alert: FusionDatastoreNearlyFull
-    expr: datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
-      <= 0.95
-    for: '@settled@'
+    expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
+      <= 0.95) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -234,8 +311,12 @@ groups:
         }} full
       description: Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.
   - alert: FusionDatastoreFull
-    expr: datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95
-    for: '@settled@'
+    expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring
+      (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -244,8 +325,12 @@ groups:
         }} full
       description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
   - alert: FusionArrayOverloaded
-    expr: array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95
-    for: '@settled@'
+    expr: (array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -255,9 +340,12 @@ groups:
         boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another
         array.
   - alert: FusionGuestClusterDown
-    expr: sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
-      == 0
-    for: '@settled@'
+    expr: (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
+      == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -265,9 +353,12 @@ groups:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
   - alert: FusionGuestClusterNoWrites
-    expr: max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
-      == 1
-    for: '@settled@'
+    expr: (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
+      == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: critical
       datacenter: '@datacenter@'
@@ -286,8 +377,12 @@ groups:
         rules forbid it, or moves would cost more than they gain. ''fusion drs show {{ $labels.cluster
         }}'' has the reason.'
   - alert: FusionRecommendationsWaiting
-    expr: fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0
-    for: '@ignored@'
+    expr: (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @ignored@)
+    for: 5s
     labels:
       severity: info
       datacenter: '@datacenter@'
@@ -296,8 +391,11 @@ groups:
       description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
         apply them with 'fusion drs apply --all'.
   - alert: FusionUplinkDown
-    expr: fusion_uplink_up{datacenter="@datacenter@"} == 0
-    for: '@settled@'
+    expr: (fusion_uplink_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -306,8 +404,12 @@ groups:
       description: Its ports use the other uplinks of the host. Without any, its VMs reach only each other.
         'fusion net trace client VM --port N' shows who is affected.
   - alert: FusionUplinkFull
-    expr: uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95
-    for: '@settled@'
+    expr: (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -316,8 +418,12 @@ groups:
       description: Its ports share the bandwidth, and slow each other down. 'fusion net top' has the busiest
         ones; limit them, or migrate VMs.
   - alert: FusionDom0Full
-    expr: host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1
-    for: '@settled@'
+    expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -326,9 +432,13 @@ groups:
       description: Switching, I/O and compression need more cores than it has, so all of them are slow.
         Migrate busy VMs, or use network cards that need less of it.
   - alert: FusionNetworkOutdated
-    expr: max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
-      < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"})
-    for: '@settled@'
+    expr: (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
+      < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNetworkOutdated"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNetworkOutdated"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'

@@ -29,6 +29,298 @@ groups:
       > 0)
   - record: client:fusion_availability:ratio
     expr: sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@",outcome="answered"}[@window@]))
-      / sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@"}[@window@]))
+      / (sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@"}[@window@]))
+      > 0)
   - record: datacenter:fusion_clock:rate
-    expr: deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])
+    expr: max by (datacenter) (deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, cluster, rack, host)
+      (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"}) == 1) or
+      ignoring (rule, datacenter) 0 * (max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
+      == 1)
+    labels:
+      rule: FusionHostDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@])
+      > @late@ unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])
+      <= 0.1 * max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) or ignoring (rule,
+      datacenter) 0 * (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@])
+      > @late@ unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])
+      <= 0.1 * max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+    labels:
+      rule: FusionHeartbeatLate
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"}
+      > 0) or ignoring (rule, datacenter) 0 * (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"}
+      > 0)
+    labels:
+      rule: FusionHostSwapping
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"}
+      > 0.001) or ignoring (rule, datacenter) 0 * (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"}
+      > 0.001)
+    labels:
+      rule: FusionRealtimeVmsWait
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
+      or ignoring (rule, datacenter) 0 * (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
+    labels:
+      rule: FusionVrmDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (up{job="fusion-@datacenter@"} == 0) or
+      ignoring (rule, datacenter) 0 * (up{job="fusion-@datacenter@"} == 0)
+    labels:
+      rule: FusionProcessDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"})
+      == 0) or ignoring (rule, datacenter) 0 * (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"})
+      == 0)
+    labels:
+      rule: FusionNoStandby
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"})
+      == 1) or ignoring (rule, datacenter) 0 * (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"})
+      == 1)
+    labels:
+      rule: FusionWitnessAway
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"})
+      > @late@) or ignoring (rule, datacenter) 0 * (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"})
+      > @late@)
+    labels:
+      rule: FusionStandbyLags
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"})
+      == 1) or ignoring (rule, datacenter) 0 * (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"})
+      == 1)
+    labels:
+      rule: FusionNodeDiskFailed
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_site_copy_late{datacenter="@datacenter@"}
+      == 1) or ignoring (rule, datacenter) 0 * (fusion_site_copy_late{datacenter="@datacenter@"} == 1)
+    labels:
+      rule: FusionSiteCopyLate
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_site_peer_up{datacenter="@datacenter@"}
+      == 0) or ignoring (rule, datacenter) 0 * (fusion_site_peer_up{datacenter="@datacenter@"} == 0)
+    labels:
+      rule: FusionSiteSilent
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"}
+      == 1) or ignoring (rule, datacenter) 0 * (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"}
+      == 1)
+    labels:
+      rule: FusionSiteOvertaken
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vm_guest_fault{datacenter="@datacenter@"}
+      == 1) or ignoring (rule, datacenter) 0 * (fusion_vm_guest_fault{datacenter="@datacenter@"} == 1)
+    labels:
+      rule: FusionGuestFaulty
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionMigrationNotConverging"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionMigrationNotConverging"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"}
+      >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
+      > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"} >= 3) or ignoring (rule, datacenter)
+      0 * (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
+      and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"}
+      >= 3)
+    labels:
+      rule: FusionMigrationNotConverging
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_vm_protected{datacenter="@datacenter@"}
+      == 0) or ignoring (rule, datacenter) 0 * (fusion_vrm_vm_protected{datacenter="@datacenter@"} ==
+      0)
+    labels:
+      rule: FusionVmUnprotected
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}
+      > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"}) or ignoring (rule, datacenter)
+      0 * (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
+    labels:
+      rule: FusionCheckpointsLate
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_vms_due{datacenter="@datacenter@"}
+      > 0) or ignoring (rule, datacenter) 0 * (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0)
+    labels:
+      rule: FusionHibernationPlanLate
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_service_up{datacenter="@datacenter@"}
+      < 1) or ignoring (rule, datacenter) 0 * (fusion_service_up{datacenter="@datacenter@"} < 1)
+    labels:
+      rule: FusionServiceDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
+      > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} <= 0.95) or ignoring
+      (rule, datacenter) 0 * (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85
+      and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} <= 0.95)
+    labels:
+      rule: FusionDatastoreNearlyFull
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
+      > 0.95) or ignoring (rule, datacenter) 0 * (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
+      > 0.95)
+    labels:
+      rule: FusionDatastoreFull
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (array:fusion_guest_service:ratio{datacenter="@datacenter@"}
+      < 0.95) or ignoring (rule, datacenter) 0 * (array:fusion_guest_service:ratio{datacenter="@datacenter@"}
+      < 0.95)
+    labels:
+      rule: FusionArrayOverloaded
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
+      == 0) or ignoring (rule, datacenter) 0 * (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
+      == 0)
+    labels:
+      rule: FusionGuestClusterDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
+      == 1) or ignoring (rule, datacenter) 0 * (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
+      == 1)
+    labels:
+      rule: FusionGuestClusterNoWrites
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"}
+      > 0) or ignoring (rule, datacenter) 0 * (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"}
+      > 0)
+    labels:
+      rule: FusionRecommendationsWaiting
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_uplink_up{datacenter="@datacenter@"}
+      == 0) or ignoring (rule, datacenter) 0 * (fusion_uplink_up{datacenter="@datacenter@"} == 0)
+    labels:
+      rule: FusionUplinkDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"}
+      > 0.95) or ignoring (rule, datacenter) 0 * (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"}
+      > 0.95)
+    labels:
+      rule: FusionUplinkFull
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"}
+      >= 1) or ignoring (rule, datacenter) 0 * (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"}
+      >= 1)
+    labels:
+      rule: FusionDom0Full
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNetworkOutdated"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNetworkOutdated"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
+      < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
+      or ignoring (rule, datacenter) 0 * (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
+      < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
+    labels:
+      rule: FusionNetworkOutdated
+      datacenter: '@datacenter@'

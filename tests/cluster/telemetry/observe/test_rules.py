@@ -56,7 +56,10 @@ def written(tmp_path: Path, timing: Timing, *names: str) -> list[Path]:
     if names:
         alerting["rules"] = [rule for rule in alerting["rules"] if rule["alert"] in names]
         used = " ".join(rule["expr"] for rule in alerting["rules"])
-        recording["rules"] = [rule for rule in recording["rules"] if rule["record"] in used]
+        ages = [it for it in recording["rules"] if it.get("labels", {}).get("rule") in names]
+        used += " ".join(rule["expr"] for rule in ages)
+        ratios = [it for it in recording["rules"] if it["record"] in used and "labels" not in it]
+        recording["rules"] = ratios + ages
     for rule in alerting["rules"]:
         del rule["annotations"]
     for name, document in zip(files, documents, strict=True):
@@ -466,9 +469,10 @@ def test_a_calm_datacenter_has_no_alert(tmp_path: Path) -> None:
 
 
 def test_waits_follow_the_heartbeat_and_the_speed_and_are_never_shorter_than_a_scrape() -> None:
-    assert Timing(heartbeat_s=10.0, misses=4, speed=1.0).settled_wall_s == 40.0
-    assert Timing(heartbeat_s=10.0, misses=4, speed=2.0).settled_wall_s == 20.0
-    assert Timing(heartbeat_s=10.0, misses=4, speed=60.0).settled_wall_s == 5.0
+    for speed, wall in ((1.0, "40s"), (2.0, "20s"), (60.0, "5s")):
+        timing = Timing(heartbeat_s=10.0, misses=4, speed=speed, steady=True)
+        rules = yaml.safe_load(alerts_yaml(LAB, timing))["groups"][0]["rules"]
+        assert next(it["for"] for it in rules if it["alert"] == "FusionHostDown") == wall
     fast = Timing(heartbeat_s=60.0, misses=3, speed=60.0)
     assert fast.news_s == 3600.0
     assert Timing(heartbeat_s=10.0, misses=3, speed=1.0).news_s == 600.0
