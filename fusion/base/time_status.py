@@ -36,6 +36,7 @@ class TimeStatus:
     follows_wall_clock: bool = False  # on several machines
     paused: bool = False
     waits_for_disk: bool = False
+    waits_for_start: bool = False  # of a process, for more than a moment
     waits_for: str = ""  # the slowest process, while time waits for it
     folder: str = ""  # of the stores
     paused_s: float = 0.0
@@ -63,6 +64,8 @@ class TimeStatus:
             return f"time stands still: the disk of {self.folder} is full"
         if self.paused:
             return "paused"
+        if self.waits_for_start and not self.is_behind:
+            return f"time waits for the start of {self.waits_for or 'a process'}"
         if self.is_behind:
             reached = float(f"{self.reached_speed:.2g}")
             return f"speed {reached:g} of {self.speed:g}: this machine is behind"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import fcntl
+import os
 import time
 from collections import deque
 from collections.abc import Callable
@@ -18,7 +19,6 @@ from cluster.live.timing.page import (
     LASTING,
     OF_THE_MACHINE,
     RECENT_S,
-    STALL_S,
     Cause,
     Grant,
     TimePage,
@@ -36,6 +36,9 @@ STEP_SHARE = 0.4
 
 #: Wall time between two turns during a pause, and between two attempts to become the keeper.
 _IDLE_S = 0.25
+
+#: A turn that is later than this shows that the machine has no time to spare.
+_ON_TIME_S = 0.01
 
 #: Standstills of at least this wall time are logged.
 _LOGGED_S = 2.0
@@ -74,6 +77,7 @@ class TimeKeeper:
         #: Wall time in which time could have passed, and in which it has, at recent turns.
         self._recent = deque([(0.0, 0.0)])
         self._possible_s = self._reached_s = 0.0
+        self._due_wall_s = self._report.wall_s  # of the next turn
 
     def take_turn(self, wall_s: float, unix_s: float) -> float:
         """Extend the grant if possible, and return the wall time until the next turn."""
@@ -88,20 +92,33 @@ class TimeKeeper:
         elif not has_room(page.file):
             cause = Cause.DISK  # a write that fails would crash its role
         else:
-            slowest = self._watch.find_slowest(now_s, min(since_s, STALL_S))
+            slowest = self._watch.find_slowest(now_s, self._spare_s(wall_s, since_s))
             cause = self._cause_of(slowest, now_s)
             if left_s <= 0 or page.speed == grant.speed:
                 self._extend(wall_s, slowest, waited_for)
         slot = slowest.member.slot if cause and slowest and slowest.member else -1
         report = self._report._replace(wall_s=wall_s, unix_s=unix_s, now_s=now_s)
         page.report = self._report = report._replace(cause=cause, slowest=slot)
-        if left_s > 0 and (slowest is None or page.speed != grant.speed):
-            return left_s
+        wait_s = left_s
+        if left_s <= 0 or (slowest is not None and page.speed == grant.speed):
+            wait_s = self._until_next_turn_s(wall_s, cause)
+        self._due_wall_s = wall_s + wait_s
+        return wait_s
+
+    def _until_next_turn_s(self, wall_s: float, cause: Cause) -> float:
         if cause in LASTING:
             return _IDLE_S
-        # Half a step after the members, whose promises are fresh then.
         step_s = self._grant.step_s / self._grant.speed
-        return step_s / 2 if cause else step_s - (wall_s + step_s / 2) % step_s
+        if cause:
+            return self._grant.poll_interval_s(wall_s, step_s) / 2
+        # Half a step after the members, whose promises are fresh then.
+        return step_s - (wall_s + step_s / 2) % step_s
+
+    def _spare_s(self, wall_s: float, since_s: float) -> float:
+        """Return the time that a starting process can have had since the last turn."""
+        if wall_s - self._due_wall_s > _ON_TIME_S:
+            return 0.0
+        return since_s / max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
 
     def _cause_of(self, slowest: Slowest, now_s: float) -> Cause:
         if slowest.member is None or slowest.promise_s >= now_s:

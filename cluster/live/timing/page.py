@@ -23,6 +23,9 @@ _PAGE, _MARKS, _ORIGIN = "page", "marks", "origin"
 # Places in the page.
 _GRANT_AT, _REPORT_AT, _REQUEST_AT, _MEMBERS_AT = 0, 256, 768, 1024
 
+#: Wall time for which time has stood still, and the interval of checks from then on.
+_SLOWER_POLLS = ((5.0, 0.5), (1.0, 0.25))
+
 _CHECKSUM = struct.Struct("<I")
 
 
@@ -47,6 +50,13 @@ class Grant(NamedTuple):
     def instant_at(self, wall_s: float) -> float:
         """Return the emulated instant at a monotonic one."""
         return min(self.from_s + (wall_s - self.from_wall_s) * self.speed, self.until_s)
+
+    def poll_interval_s(self, wall_s: float, usual_s: float) -> float:
+        """Return the interval of checks at a monotonic instant. It grows while time stands still,
+        since a starved machine needs its processor for the process that time waits for.
+        """
+        still_s = wall_s - self.until_wall_s
+        return next((poll_s for after_s, poll_s in _SLOWER_POLLS if still_s > after_s), usual_s)
 
     def passed_at(self, wall_s: float) -> float:
         """Return the wall time in which emulated time has passed, up to a monotonic instant."""

@@ -16,11 +16,8 @@ from cluster.live.timing import timers
 from cluster.live.timing.clock import POLL_S, LiveClock, until_multiple_s
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.membership import LoopMembership, StartMembership
-from cluster.live.timing.page import LASTING, Grant, TimePage
+from cluster.live.timing.page import Grant, TimePage
 from cluster.runtime.clock import Timer
-
-#: Wall time between two checks for changes during a pause.
-PAUSED_POLL_S = 0.5
 
 #: Longest sleep of a timer in wall time, since the speed may change meanwhile.
 _LONGEST_SLEEP_S = 0.5
@@ -64,14 +61,13 @@ class SharedClock(LiveClock):
         return grant.passed_at(wall_s) + report.paused_s + report.disk_s
 
     def until_poll_s(self) -> float:
-        return until_multiple_s(PAUSED_POLL_S if self._is_held() else POLL_S)
+        wall_s, grant = self._grant()
+        return until_multiple_s(grant.poll_interval_s(wall_s, POLL_S))
 
     def until_step_s(self) -> float:
         """Return the wall time until members renew their promises."""
-        if self._is_held():
-            return until_multiple_s(PAUSED_POLL_S)
-        grant = self._known[1]
-        return until_multiple_s(grant.step_s / grant.speed)
+        wall_s, grant = self._grant()
+        return until_multiple_s(grant.poll_interval_s(wall_s, grant.step_s / grant.speed))
 
     def join(
         self,
@@ -106,11 +102,6 @@ class SharedClock(LiveClock):
                 grant = Grant(wall_s, grant.until_s, grant.speed, math.inf, grant.step_s, passed_s)
             self._known = grant.until_wall_s, grant
         return wall_s, grant
-
-    def _is_held(self) -> bool:
-        """Return whether time stands still for a reason that may last long."""
-        is_used_up = self._grant()[0] >= self._known[0]
-        return is_used_up and self.page.report.cause in LASTING
 
     def _wait_s(self, due_s: float) -> float:
         wall_s, grant = self._grant()

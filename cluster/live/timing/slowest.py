@@ -13,7 +13,7 @@ from cluster.live.timing.stopwatch import ProcessStopwatch
 
 log = structlog.get_logger()
 
-#: Wall time after which time goes on without a member. For a loop, waits for a processor do not
+#: Wall time after which time goes on without a member. Waits for a processor do not
 #: count. For a start, it begins anew whenever any process joins.
 PATIENCE_S = {MemberKind.LOOP: 60.0, MemberKind.START: 120.0, MemberKind.EXPERIMENT: math.inf}
 
@@ -48,7 +48,7 @@ class MemberWatch:
         self._pids: set[float] = set()
 
     def find_slowest(self, now_s: float, elapsed_s: float) -> Slowest:
-        """``elapsed_s`` is the wall time since the last call for which the keeper has run."""
+        """``elapsed_s`` is the time that a start has had since the last call."""
         members: list[Member] = list(self._members)
         pids = {member.pid for member in members}
         has_joined, self._pids = not pids <= self._pids, pids

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 
 from cluster.live.timing.clock import LiveClock
-from cluster.live.timing.page import OF_THE_MACHINE, RECENT_S, Cause
+from cluster.live.timing.page import OF_THE_MACHINE, RECENT_S, STALL_S, Cause
 from cluster.live.timing.shared_clock import SharedClock
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
@@ -40,6 +40,7 @@ def status_of(clock: LiveClock) -> TimeStatus:
         reached_speed=0.0 if paused or waits_for_disk else share * page.speed,
         paused=paused,
         waits_for_disk=waits_for_disk,
+        waits_for_start=cause is Cause.STARTING and wall_s > grant.until_wall_s + STALL_S,
         waits_for=page.members.name(int(report.slowest)) if report.slowest >= 0 else "",
         folder=str(page.file.parent.parent),
         paused_s=report.paused_s,

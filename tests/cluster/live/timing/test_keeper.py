@@ -149,10 +149,16 @@ def test_time_goes_on_after_a_minute_of_an_endless_loop(machine, monkeypatch):
     assert errors == [{"process_name": "cna-01"}]
 
 
-def test_a_start_is_waited_for_and_is_no_sign_of_a_slow_machine(machine):
+def test_a_start_is_waited_for_and_is_no_sign_of_a_slow_machine(machine, monkeypatch):
+    monkeypatch.setattr(os, "getloadavg", lambda: (0.5, 0.5, 0.5))
     machine.add(MemberKind.START, os.getpid())
     assert machine.run(100.0) <= MOST_S
     assert (machine.page.report.cause, machine.page.report.share) == (Cause.STARTING, 1.0)
+    began_s = machine.now_s
+    for _ in range(100):  # on a starved machine, patience does not run out
+        machine.stall(0.9)
+        machine.run(0.001)
+    assert machine.now_s == began_s
     assert machine.run(30.0) > 5.0
 
 
