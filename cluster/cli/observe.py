@@ -1,23 +1,148 @@
-"""``observe``: configuration of Prometheus and Grafana for a datacenter."""
+"""``observe``: Prometheus and Grafana for a datacenter or a simulated run, and their files."""
 
 from __future__ import annotations
 
+import time
+from collections.abc import Callable
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
+from typer.core import TyperGroup
 
 from cluster.cli.terminal import output
+from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.options import Datasets, Json, Speed, duration
 from cluster.cli.terminal.writable_places import check_folder
 from fusion.errors import InvalidInput
+from fusion.units import format_duration
 
-observe = typer.Typer(help="Alert rules and dashboards of a datacenter.", no_args_is_help=True)
+if TYPE_CHECKING:
+    from cluster.tools.observe.replay import Watch
+    from cluster.tools.observe.session import Shown
+
+#: The subcommand that needs no name.
+_SHOW = "show"
 
 
-@observe.callback()
-def _group() -> None:
-    """Keep ``write`` a subcommand, since typer would merge a single one into its group."""
+class _ShowsByDefault(TyperGroup):
+    """Runs ``show`` unless the first argument is another subcommand, or asks for help."""
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        named = args[:1] and args[0] in (*self.commands, *ctx.help_option_names)
+        return super().parse_args(ctx, args if named else [_SHOW, *args])
+
+
+observe = typer.Typer(
+    cls=_ShowsByDefault,
+    help="Dashboards and alerts: 'fusion observe [NAME|DIR]' starts Prometheus and Grafana for a "
+    "datacenter that runs or has ended, or for a folder of 'fusion sim --out'.",
+)
+
+
+@observe.command(_SHOW)
+def show(
+    what: Annotated[
+        str | None,
+        typer.Argument(
+            metavar="[NAME|DIR]",
+            help="Datacenter that runs or has ended, or a folder that fusion sim --out wrote; "
+            "./DIR is always a folder.",
+        ),
+    ] = None,
+    *,
+    json: Json = False,
+) -> None:
+    """Start Prometheus and Grafana on loopback until Ctrl-C; the word 'show' may be left out.
+
+    A simulated run is repeated with scrapes, once. If both programs run already, their address is
+    printed.
+    """
+    from cluster.live.run.run_state import home
+    from cluster.telemetry.observe import programs
+    from cluster.tools.observe.finding import find_subject
+    from cluster.tools.observe.session import observe_record, observe_run
+
+    subject = find_subject(what)
+    programs.require(programs.PROMETHEUS)
+    check_folder(home(), "FUSION_HOME")
+    with stop_signals() as stopped:
+        terminal = _Terminal(stopped, json=json)
+        try:
+            if isinstance(subject, Path):
+                observe_record(subject, terminal)
+            else:
+                observe_run(subject, terminal)
+        except KeyboardInterrupt:
+            output.note("interrupted before there was anything to show")
+            raise
+
+
+class _Terminal:
+    """Prints what a session reports."""
+
+    def __init__(self, stopped: Callable[[], bool], *, json: bool) -> None:
+        from cluster.cli.terminal.sim_progress import watched
+
+        self.watch: Watch = watched
+        self._stopped = stopped
+        self._json = json
+
+    def check_stop(self) -> None:
+        if self._stopped():
+            raise KeyboardInterrupt
+
+    def note(self, text: str) -> None:
+        output.note(text)
+
+    def warn(self, text: str) -> None:
+        output.warning(text)
+
+    def show(self, shown: Shown) -> None:
+        from cluster.telemetry.observe import programs
+        from cluster.telemetry.observe.addresses import first_page
+
+        url = first_page(shown.urls, shown.datacenter, shown.times, int(time.time() * 1000))
+        of_replay = _report_replay(shown)
+        if programs.GRAFANA not in shown.urls and not programs.is_here(programs.GRAFANA):
+            remedy = programs.how_to_get(programs.GRAFANA)
+            output.warning(f"grafana is not installed, so there are no dashboards: {remedy}")
+        if self._json:
+            urls = {f"{name}_url": shown.urls.get(name) for name in programs.NAMES}
+            times = {"from_ms": shown.times.from_ms, "to_ms": shown.times.to_ms}
+            facts = {"datacenter": shown.datacenter, "url": url, "started": shown.own}
+            output.document({**facts, **urls, **times, "replay": of_replay})
+        else:
+            print(url, flush=True)
+        names = " and ".join(name.capitalize() for name in shown.urls)
+        if shown.own:
+            output.note(f"{names}: running until Ctrl-C")
+        else:
+            output.note(f"{names}: running already, for the launch or another 'fusion observe'")
+
+
+def _report_replay(shown: Shown) -> dict[str, Any] | None:
+    """Print the result of a replay, if there was one, and return it for ``--json``."""
+    from cluster.simulated.runs.provenance import current_origin
+    from cluster.simulated.runs.replay import differences
+
+    manifest, replay = shown.manifest, shown.replay
+    if manifest is None or replay is None:
+        return None
+    the_same = replay.digest == manifest.digest
+    output.note(
+        f"{format_duration(replay.simulated_s)} of {shown.datacenter}, with a scrape every "
+        f"{format_duration(replay.interval_s)}; alerts: {', '.join(replay.alerts) or 'none'}"
+    )
+    if not the_same:
+        reasons = differences(manifest.origin, current_origin())[:1]
+        text = "the digest is not the recorded one, so details may differ from the record"
+        output.warning("; ".join([text, *reasons]))
+    for rule, reason in replay.failed_rules.items():
+        output.warning(f"the rule {rule} has gaps: {reason}")
+    more = {"expected_digest": manifest.digest, "the_same": the_same, "cached": shown.kept}
+    keys = ("digest", "simulated_s", "interval_s", "scrapes", "samples", "alerts", "failed_rules")
+    return {key: getattr(replay, key) for key in keys} | more
 
 
 @observe.command("write")

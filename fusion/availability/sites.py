@@ -33,6 +33,12 @@ class SecondSite:
         return derive(seed, "site", self.datacenter.name) >> 1  # files have seeds below 2^63
 
 
+def both_sites(datacenter: Datacenter) -> tuple[Datacenter, ...]:
+    """Return ``datacenter``, and its second site if it has one."""
+    second = datacenter.second_site
+    return (datacenter,) if second is None else (datacenter, second.datacenter)
+
+
 def sites_of(datacenter: Datacenter) -> tuple[str, ...]:
     """Return the names of both sites; none where there is no second one."""
     second = datacenter.second_site

@@ -13,7 +13,6 @@ from typing import Any
 
 from cluster.cli.sim.branch_runs import write_runs
 from cluster.cli.sim.branch_text import comparison_lines
-from cluster.cli.sim.progress import watched
 from cluster.cli.sim.single_run import check_record
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
@@ -21,6 +20,7 @@ from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.options import duration
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.run_progress import RunProgress
+from cluster.cli.terminal.sim_progress import watched
 from cluster.files.output_files import write_text
 from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.simulated.runs.provenance import Provenance, current_origin

@@ -7,11 +7,11 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from cluster.cli.sim.progress import watched
 from cluster.cli.sim.single_run import check_record, exit_code, sentence
 from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.sim_progress import watched
 from cluster.cli.terminal.text import paragraph
 from cluster.simulated.runs.changes import AddedFault, SentRequest
 from cluster.simulated.runs.outcome import RunOutcome

@@ -80,8 +80,8 @@ def replay(
 
 
 def _repeat(folder: Path, *, json: bool) -> int:
-    from cluster.cli.sim.progress import watched
     from cluster.cli.terminal.interrupts import first_interrupt
+    from cluster.cli.terminal.sim_progress import watched
     from cluster.simulated.runs import provenance
     from cluster.simulated.runs.manifest import read_manifest
     from cluster.simulated.runs.replay import differences, repeat

@@ -9,12 +9,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
 
-from cluster.cli.sim.progress import watched
 from cluster.cli.sim.summary import outcome_lines
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.sim_progress import watched
 from cluster.files.output_files import Unwritten
 from cluster.simulated.runs.journal import Journal, JournalEntry
 from cluster.simulated.runs.outcome import RunFinding, RunOutcome

@@ -1,19 +1,24 @@
-"""Start of Prometheus and Grafana; as recorded processes of the run, they end with it."""
+"""Start of the programs beside a datacenter, and the sites that its Prometheus scrapes."""
 
 from __future__ import annotations
 
 import asyncio
 import os
 import subprocess
+from contextlib import suppress
 from pathlib import Path
 
 import structlog
 
 from cluster.live.launch import ray_token
+from cluster.live.run.observer_record import other_running_site, present_run
+from cluster.live.run.permissions import write_private
 from cluster.live.run.processes import alive, identify
-from cluster.live.run.run_state import RecordedProcess
+from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.telemetry.observe.places import PROMETHEUS_DATA
 from cluster.telemetry.observe.programs import Program
+from cluster.telemetry.observe.prometheus import joined_yml
 
 log = structlog.get_logger()
 
@@ -30,15 +35,48 @@ def start_program(program: Program, output: Path) -> RecordedProcess:
             stdin=subprocess.DEVNULL,
             stdout=opened,
             stderr=subprocess.STDOUT,
-            env={**_environment(), **program.environment},
+            env=environment_of(program),
         )
     log.info("started", program=program.name, pid=process.pid, url=program.url)
     return identify(process.pid, program.name)
 
 
-def _environment() -> dict[str, str]:
-    """Return the environment of this process without the token of its Ray."""
-    return {name: value for name, value in os.environ.items() if name != ray_token.TOKEN}
+def environment_of(program: Program) -> dict[str, str]:
+    """Return the settings of ``program`` and of this process, without the token of its Ray."""
+    inherited = {name: value for name, value in os.environ.items() if name != ray_token.TOKEN}
+    return {**inherited, **program.environment}
+
+
+class ScrapedSites:
+    """Keeps the ``configuration`` of a Prometheus at the sites that run: ``run`` and its other.
+
+    Ports of a site that has ended must not be scraped, since the next launch uses them. The folder
+    of the other site gets a link to the ``data``.
+    """
+
+    def __init__(self, run: RunState, configuration: Path, data: Path) -> None:
+        self.runs = [run]
+        self._configuration = configuration
+        self._data = data
+
+    def write(self) -> None:
+        fresh = self._configuration.with_suffix(".new")
+        write_private(fresh, joined_yml({run.datacenter: Path(run.folder) for run in self.runs}))
+        fresh.replace(self._configuration)
+        for run in self.runs[1:]:
+            with suppress(FileExistsError):
+                (Path(run.folder) / PROMETHEUS_DATA).symlink_to(self._data)
+
+    def update(self) -> bool:
+        """Return whether the sites have changed, so that Prometheus has to read the file again."""
+        before = [run.folder for run in self.runs]
+        present = (present_run(run.datacenter) for run in self.runs)
+        left = next((run for run in present if run is not None and run.folder in before), None)
+        self.runs = [] if left is None else [left, *filter(None, [other_running_site(left)])]
+        if [run.folder for run in self.runs] == before:
+            return False
+        self.write()
+        return True
 
 
 async def wait_until_listening(program: Program, process: RecordedProcess) -> bool:

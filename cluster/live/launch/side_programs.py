@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import signal
 from dataclasses import dataclass
 from urllib.parse import urljoin
 
@@ -11,16 +12,21 @@ import structlog
 from cluster.live.console import token as console_token
 from cluster.live.console.place import Place
 from cluster.live.console.program import console_program, console_url
-from cluster.live.launch.observers import start_program, wait_until_listening
+from cluster.live.launch.observers import ScrapedSites, start_program, wait_until_listening
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.launch.site_launch import waiting_site
 from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.run.observer_record import observers_of
+from cluster.live.run.process_table import send
 from cluster.live.run.processes import alive
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.run.site_record import other_site
 from cluster.live.servers.alarm_forwarder import forwarder_program
 from cluster.live.servers.program import api_program, api_url
 from cluster.runtime.parties import VRM
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.places import PROMETHEUS_DATA, PROMETHEUS_YML
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import ScrapeTls, prometheus_yml
 from fusion.spec import Datacenter
@@ -70,8 +76,13 @@ class SidePrograms:
         )
 
     async def start_observers(self) -> None:
-        """Start Prometheus and Grafana, if requested and installed; a failure is only logged."""
-        ports = self._ports.observers
+        """Start Prometheus and Grafana, if requested and installed; a failure is only logged.
+
+        Those of the other site, if it has some, observe this one too.
+        """
+        ports, other = self._ports.observers, waiting_site(self._datacenter.name)
+        if other is not None and programs.PROMETHEUS in observers_of(other):
+            return
         for program in programs.programs(self._record.folder, ports) if ports else ():
             try:
                 process = self._start(program)
@@ -81,6 +92,26 @@ class SidePrograms:
             if await wait_until_listening(program, process):
                 observers = self._record.state.observers
                 self._record.update(observers={**observers, program.name: program.url})
+
+    async def keep_observing_sites(self) -> None:
+        """Let Prometheus also scrape the other site whenever that runs; run until cancelled."""
+        if self._ports.observers is None:
+            return
+        folder = self._record.folder
+        sites = ScrapedSites(self._record.state, folder / PROMETHEUS_YML, folder / PROMETHEUS_DATA)
+        while True:
+            await asyncio.sleep(_WATCH_S)
+            state = self._record.state
+            if programs.PROMETHEUS not in state.observers or not other_site(folder):
+                continue
+            try:
+                changed = sites.update()
+            except OSError as error:
+                log.error("the other site cannot be observed", reason=str(error))
+                continue
+            for process in state.processes:
+                if changed and process.what == programs.PROMETHEUS:
+                    send(process, signal.SIGHUP)
 
     async def wait_for_pages(self) -> None:
         """Wait until the REST interface and the console have started, or were left out."""

@@ -8,6 +8,7 @@ from functools import partial
 
 import grpc
 import structlog
+from prometheus_client.registry import Collector
 
 from cluster.roles.agent import vm_network
 from cluster.roles.agent.black_boxes import build as black_boxes
@@ -45,6 +46,8 @@ from cluster.runtime.black_box_files import BlackBoxFiles
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.role import Endpoint
+from cluster.telemetry.metrics.agent import AgentMetrics
+from cluster.telemetry.metrics.hosts import HostMetrics
 from fusion.errors import NotFound, Refused
 from fusion.fleet.disks import DiskTotals, DiskUse
 from fusion.fleet.frames import MemoryUse
@@ -155,6 +158,22 @@ class Agent:
     def view_now(self) -> FleetView:
         """Return ``view`` with the processor time used since then."""
         return self._host_group.view_now()
+
+    def collectors(self, datacenter: str) -> list[Collector]:
+        """Return the metrics collectors, which may be used from any thread."""
+        hosts = HostMetrics(
+            datacenter,
+            self._host_group.specs,
+            self.view_now,
+            self.disk_use,
+            self.shared_memory,
+            memory_use=self.memory_use,
+            guest_paces=self.guest_paces,
+            faulty_guests=self.faulty_guests,
+            numa_use=self.numa_use,
+        )
+        counters = AgentMetrics(datacenter, self._core.endpoint.name, self.counters)
+        return [hosts, counters, *self.networks.observation.collectors(datacenter)]
 
     def spec_of(self, host: str, vm: int) -> VmSpec | None:
         """Return the present specification of VM number ``vm``, if it is on ``host``; callable from

@@ -10,3 +10,4 @@ PROVISIONING = "grafana/provisioning"
 
 #: Configuration of Grafana, in place of the machine's.
 GRAFANA_INI = "grafana/grafana.ini"
+PROMETHEUS_DATA = "prometheus-data"

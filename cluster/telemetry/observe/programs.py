@@ -2,23 +2,45 @@
 
 from __future__ import annotations
 
+import math
 import os
+import platform
 import shutil
+import sys
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from cluster.telemetry.observe.places import DASHBOARDS, GRAFANA_INI, PROMETHEUS_YML, PROVISIONING
+from cluster.telemetry.observe.places import (
+    DASHBOARDS,
+    GRAFANA_INI,
+    PROMETHEUS_DATA,
+    PROMETHEUS_YML,
+    PROVISIONING,
+)
+from fusion.errors import Refused
 
 PROMETHEUS = "prometheus"
 GRAFANA = "grafana"
 NAMES = (PROMETHEUS, GRAFANA)
 
-HOW_TO_GET = {
-    PROMETHEUS: "install the package 'prometheus' (Debian, Ubuntu, Arch, Homebrew)",
-    GRAFANA: "install the package 'grafana' (Fedora, Arch, Homebrew; for Debian and Ubuntu it is "
-    "in the package repository of Grafana Labs)",
+#: Pages that answer once a program serves requests.
+READY_PATHS = {PROMETHEUS: "/-/ready", GRAFANA: "/api/health"}
+
+#: Commands that install a package, by the ``ID`` or ``ID_LIKE`` of a system.
+_INSTALL = {
+    "debian": "sudo apt-get install",
+    "fedora": "sudo dnf install",
+    "arch": "sudo pacman -S",
+    "suse": "sudo zypper install",
+    "alpine": "sudo apk add",
+    "darwin": "brew install",
 }
+_GRAFANA_ON_DEBIAN = "https://grafana.com/docs/grafana/latest/setup-grafana/installation/debian/"
+
+#: Prometheus' default for the time after a sample in which queries find it.
+_LOOKBACK_S = 300
 
 _ALSO_CALLED = {GRAFANA: ("grafana-server",)}  # before 9.4
 
@@ -57,13 +79,39 @@ def programs(folder: Path, ports: Mapping[str, int]) -> list[Program]:
     They use the files that ``cluster.telemetry.observe.folder`` wrote into ``folder``, and store
     data there.
     """
-    found = (_prometheus(folder, ports[PROMETHEUS]), _grafana(folder, ports[GRAFANA]))
-    return [program for program in found if program is not None]
+    makers = {PROMETHEUS: prometheus, GRAFANA: grafana}
+    return [make(folder, ports[name]) for name, make in makers.items() if is_here(name)]
 
 
 def is_here(name: str) -> bool:
     """Return whether ``name``, Prometheus or Grafana, is installed."""
     return _server(name) is not None
+
+
+def how_to_get(name: str) -> str:
+    """Return how ``name`` is installed on this system."""
+    system = next((each for each in _systems() if each in _INSTALL), None)
+    if system is None:
+        return f"install the package '{name}'"
+    command = f"install the package '{name}' with '{_INSTALL[system]} {name}'"
+    if (name, system) == (GRAFANA, "debian"):
+        return f"{command}, after adding the repository of Grafana Labs ({_GRAFANA_ON_DEBIAN})"
+    return command
+
+
+def _systems() -> list[str]:
+    with suppress(OSError):
+        release = platform.freedesktop_os_release()
+        return [release["ID"], *release.get("ID_LIKE", "").split()]
+    return [sys.platform]
+
+
+def require(name: str) -> str:
+    """Return the path of a program. Raises ``Refused`` where it is not installed."""
+    server = _server(name)
+    if server is None:
+        raise Refused(f"{name} is not installed: {how_to_get(name)}")
+    return server
 
 
 def prometheus_url(ports: Mapping[str, int]) -> str:
@@ -75,24 +123,41 @@ def _url(port: int) -> str:
     return f"http://127.0.0.1:{port}"
 
 
-def _prometheus(folder: Path, port: int) -> Program | None:
-    server = _server(PROMETHEUS)
-    if server is None:
-        return None
+def prometheus(folder: Path, port: int, data: Path | None = None, scrape_s: float = 0) -> Program:
+    """Return a Prometheus with the configuration in ``folder``, and by default its data there.
+
+    ``scrape_s`` is the interval of its samples.
+    """
     command = (
-        server,
+        require(PROMETHEUS),
         f"--config.file={folder / PROMETHEUS_YML}",
         f"--web.listen-address=127.0.0.1:{port}",
-        f"--storage.tsdb.path={folder / 'prometheus-data'}",
+        f"--storage.tsdb.path={data or folder / PROMETHEUS_DATA}",
         "--storage.tsdb.retention.size=1GB",
     )
-    return Program(PROMETHEUS, command, port)
+    lookback_s = math.ceil(2 * scrape_s)
+    longer = [f"--query.lookback-delta={lookback_s}s"] if lookback_s > _LOOKBACK_S else []
+    return Program(PROMETHEUS, (*command, *longer), port)
 
 
-def _grafana(folder: Path, port: int) -> Program | None:
-    found = _server(GRAFANA)
-    if found is None:
-        return None
+def receiving_prometheus(folder: Path, port: int, scrape_s: float, scrapes: int) -> Program:
+    """Return a Prometheus that accepts the samples of a past time, and writes snapshots."""
+    # It refuses samples that are older than its newest one by half a block.
+    block_s = max(7200, math.ceil(4 * (scrapes + 1) * scrape_s))
+    options = (
+        "--web.enable-remote-write-receiver",
+        "--web.enable-admin-api",
+        f"--storage.tsdb.min-block-duration={block_s}s",
+        f"--storage.tsdb.max-block-duration={block_s}s",
+        "--query.timeout=10m",
+    )
+    plain = prometheus(folder, port, scrape_s=scrape_s)
+    return replace(plain, command=(*plain.command, *options))
+
+
+def grafana(folder: Path, port: int) -> Program:
+    """Return a Grafana with the files in ``folder``, and its data there."""
+    found = require(GRAFANA)
     server = _unwrapped(Path(found))
     command = (str(server), "server") if server.name == "grafana" else (str(server),)
     home, own = _grafana_home(server, Path(found)), folder / "grafana"
@@ -111,6 +176,9 @@ def _grafana(folder: Path, port: int) -> Program | None:
         "GF_ANALYTICS_CHECK_FOR_UPDATES": "false",
         "GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES": "false",
         "GF_NEWS_NEWS_FEED_ENABLED": "false",
+        "GF_SECURITY_DISABLE_GRAVATAR": "true",
+        "GF_SNAPSHOTS_EXTERNAL_ENABLED": "false",
+        "GF_PLUGINS_PLUGIN_ADMIN_ENABLED": "false",
         "GF_PLUGINS_PREINSTALL_DISABLED": "true",
         "GF_PLUGINS_PUBLIC_KEY_RETRIEVAL_DISABLED": "true",
     }

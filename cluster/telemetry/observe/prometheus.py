@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 import yaml
 
 from cluster.telemetry.metrics.discovery import REFRESH_S, SCRAPE_S
 from cluster.telemetry.observe.alert_rules import alert_rules, condition_ages
-from cluster.telemetry.observe.places import RULES
+from cluster.telemetry.observe.places import PROMETHEUS_YML, RULES
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing
+
+#: Configuration of a Prometheus that only answers queries.
+NO_SCRAPES = "{}\n"
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +57,21 @@ def prometheus_yml(datacenter: str, discovery_url: str, tls: ScrapeTls | None = 
         "#   prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090\n"
         f"{_yaml(document)}"
     )
+
+
+def joined_yml(runs: Mapping[str, Path]) -> str:
+    """Return one configuration with the jobs and rules in the folders of ``runs``.
+
+    They are given by the names of their datacenters.
+    """
+    joined: dict[str, Any] = {"rule_files": [], "scrape_configs": []}
+    for datacenter, folder in runs.items():
+        own = yaml.safe_load((folder / PROMETHEUS_YML).read_bytes())
+        jobs = own["scrape_configs"]
+        joined["global"] = own["global"]
+        joined["rule_files"].append(str(folder / RULES / "*.yaml"))
+        joined["scrape_configs"] += [it for it in jobs if it["job_name"] == f"fusion-{datacenter}"]
+    return _yaml(joined)
 
 
 def alerts_yaml(datacenter: str, timing: Timing) -> str:

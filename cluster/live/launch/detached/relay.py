@@ -181,7 +181,7 @@ class Relay:
         self._programs = programs = SidePrograms(self._plan.datacenter, self._record, ports)
         programs.write_observer_files(None)
         self._observing = asyncio.create_task(programs.start_observers())
-        kept = [programs.keep_api(), programs.keep_console()]
+        kept = [programs.keep_api(), programs.keep_console(), programs.keep_observing_sites()]
         if self._with_supervisor:
             kept.append(programs.keep_forwarder())
         self._work = [self._observing, *map(asyncio.create_task, kept)]

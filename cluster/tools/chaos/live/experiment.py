@@ -10,6 +10,7 @@ from pathlib import Path
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
+from cluster.live.run.observer_record import observers_of
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.calendar import calendar_of
 from cluster.live.timing.clock import LiveClock
@@ -142,7 +143,7 @@ def _longest_s(experiment: Experiment) -> float:
 
 async def _alerts(state: RunState, run: Run) -> tuple[ObservedAlert, ...] | None:
     """Return the alerts during ``run``; None if the datacenter has no Prometheus."""
-    url = state.observers.get(PROMETHEUS)
+    url = observers_of(state).get(PROMETHEUS)
     if url is None or not run.looks:
         return None
     calendar = calendar_of(Path(state.folder), state.launched_at, state.speed)

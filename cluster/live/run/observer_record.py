@@ -1,0 +1,95 @@
+"""Prometheus and Grafana of a running datacenter, whoever has started them.
+
+Those of a launch are in the state of its run. Only the launcher writes that, so ``fusion observe``
+records its own in a file beside it.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from cluster.live.run.permissions import write_private
+from cluster.live.run.process_table import alive
+from cluster.live.run.run_state import RecordedProcess, RunState, home, read
+from cluster.live.run.site_record import other_site
+from cluster.telemetry.observe.programs import PROMETHEUS
+from fusion.errors import FusionError
+
+_FILE = "observers.json"
+
+
+@dataclass(frozen=True, slots=True)
+class Observer:
+    """A program at ``url``, which ends with the command or launcher ``owner``."""
+
+    url: str
+    process: RecordedProcess
+    owner: RecordedProcess
+
+    @property
+    def runs(self) -> bool:
+        return alive(self.process) and alive(self.owner)
+
+
+def observers_of(run: RunState) -> dict[str, str]:
+    """Return the addresses of the programs that observe ``run`` now, by their names."""
+    return {name: observer.url for name, observer in running_observers(run).items()}
+
+
+def running_observers(run: RunState) -> dict[str, Observer]:
+    """Return the programs that observe ``run`` now. Two sites share them."""
+    own = _of_site(run)
+    other = other_running_site(run)
+    shared = _of_site(other) if other is not None else {}
+    return max(own, shared, key=lambda found: (PROMETHEUS in found, len(found)))
+
+
+def _of_site(run: RunState) -> dict[str, Observer]:
+    processes = {process.what: process for process in run.processes}
+    launched = {
+        name: Observer(url, processes.get(name, run.launcher), run.launcher)
+        for name, url in run.observers.items()
+    }
+    running = {name: observer for name, observer in launched.items() if observer.runs}
+    return running | recorded_observers(Path(run.folder))
+
+
+def other_running_site(run: RunState) -> RunState | None:
+    """Return the other site of ``run``, if it has one that is up."""
+    name = other_site(run.folder)
+    other = present_run(name) if name else None
+    return other if other is not None and other.phase == "up" else None
+
+
+def present_run(datacenter: str) -> RunState | None:
+    """Return the run of ``datacenter`` whose launcher lives, if there is one."""
+    with suppress(OSError, FusionError):
+        run = read(home() / datacenter / "run.json")
+        return run if alive(run.launcher) else None
+    return None
+
+
+def record_observers(folder: Path, observers: Mapping[str, Observer]) -> None:
+    """Replace the record in ``folder`` atomically. It needs no removal: processes are checked."""
+    fresh = folder / f"{_FILE}.{os.getpid()}"
+    write_private(fresh, json.dumps({name: asdict(each) for name, each in observers.items()}))
+    fresh.replace(folder / _FILE)
+
+
+def recorded_observers(folder: Path) -> dict[str, Observer]:
+    """Return those programs of the record in ``folder`` that still run."""
+    try:
+        found = {
+            name: Observer(
+                each["url"], RecordedProcess(**each["process"]), RecordedProcess(**each["owner"])
+            )
+            for name, each in json.loads((folder / _FILE).read_bytes()).items()
+        }
+    except (OSError, ValueError, TypeError, KeyError, AttributeError):
+        return {}
+    return {name: observer for name, observer in found.items() if observer.runs}

@@ -1,0 +1,63 @@
+"""The run that the argument of ``fusion observe`` means: a live one, or a simulated one."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster.live.run.run_folder import runs_of
+from cluster.live.run.run_state import home, running
+from cluster.live.run.saved_datacenter import file_of
+from cluster.simulated.runs.manifest import MANIFEST
+from cluster.telemetry.state_history.history_file import FRAMES, TABLES
+from cluster.tools.chaos.state_history import DISTURBED
+from cluster.tools.support.runs import Run, find_run, run_in
+from fusion.errors import InvalidInput, NothingRuns
+
+
+def find_subject(what: str | None) -> Run | Path:
+    """Return a live run, which may have ended, or the folder of a record.
+
+    A name means a running datacenter, or else a folder, or else the last run of a datacenter.
+    Raises ``FusionError`` with the remedy.
+    """
+    if what is None:
+        try:
+            return find_run(None, None)
+        except NothingRuns as error:
+            text = str(error).replace("--datacenter NAME", "'fusion observe NAME'")
+            raise NothingRuns(text) from None
+    if not what:
+        raise InvalidInput("NAME|DIR: empty; name a datacenter or a folder, or leave it out")
+    folder, is_name = Path(what), "/" not in what
+    if is_name and what in {run.datacenter for run in running()}:
+        return find_run(what, None)
+    if (folder / MANIFEST).is_file():
+        return folder
+    if (folder / "logs").is_dir() and file_of(folder).is_file():
+        return run_in(folder.resolve())
+    if is_name and (runs_of(home() / what) or not folder.exists()):
+        try:
+            return find_run(what, None)
+        except NothingRuns as error:
+            raise NothingRuns(f"{error}; there is no folder {what} either") from None
+    raise InvalidInput(f"{folder}: {_why_no_record(folder)}")
+
+
+def _why_no_record(folder: Path) -> str:
+    remedy = "'fusion sim FILE --for 10m --out DIR' records a run"
+    if not folder.exists():
+        return f"there is no such folder; {remedy}"
+    if not folder.is_dir():
+        return f"a file, not the folder of a run; {remedy}"
+    if records := sorted(file.parent for file in folder.glob(f"*/{MANIFEST}")):
+        return f"a folder with several runs; choose one, such as 'fusion observe {records[0]}'"
+    if (folder / TABLES).exists() or any(folder.glob(f"**/{DISTURBED}/{TABLES}")):
+        return (
+            "pictures of an experiment, which cannot be repeated from them; see them with 'fusion "
+            "console', or run it with 'fusion chaos run FILE --world live --observe'"
+        )
+    if (folder / FRAMES).exists():
+        return "this run goes on, or was cut off; it can be shown once 'fusion sim' has ended it"
+    return (
+        f"no recorded run, and studies and experiments have reports in place of metrics; {remedy}"
+    )

@@ -1,0 +1,157 @@
+"""Repetition of a recorded run with scrapes, into a database of Prometheus that is kept."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import shutil
+import time
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+
+from cluster.live.run.permissions import write_private
+from cluster.simulated.runs import provenance
+from cluster.simulated.runs.manifest import INPUTS, MANIFEST, Manifest
+from cluster.simulated.runs.replay import Repeated, repeat
+from cluster.simulated.runs.run import RunObserver, RunRequest
+from cluster.telemetry.observe import folder as observe_folder
+from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.places import PROMETHEUS_DATA
+from cluster.tools.observe.api import PrometheusServer
+from cluster.tools.observe.children import started
+from cluster.tools.observe.grid import ScrapeGrid
+from cluster.tools.observe.rules import RuleEvaluation, rules_in
+from cluster.tools.observe.scrapes import Scraper
+from cluster.tools.observe.workspace import Workspace
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Written last, so that a replay that was cut off does not count.
+_RESULT = "replay.json"
+_DRAFT = "draft"
+
+#: Yields observers that show the progress of a run.
+Watch = Callable[[RunRequest], AbstractContextManager[Sequence[RunObserver]]]
+
+
+@dataclass(frozen=True, slots=True)
+class Replay:
+    """Result of a replay. ``failed_rules`` has an error for rules whose series have gaps."""
+
+    digest: str
+    simulated_s: float
+    interval_s: float
+    scrapes: int
+    samples: int
+    from_ms: int
+    to_ms: int
+    alerts: list[str]
+    failed_rules: dict[str, str]
+
+
+def key_of(record: Path) -> str:
+    """Return a name that changes with the record, and with the code, which includes the rules."""
+    versions = provenance.code_hash(), provenance.library_versions()
+    digest = hashlib.sha256(repr(versions).encode())
+    for file in (record / MANIFEST, *sorted((record / INPUTS).rglob("*"))):
+        if file.is_file() and "__pycache__" not in file.parts:
+            digest.update(hashlib.sha256(file.read_bytes()).digest())
+    return f"record-{digest.hexdigest()[:16]}"
+
+
+def kept_replay(workspace: Workspace) -> Replay | None:
+    """Return the result of an earlier replay, if its samples are still there."""
+    try:
+        tree = json.loads((workspace.folder / _RESULT).read_bytes())
+        data = workspace.folder / PROMETHEUS_DATA
+        sizes = {name: (data / name).stat().st_size for name in tree["files"]}
+        return Replay(**tree["replay"]) if sizes == tree["files"] else None
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+
+
+def at_speed_one(datacenter: Datacenter) -> Datacenter:
+    """Return ``datacenter`` for rules and dashboards of a replay, whose dates are emulated time."""
+    return replace(datacenter, speed=1.0)
+
+
+def replay(
+    manifest: Manifest,
+    workspace: Workspace,
+    port: int,
+    watch: Watch,
+    check_stop: Callable[[], None],
+) -> Replay:
+    """Repeat a run, and keep its samples and alerts in ``workspace``.
+
+    A Prometheus runs on ``port`` meanwhile. ``check_stop`` may raise an exception to end it.
+    """
+    datacenter, draft = manifest.request.datacenter, workspace.folder / _DRAFT
+    grid = ScrapeGrid.of(datacenter, manifest.simulated_s, time.time())
+    (workspace.folder / _RESULT).unlink(missing_ok=True)
+    for folder in (draft, workspace.folder / PROMETHEUS_DATA):
+        shutil.rmtree(folder, ignore_errors=True)
+    second = datacenter.second_site
+    sites = (datacenter,) if second is None else (datacenter, second.datacenter)
+    try:
+        rules = []
+        for site in map(at_speed_one, sites):
+            observe_folder.write(draft, site, configuration="{}\n", scrape_s=grid.interval_s)
+            rules += rules_in(draft)
+        receiver = programs.receiving_prometheus(draft, port, grid.interval_s, grid.count)
+        with started(receiver, workspace) as child:
+            child.wait_until_ready(check_stop)
+            server = PrometheusServer(receiver.url)
+            scraper = Scraper(grid, server.write)
+            repeated = _repeat(manifest, scraper, watch, check_stop)
+            evaluation = RuleEvaluation(server, replace(grid, count=scraper.scrapes))
+            for rule in rules:
+                check_stop()
+                evaluation.evaluate(rule)
+            blocks = draft / PROMETHEUS_DATA / "snapshots" / server.snapshot()
+            blocks.rename(workspace.folder / PROMETHEUS_DATA)
+    finally:
+        shutil.rmtree(draft, ignore_errors=True)
+    result = Replay(
+        digest=repeated.outcome.digest,
+        simulated_s=repeated.outcome.simulated_s,
+        interval_s=grid.interval_s,
+        scrapes=scraper.scrapes,
+        samples=scraper.samples,
+        from_ms=grid.first_ms,
+        to_ms=max(grid.time_ms(scraper.scrapes - 1), grid.first_ms + 1000),
+        alerts=sorted(evaluation.fired),
+        failed_rules=evaluation.failed,
+    )
+    _keep(result, workspace.folder)
+    return result
+
+
+def _repeat(
+    manifest: Manifest, scraper: Scraper, watch: Watch, check_stop: Callable[[], None]
+) -> Repeated:
+    def interrupted() -> bool:
+        try:
+            check_stop()
+        except KeyboardInterrupt:
+            return True
+        return scraper.failure is not None
+
+    with watch(replace(manifest.request, for_s=manifest.simulated_s)) as observers:
+        repeated = repeat(manifest, observers=[scraper, *observers], interrupted=interrupted)
+    check_stop()
+    if scraper.failure is not None:
+        raise scraper.failure
+    if not scraper.scrapes:
+        raise FusionError("the run fails before its first scrape; 'fusion replay' shows why")
+    scraper.finish()
+    return repeated
+
+
+def _keep(result: Replay, folder: Path) -> None:
+    data = folder / PROMETHEUS_DATA
+    files = [*data.glob("*/index"), *data.glob("*/meta.json"), *data.glob("*/chunks/*")]
+    sizes = {str(file.relative_to(data)): file.stat().st_size for file in files}
+    write_private(folder / _RESULT, json.dumps({"replay": asdict(result), "files": sizes}))

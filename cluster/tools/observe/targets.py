@@ -1,0 +1,130 @@
+"""Processes of a simulated world as targets of Prometheus, with the labels of a launch."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple, TypeVar
+
+from prometheus_client.registry import Collector
+
+from cluster.runtime.parties import GATEWAY, LAUNCHER, VRM
+from cluster.simulated.world.active_standby import SimulatedPair
+from cluster.simulated.world.process import SimulatedProcess
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.telemetry.metrics.emulated_time import TimeMetrics
+from cluster.telemetry.metrics.experiments import ExperimentMetrics
+from fusion.base.time_status import TimeStatus
+from fusion.chaos.faults.spans import FaultSpan
+from fusion.hosts.chassis import chassis_of
+
+R = TypeVar("R")
+
+
+class SimulatedTarget(NamedTuple):
+    """A process; it has no ``collectors`` while it is dead or hangs."""
+
+    role: str
+    process: str
+    collectors: Sequence[Collector] | None
+
+
+class SiteTargets:
+    """Targets of one site. A fault is shown by each scrape in whose ``interval_s`` it lasted."""
+
+    def __init__(self, world: SimulatedWorld, interval_s: float) -> None:
+        self.datacenter = name = world.datacenter.name
+        self._world = world
+        self._interval_s = interval_s
+        self._hosts = {
+            chassis.name: [host.name for host in chassis.hosts]
+            for chassis in chassis_of(world.datacenter)
+        }
+        self._made: dict[str, tuple[object, Sequence[Collector]]] = {}
+        self._active_vrm = world.vrm_pair.names[0] if world.vrm_pair is not None else VRM
+        self._launcher = [
+            ExperimentMetrics(name, self._fault_names),
+            TimeMetrics(name, lambda: TimeStatus(world.loop.now_s, 1.0, 1.0)),
+        ]
+
+    def present(self) -> list[SimulatedTarget]:
+        """Return the targets. Roles publish their views only once they have been returned here."""
+        return [
+            *self._of_the_vrm(),
+            *self._of_arrays(),
+            *self._of_the_gateway(),
+            *self._of_agents(),
+            SimulatedTarget(LAUNCHER, LAUNCHER, self._launcher),
+        ]
+
+    def _of_the_vrm(self) -> Iterator[SimulatedTarget]:
+        world, pair = self._world, self._world.vrm_pair
+        served = self._collectors(VRM, world.vrm, lambda vrm: vrm.collectors())
+        if pair is None:
+            yield SimulatedTarget(VRM, VRM, served if _answers(world.vrm_process) else None)
+            return
+        if pair.active is not None:
+            self._active_vrm = pair.active.name
+        for node, collectors in self._nodes(pair, served):
+            yield SimulatedTarget(VRM if node == self._active_vrm else "standby", node, collectors)
+
+    def _of_arrays(self) -> Iterator[SimulatedTarget]:
+        world = self._world
+        for name in (spec.name for spec in world.datacenter.arrays):
+            array, pair = world.arrays.get(name), world.storage.pairs.get(name)
+            served = self._collectors(name, array, lambda it: it.collectors(self.datacenter))
+            if pair is None:
+                answers = _answers(world.array_process(name))
+                yield SimulatedTarget("array", name, served if answers else None)
+            else:
+                yield from (SimulatedTarget("array", *each) for each in self._nodes(pair, served))
+
+    def _of_the_gateway(self) -> Iterator[SimulatedTarget]:
+        world = self._world
+        if world.datacenter.clients:
+            served = self._collectors(
+                GATEWAY, world.gateway, lambda it: it.collectors(self.datacenter)
+            )
+            answers = _answers(world.gateway_process)
+            yield SimulatedTarget(GATEWAY, GATEWAY, served if answers else None)
+
+    def _of_agents(self) -> Iterator[SimulatedTarget]:
+        """Yield those that have ever run, as the VRM's service discovery does."""
+        supply = self._world.supply
+        for chassis, agent in supply.agents.items():
+            hosts = self._hosts[chassis]
+            served = self._collectors(chassis, agent, lambda it: it.collectors(self.datacenter))
+            name = hosts[0] if len(hosts) == 1 else f"{hosts[0]}..{hosts[-1]}"
+            answers = _answers(supply.process(hosts[0]))
+            yield SimulatedTarget("agent", name, served if answers else None)
+
+    def _nodes(
+        self, pair: SimulatedPair[Any], served: Sequence[Collector]
+    ) -> Iterator[tuple[str, Sequence[Collector] | None]]:
+        """Yield both nodes of ``pair``; the active one also has the metrics that are ``served``."""
+        for name in pair.names:
+            node, process = pair.nodes.get(name), pair.processes.get(name)
+            own = self._collectors(name, node, lambda it: [it.collector(self.datacenter)])
+            of_role = served if process is pair.active else ()
+            yield name, [*own, *of_role] if _answers(process) else None
+
+    def _collectors(
+        self, name: str, role: R | None, make: Callable[[R], Sequence[Collector]]
+    ) -> Sequence[Collector]:
+        """Return the collectors of ``role``, which are made once for each incarnation."""
+        if role is None:
+            return ()
+        if name not in self._made or self._made[name][0] is not role:
+            self._made[name] = role, make(role)
+        return self._made[name][1]
+
+    def _recent_faults(self) -> list[FaultSpan]:
+        since_s = self._world.loop.now_s - self._interval_s
+        spans = self._world.faults
+        return [span for span in spans if span.ended_s is None or span.ended_s > since_s]
+
+    def _fault_names(self) -> list[str]:
+        return [str(span.fault.kind) for span in self._recent_faults()]
+
+
+def _answers(process: SimulatedProcess | None) -> bool:
+    return process is not None and process.alive and not process.party.frozen
