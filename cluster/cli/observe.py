@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
+import sys
+import threading
 import time
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -14,6 +18,9 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.options import Datasets, Json, Speed, duration
 from cluster.cli.terminal.writable_places import check_folder
+from cluster.live.run.run_state import RunState, home
+from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.addresses import first_page
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -58,8 +65,6 @@ def show(
     A simulated run is repeated with scrapes, once. If both programs run already, their address is
     printed.
     """
-    from cluster.live.run.run_state import home
-    from cluster.telemetry.observe import programs
     from cluster.tools.observe.finding import find_subject
     from cluster.tools.observe.session import observe_record, observe_run
 
@@ -76,6 +81,28 @@ def show(
         except KeyboardInterrupt:
             output.note("interrupted before there was anything to show")
             raise
+
+
+@asynccontextmanager
+async def observing(run: RunState) -> AsyncIterator[None]:
+    """Run Prometheus and Grafana for ``run`` during the block, unless they run already."""
+    from cluster.tools.observe.session import observe_running
+
+    ended = threading.Event()
+    terminal = _SideTerminal(ended.is_set, json=False)
+    session = asyncio.create_task(asyncio.to_thread(observe_running, run, terminal))
+    try:
+        while not (terminal.has_shown or session.done()):
+            await asyncio.wait({session}, timeout=0.1)
+        if not terminal.has_shown:
+            await session
+        yield
+    finally:
+        ended.set()
+        await asyncio.wait({session})
+    if failure := session.exception():
+        output.warning(str(failure))
+    output.note(f"'fusion observe {run.datacenter}' shows its dashboards again")
 
 
 class _Terminal:
@@ -99,14 +126,7 @@ class _Terminal:
         output.warning(text)
 
     def show(self, shown: Shown) -> None:
-        from cluster.telemetry.observe import programs
-        from cluster.telemetry.observe.addresses import first_page
-
-        url = first_page(shown.urls, shown.datacenter, shown.times, int(time.time() * 1000))
-        of_replay = _report_replay(shown)
-        if programs.GRAFANA not in shown.urls and not programs.is_here(programs.GRAFANA):
-            remedy = programs.how_to_get(programs.GRAFANA)
-            output.warning(f"grafana is not installed, so there are no dashboards: {remedy}")
+        of_replay, url = _report_replay(shown), _address(shown)
         if self._json:
             urls = {f"{name}_url": shown.urls.get(name) for name in programs.NAMES}
             times = {"from_ms": shown.times.from_ms, "to_ms": shown.times.to_ms}
@@ -116,9 +136,27 @@ class _Terminal:
             print(url, flush=True)
         names = " and ".join(name.capitalize() for name in shown.urls)
         if shown.own:
-            output.note(f"{names}: running until Ctrl-C")
+            output.note(f"Ctrl-C ends {names}")
         else:
-            output.note(f"{names}: running already, for the launch or another 'fusion observe'")
+            output.note(f"running already, for the launch or another 'fusion observe': {names}")
+
+
+class _SideTerminal(_Terminal):
+    """Prints the address beside the output of another command."""
+
+    has_shown = False
+
+    def show(self, shown: Shown) -> None:
+        print(f"observe it at {_address(shown)}", file=sys.stderr, flush=True)
+        self.has_shown = True
+
+
+def _address(shown: Shown) -> str:
+    """Return the address of the first page, with a warning if that is no dashboard."""
+    if programs.GRAFANA not in shown.urls and not programs.is_here(programs.GRAFANA):
+        remedy = programs.how_to_get(programs.GRAFANA)
+        output.warning(f"grafana is not installed, so there are no dashboards: {remedy}")
+    return first_page(shown.urls, shown.datacenter, shown.times, int(time.time() * 1000))
 
 
 def _report_replay(shown: Shown) -> dict[str, Any] | None:

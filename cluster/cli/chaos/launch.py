@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import dataclass
 from itertools import count, groupby
 from pathlib import Path
@@ -15,6 +15,7 @@ from cluster.cli.chaos.by_hand import injecting
 from cluster.cli.launch.launcher_process import LauncherProcess
 from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
+from cluster.cli.observe import observing
 from cluster.cli.terminal import output
 from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.files import datacenter as datacenter_file
@@ -115,6 +116,7 @@ def carry_out_live(
     *,
     speed: float | None,
     netns: bool = False,
+    observe: bool = False,
     watcher: Callable[[ExperimentProgress], None],
     note: Callable[[str], None] = output.note,
     interrupted: Callable[[], bool],
@@ -124,12 +126,13 @@ def carry_out_live(
 
     A running datacenter of its name is used if it is the same, apart from clients, which are added.
     Otherwise one is launched, with ``speed`` and ``netns``, and ends with the experiment.
-    ``before_end`` is called while it still runs.
+    ``before_end`` is called while it still runs. With ``observe``, Prometheus and Grafana run too.
     """
 
     async def session() -> Evidence:
         async with (
             _datacenter(loaded, speed, netns, interrupted=interrupted, note=note) as run,
+            observing(run) if observe else nullcontext(),
             injecting(run) as injector,
         ):
             there = load_datacenter(Path(run.folder)).clients

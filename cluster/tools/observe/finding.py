@@ -58,6 +58,4 @@ def _why_no_record(folder: Path) -> str:
         )
     if (folder / FRAMES).exists():
         return "this run goes on, or was cut off; it can be shown once 'fusion sim' has ended it"
-    return (
-        f"no recorded run, and studies and experiments have reports in place of metrics; {remedy}"
-    )
+    return f"no record of a simulated run (studies and experiments have no metrics); {remedy}"

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from datetime import UTC
 
 import numpy as np
 from numpy.typing import NDArray
 
 from cluster.telemetry.metrics.discovery import SCRAPE_S
+from fusion.availability.sites import both_sites
 from fusion.spec import Datacenter
 
 MOST_SCRAPES = 1000
@@ -32,17 +34,17 @@ class ScrapeGrid:
     @classmethod
     def of(cls, datacenter: Datacenter, length_s: float, now_unix_s: float) -> ScrapeGrid:
         """Return the grid for a run. Runs can be read in the middle of their ticks only."""
-        second = datacenter.second_site
-        sites = (datacenter,) if second is None else (datacenter, second.datacenter)
         series = sum(
-            _SERIES_PER_HOST * len(it.hosts) + _SERIES_PER_VM * len(it.vms) for it in sites
+            _SERIES_PER_HOST * len(it.hosts) + _SERIES_PER_VM * len(it.vms)
+            for it in both_sites(datacenter)
         )
         most = min(MOST_SCRAPES, max(_FEWEST_SCRAPES, _MOST_SAMPLES // max(series, 1)))
         wanted_s, tick_s = max(SCRAPE_S, math.ceil(length_s / most)), datacenter.tick_s
         interval_s = math.ceil(round(wanted_s / tick_s, 6)) * tick_s
         first_s = min(tick_s / 2, length_s)
         count = min(most, math.floor(round((length_s - first_s) / interval_s, 6)) + 1)
-        start_s = _start_unix_s(datacenter.starts_at.timestamp(), length_s + interval_s, now_unix_s)
+        date_s = datacenter.starts_at.replace(tzinfo=UTC).timestamp()
+        start_s = _start_unix_s(date_s, length_s + interval_s, now_unix_s)
         return cls(first_s, interval_s, count, math.floor(start_s + first_s) * 1000)
 
     @property

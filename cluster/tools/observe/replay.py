@@ -19,12 +19,14 @@ from cluster.simulated.runs.run import RunObserver, RunRequest
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
+from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe.api import PrometheusServer
 from cluster.tools.observe.children import started
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.rules import RuleEvaluation, rules_in
 from cluster.tools.observe.scrapes import Scraper
 from cluster.tools.observe.workspace import Workspace
+from fusion.availability.sites import both_sites
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
 
@@ -93,12 +95,12 @@ def replay(
     (workspace.folder / _RESULT).unlink(missing_ok=True)
     for folder in (draft, workspace.folder / PROMETHEUS_DATA):
         shutil.rmtree(folder, ignore_errors=True)
-    second = datacenter.second_site
-    sites = (datacenter,) if second is None else (datacenter, second.datacenter)
     try:
         rules = []
-        for site in map(at_speed_one, sites):
-            observe_folder.write(draft, site, configuration="{}\n", scrape_s=grid.interval_s)
+        for site in map(at_speed_one, both_sites(datacenter)):
+            observe_folder.write(
+                draft, site, steady=True, configuration=NO_SCRAPES, scrape_s=grid.interval_s
+            )
             rules += rules_in(draft)
         receiver = programs.receiving_prometheus(draft, port, grid.interval_s, grid.count)
         with started(receiver, workspace) as child:

@@ -17,7 +17,7 @@ from cluster.live.launch.observers import ScrapedSites
 from cluster.live.run import observer_record
 from cluster.live.run.observer_record import Observer
 from cluster.live.run.port_registry import choosing_ports
-from cluster.live.run.ports import choose
+from cluster.live.run.ports import FIRST_CHOICE, choose
 from cluster.live.run.process_table import alive, myself, send
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
@@ -39,6 +39,9 @@ from fusion.errors import FusionError, NothingRuns, Refused
 from fusion.spec import Datacenter
 
 _WATCH_S = 0.5
+
+#: Ports that a datacenter with a fixed ``first_port`` is likely to need while the command runs.
+_LEFT_FREE = range(FIRST_CHOICE, 19090)
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,12 +102,13 @@ def observe_record(record: Path, terminal: Terminal) -> None:
 def observe_run(run: Run, terminal: Terminal) -> None:
     """Show a live run: while it goes on, with scrapes, and afterwards what was scraped."""
     if run.state is not None and run.recorded and alive(run.state.launcher):
-        _observe_running(run.state, terminal)
+        observe_running(run.state, terminal)
     else:
         _observe_ended(run, terminal)
 
 
-def _observe_running(run: RunState, terminal: Terminal) -> None:
+def observe_running(run: RunState, terminal: Terminal) -> None:
+    """Show a running datacenter with its other site, and start the programs that do not run."""
     if run.phase != "up":
         raise NothingRuns(
             f"datacenter {run.datacenter} is still being launched; try again in a moment"
@@ -156,11 +160,8 @@ def _observe_ended(run: Run, terminal: Terminal) -> None:
         raise unobserved
     datacenter = load_datacenter(run.folder)
     for other in running():  # the other site may go on, and its Prometheus has these samples
-        urls = observer_record.observers_of(other)
-        if (
-            PROMETHEUS in urls
-            and (Path(other.folder) / PROMETHEUS_DATA).resolve() == data.resolve()
-        ):
+        urls, theirs = observer_record.observers_of(other), Path(other.folder) / PROMETHEUS_DATA
+        if PROMETHEUS in urls and theirs.resolve() == data.resolve():
             terminal.show(Shown(name, urls, _scraped_times(urls, name, unobserved), own=False))
             return
     with _session(_key_of_data(data), terminal) as session:
@@ -227,7 +228,7 @@ class _Session:
         self._stack.callback(self.workspace.release)
         self.workspace.remove_old_ones()
         with choosing_ports() as registry:
-            self.ports = choose(programs.NAMES, None, registry.reserved())
+            self.ports = choose(programs.NAMES, None, [*_LEFT_FREE, *registry.reserved()])
             registry.reserve(list(self.ports.values()))
         self._stack.callback(registry.release)
 
@@ -278,8 +279,7 @@ class _Session:
                     return
                 follow()
         except KeyboardInterrupt:
-            names = " and ".join(child.program.name.capitalize() for child in self._children)
-            self._terminal.note(f"ending {names}")
+            return  # the usual end
 
     def _start(self, program: Program) -> None:
         with ExitStack() as stack:

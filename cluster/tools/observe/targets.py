@@ -13,6 +13,7 @@ from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.metrics.emulated_time import TimeMetrics
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
+from cluster.telemetry.metrics.faults import FaultMetrics
 from fusion.base.time_status import TimeStatus
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.hosts.chassis import chassis_of
@@ -43,6 +44,7 @@ class SiteTargets:
         self._active_vrm = world.vrm_pair.names[0] if world.vrm_pair is not None else VRM
         self._launcher = [
             ExperimentMetrics(name, self._fault_names),
+            FaultMetrics(name, lambda: world.faults),
             TimeMetrics(name, lambda: TimeStatus(world.loop.now_s, 1.0, 1.0)),
         ]
 
