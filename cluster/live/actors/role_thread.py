@@ -7,6 +7,7 @@ import os
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
+from contextlib import AbstractContextManager, nullcontext
 from typing import TypeVar
 
 import structlog
@@ -18,8 +19,12 @@ from cluster.runtime.role import Role
 R = TypeVar("R", bound=Role)
 
 
-def start_role(name: str, make: Callable[[], R]) -> R:
-    """Create a role in a new event loop, run it, and return it once it serves.
+def start_role(
+    name: str,
+    make: Callable[[], R],
+    within: Callable[[], AbstractContextManager[object]] = nullcontext,
+) -> R:
+    """Create a role in a new event loop, run it ``within`` a context, and return it once it serves.
 
     Raises the exception that prevented the start. A later exception ends the whole process.
     """
@@ -27,8 +32,9 @@ def start_role(name: str, make: Callable[[], R]) -> R:
     serving: Future[R] = Future()
 
     async def run() -> None:
-        role = make()
-        await role.run(lambda: serving.set_result(role))
+        with within():
+            role = make()
+            await role.run(lambda: serving.set_result(role))
 
     def run_thread() -> None:
         try:

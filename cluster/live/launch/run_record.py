@@ -27,7 +27,7 @@ class RunRecord:
 
     def __init__(self, state: RunState) -> None:
         self.state = state
-        self._is_stale = False
+        self._again: asyncio.TimerHandle | None = None  # while the file is out of date
         #: Called after each change.
         self.changed = Event[[]]()
 
@@ -59,14 +59,13 @@ class RunRecord:
         except OSError as error:
             if error.errno not in (errno.ENOSPC, errno.EDQUOT):
                 raise
-            if not self._is_stale:
+            if self._again is None:
                 log.error("the record of the run cannot be saved", reason=str(error))
-                self._is_stale = True
-                asyncio.get_running_loop().call_later(_AGAIN_S, self._save_again)
-
-    def _save_again(self) -> None:
-        self._is_stale = False
-        self._save()
+            else:
+                self._again.cancel()
+            self._again = asyncio.get_running_loop().call_later(_AGAIN_S, self._save)
+        else:
+            self._again = None
 
     def add_actor(self, start: ActorStart | None) -> None:
         """Record the process of an actor, if it is on this machine."""

@@ -11,8 +11,8 @@ import grpc
 
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.limited_call import LimitedCall, LimitedReply, LimitedStream
-from cluster.live.network.questions import is_answering_question
 from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.network.vrm_requests import is_answering_question
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.patience import patience_of
 from cluster.rpc.callers import Identity, identity_of

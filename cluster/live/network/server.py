@@ -9,8 +9,8 @@ import grpc
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
-from cluster.live.network.questions import MarkQuestions
 from cluster.live.network.scaled_time import ScaledTime
+from cluster.live.network.vrm_requests import VrmRequests
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.delays import DelayWatch
 from cluster.live.timing.shared_clock import SharedClock
@@ -90,9 +90,9 @@ async def start_server(
     if own is not None and name == GATEWAY:  # it alone reads the deadlines of its callers
         interceptors.append(ScaledTime(own))
     if isinstance(own, SharedClock) and name == VRM:
-        from cluster.roles.vrm.request_log.methods import QUESTIONS
+        from cluster.roles.vrm.request_log.methods import CHANGES, QUESTIONS
 
-        interceptors.append(MarkQuestions(QUESTIONS))
+        interceptors.append(VrmRequests(QUESTIONS, CHANGES, own.page.run))
     server = grpc.aio.server(options=SERVER_OPTIONS, interceptors=interceptors)
     services = _Services(server)
     register(services)  # type: ignore[arg-type]

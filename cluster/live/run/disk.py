@@ -34,6 +34,11 @@ def has_room(path: Path) -> bool:
     return free is None or free >= LEAST_FREE_BYTES
 
 
+def full_disk(folder: Path) -> Refused:
+    """Return the error for a change of the datacenter whose stores are in ``folder``."""
+    return Refused(f"the disk of {folder} is full; make room, and try again")
+
+
 def check_room(folder: Path, variable: str) -> None:
     """Raise ``Refused`` unless a launch has room in ``folder``, which ``variable`` chooses."""
     free, needed = free_bytes(folder), LEAST_FREE_BYTES + _LAUNCH_BYTES

@@ -149,6 +149,7 @@ class TimePage:
 
     def __init__(self, run: Path) -> None:
         """Raises ``OSError`` where the run has no page, and ``ValueError`` where it is damaged."""
+        self.run = run
         self.file = run / _FOLDER / _PAGE
         self.marks_file = run / _FOLDER / _MARKS
         self.origin_s = float((run / _FOLDER / _ORIGIN).read_text(encoding="ascii"))

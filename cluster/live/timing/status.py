@@ -42,7 +42,7 @@ def status_of(clock: LiveClock) -> TimeStatus:
         waits_for_disk=waits_for_disk,
         waits_for_start=cause is Cause.STARTING and wall_s > grant.until_wall_s + STALL_S,
         waits_for=page.members.name(int(report.slowest)) if report.slowest >= 0 else "",
-        folder=str(page.file.parent.parent),
+        folder=str(page.run),
         paused_s=report.paused_s,
         disk_s=report.disk_s,
         starting_s=report.starting_s,

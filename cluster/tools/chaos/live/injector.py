@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from cluster.live.run.disk import full_disk, has_room
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself
@@ -61,7 +62,8 @@ class LiveInjector:
 
     def __init__(self, run: RunState, network: Network, *, ownerless: bool = False) -> None:
         self._book = FaultRegistry.of(run)
-        self._healed = HealedFaults(Path(run.folder))
+        self._folder = Path(run.folder)
+        self._healed = HealedFaults(self._folder)
         self._owner: RecordedProcess | None = None if ownerless else myself("fusion chaos")
         self._vrm_clock = clock_of(run)
         self._clock = Patience(self._vrm_clock)
@@ -114,6 +116,8 @@ class LiveInjector:
 
     async def inject(self, fault: Fault, request: str = "") -> str:
         handler = self._handler(fault.kind)
+        if not has_room(self._folder):
+            raise full_disk(self._folder)
         lasts_s = fault.lasts_s + GRACE_S * self._vrm_clock.speed if fault.lasts_s else 0.0
         victims = handler.victims(fault)
         dated = replace(fault, at_s=self._vrm_clock.now())
