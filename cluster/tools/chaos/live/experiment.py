@@ -29,6 +29,7 @@ from cluster.tools.chaos.live.clients import (
     needs_own_gateway,
 )
 from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
+from cluster.tools.chaos.live.precision import Precision
 from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.retries import PATIENCE_S
 from cluster.tools.chaos.runner import (
@@ -89,7 +90,8 @@ async def carry_out(
     clock = clock_of(run)
     network = LiveNetwork(AddressBook(run.file, run.addresses), clock)
     # Otherwise its faults would last longer than planned while this process is starved or stopped.
-    membership = clock.join("the experiment", MemberKind.EXPERIMENT)
+    precision = Precision(loaded.experiment, clock)
+    membership = clock.join("the experiment", MemberKind.EXPERIMENT, precision.silence_s)
     choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
     try:
         async with added_clients(choice, network, _longest_s(loaded.experiment)) as rows:
