@@ -2,11 +2,14 @@
 
 They are those of ``fusion observe write``, with placeholders that the chart replaces:
 ``@datacenter@`` by the name of its datacenter, ``@scrape@`` by the scrape interval in seconds, and
-the fields of ``RuleTimes`` by times that it computes from the datacenter file.
+the fields of ``RuleTimes`` by times that it computes from the datacenter file. ``@release@`` and
+``@title@`` keep the dashboards of several releases apart; ``@grafana@`` is Grafana's address.
 """
 
 from __future__ import annotations
 
+import json
+import re
 import sys
 from dataclasses import fields
 from pathlib import Path
@@ -17,6 +20,7 @@ from cluster.telemetry.observe.grafana import dashboard_json
 from cluster.telemetry.observe.places import DASHBOARDS, RULES
 from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
 from cluster.telemetry.observe.timing import RuleTimes, Timing
+from cluster.telemetry.observe.variables import DATACENTER
 
 FILES = Path(__file__).parent.parent / "helm" / "fusion" / "files"
 PLACEHOLDER = "@datacenter@"
@@ -34,15 +38,27 @@ class ChartTiming(Timing):
         return RuleTimes(*(f"@{each.name}@" for each in fields(RuleTimes)))
 
 
+def of_release(text: str) -> str:
+    """Return ``text`` with links that lead to the dashboards of the same release."""
+    return re.sub(r"(/d/[^?]+)\?", r"\1@release@?", text)
+
+
 def chart_files() -> dict[Path, str]:
     """Return the contents of the chart's files, by path."""
     timing = ChartTiming.of(load("demo"))
     texts = {
-        Path(RULES, "alerts.yaml"): alerts_yaml(PLACEHOLDER, timing),
+        Path(RULES, "alerts.yaml"): of_release(alerts_yaml(PLACEHOLDER, timing, "@grafana@")),
         Path(RULES, "recordings.yaml"): recordings_yaml(PLACEHOLDER, timing),
     }
     for dashboard in ALL:
-        texts[Path(DASHBOARDS, f"{dashboard.name}.json")] = dashboard_json(dashboard, timing)
+        document = json.loads(of_release(dashboard_json(dashboard, timing)))
+        document["uid"] += "@release@"
+        document["title"] += "@title@"
+        for variable in document["templating"]["list"]:
+            if variable["name"] == DATACENTER.name:
+                variable.update(DATACENTER.document(PLACEHOLDER))
+        text = json.dumps(document, indent=2, ensure_ascii=False)
+        texts[Path(DASHBOARDS, f"{dashboard.name}.json")] = f"{text}\n"
     return texts
 
 

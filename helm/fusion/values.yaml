@@ -58,6 +58,8 @@ monitoring:
   labels: {} # for the selectors of your Prometheus
   interval: 15s # scrape interval; without the operator, set it to that of your Prometheus
   dashboardLabels: {grafana_dashboard: "1"} # for the selector of Grafana's sidecar
+  dashboardSuffix: auto # ends the uid of each dashboard; auto: one for each release; or none
+  grafanaUrl: "" # begins the links in alerts, such as https://grafana.example.org
   resources:
     requests: {cpu: 50m, memory: 96Mi}
     limits: {memory: 384Mi}

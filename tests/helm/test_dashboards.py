@@ -14,8 +14,11 @@ import pytest
 import yaml
 
 from cluster.files.datacenter import load
+from cluster.telemetry.observe.dashboards import ALL
+from cluster.telemetry.observe.grafana import dashboard_json
 from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
 from cluster.telemetry.observe.timing import Timing
+from tests.cluster.telemetry.observe.test_dashboards import all_panels
 from tests.helm.chart import (
     CHART,
     CUSTOM_DATACENTER,
@@ -31,6 +34,7 @@ from tests.helm.chart import (
     objects,
     rendered,
 )
+from tests.helm.kubernetes_api import api_server, installed
 
 DASHBOARD = {"title": "Hosts", "panels": [{"legendFormat": "{{host}}", "expr": 'a{b="$host"}'}]}
 RULES = {
@@ -141,10 +145,8 @@ def test_rates_are_taken_over_four_scrapes(interval: str, seconds: int, operator
     assert pages
     for page in pages:
         (dashboard,) = map(json.loads, page.values())
-        steps = {
-            one["interval"] for panel in dashboard["panels"] for one in panel.get("targets", [])
-        }
-        assert steps == {f"{scrape_s}s"}
+        steps = {one["interval"] for it in all_panels(dashboard) for one in it.get("targets", [])}
+        assert steps == (set() if "fusion-alerts" in dashboard["uid"] else {f"{scrape_s}s"})
     assert "@" not in "".join(json.dumps(one) for one in manifests if "-rules-" in json.dumps(one))
 
 
@@ -182,7 +184,7 @@ def test_rules_are_those_of_the_datacenter(times: Values, operator: bool, tmp_pa
         hosts = [{**CUSTOM_DATACENTER["hosts"][0], "name": f"{c['name']}-{{}}"} for c in clusters]
         given["hosts"] = [{**h, "cluster": c["name"]} for h, c in zip(hosts, clusters, strict=True)]
         given["vms"] = []
-    monitoring = {"operator": operator, "interval": "30s"}
+    monitoring = {"operator": operator, "interval": "30s", "dashboardSuffix": "none"}
     manifests = rendered({**KEYS_GIVEN, "datacenter": given, "monitoring": monitoring})
     file = tmp_path / "datacenter.yaml"
     file.write_text(datacenter_text(manifests), encoding="utf-8")
@@ -217,3 +219,50 @@ def test_the_charts_rules_are_of_its_own_datacenter() -> None:
     pages = "".join(json.dumps(one) for one in rendered)
     assert "@datacenter@" not in pages
     assert "fusion-custom-alerts" in pages
+
+
+def dashboards_of(manifests: list[Manifest]) -> dict[str, Any]:
+    """Return the dashboards of a release by the names of their files."""
+    pages = [one["data"] for one in manifests if "-dashboard-" in one["metadata"]["name"]]
+    return {name: json.loads(text) for page in pages for name, text in page.items()}
+
+
+def test_two_releases_share_no_file_identifier_or_title_and_link_to_their_own() -> None:
+    taken = []
+    for release in ("one", "other"):
+        manifests = rendered(KEYS_GIVEN, release)
+        found = dashboards_of(manifests)
+        uids = {each["uid"] for each in found.values()}
+        assert len(uids) == len(ALL)
+        assert max(map(len, uids)) <= 40  # Grafana's limit
+        (suffix,) = {uid.rpartition("-")[2] for uid in uids}
+        linked = set(re.findall(r"/d/([^?]+)\?", json.dumps(manifests)))
+        assert linked == uids | {f"fusion-${{__data.fields.dashboard}}-{suffix}"}
+        taken.append({*found, *uids, *(each["title"] for each in found.values())})
+    assert not taken[0] & taken[1]
+
+
+def test_without_a_suffix_the_dashboards_are_those_of_any_datacenter() -> None:
+    found = dashboards_of(rendered({**KEYS_GIVEN, "monitoring": {"dashboardSuffix": "none"}}))
+    for dashboard in ALL:
+        own = found[f"{dashboard.name}.json"]
+        assert own["templating"]["list"][1].pop("current")["value"] == RELEASE
+        assert own == json.loads(dashboard_json(dashboard, Timing.of(load("demo"), 60.0)))
+
+
+def test_an_upgrade_keeps_the_addresses_of_dashboards() -> None:
+    before = rendered({**KEYS_GIVEN, "monitoring": {"dashboardSuffix": "none"}})
+    held = named(before, "ConfigMap", f"{RELEASE}-dashboard-datacenter")
+    owner = {"name": RELEASE, "namespace": NAMESPACE}
+    held["metadata"]["annotations"] = {f"meta.helm.sh/release-{k}": v for k, v in owner.items()}
+    with api_server(held=[held]) as url:
+        assert dashboards_of(installed(url, KEYS_GIVEN)) == dashboards_of(before)
+
+
+def test_links_in_alerts_begin_with_the_address_of_grafana() -> None:
+    monitoring = {"operator": True, "grafanaUrl": "https://grafana.example.org/"}
+    manifests = rendered({**KEYS_GIVEN, "monitoring": monitoring})
+    (group,) = named(manifests, "PrometheusRule", f"{RELEASE}-rules-alerts")["spec"]["groups"]
+    for rule in group["rules"]:
+        for link in ("dashboard_url", "runbook_url"):
+            assert rule["annotations"][link].startswith("https://grafana.example.org/d/fusion-")

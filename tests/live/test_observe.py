@@ -12,6 +12,7 @@ import sys
 import time
 import urllib.parse
 import urllib.request
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -31,6 +32,9 @@ from cluster.telemetry.observe.dashboard import Dashboard, Variable
 from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing
+from tests.browser import browser
+from tests.browser.browser import needs_chromium
+from tests.cluster.telemetry.observe.test_dashboards import all_panels
 from tests.live import planted_grafana
 from tests.support import shared_ray
 from tests.support.live_launch import (
@@ -92,6 +96,13 @@ second_site: {name: spare}
 site_groups: [{name: shop, vms: web, every: 10s}]
 """
 
+Values = dict[str, str]
+
+#: Panels that are empty at the end of the story, as they should be.
+CALM = {"Alerts", "Alarms of the VRM", "Moves of volumes"}
+
+STEPS = {"__rate_interval": "20s", "__interval": "5s"}
+
 PROCESSES = {"vrm", "san-1", "gateway", "launcher", "cna-01", "cna-02", "cna-03"}
 
 
@@ -128,6 +139,7 @@ def story(up: Launched) -> Story:
     eventually("all is scraped", lambda: prometheus.health() == healthy, every_s=0.5)
     began_s = time.time()
     refuse_clients(up, prometheus, "web-03")
+    up.told("chaos", "inject", "guest_crash", "web-01")
     host_of = {vm["name"]: vm["host"] for vm in up.told("vm", "list")["vms"]}
     others = sorted({"cna-01", "cna-02", "cna-03"} - {host_of["big"]})
     migrate(up, prometheus, "big", others[0])
@@ -220,22 +232,29 @@ def test_every_rule_is_evaluated_without_an_error(story: Story) -> None:
     assert {rule["name"]: rule["health"] for rule in rules if rule["health"] != "ok"} == {}
 
 
-def chosen(story: Story, dashboard: Dashboard) -> dict[str, str]:
-    """Return the values of the variables of ``dashboard`` with everything selected.
+def choices(prometheus: PrometheusApi, dashboard: Dashboard, since_s: float) -> list[Values]:
+    """Return the values of the variables of ``dashboard``, for each host or VM that it can show.
 
     Like Grafana, query each variable with the values of those before it.
     """
-    values: dict[str, str] = {"datacenter": "watched"}
+    found = [{**STEPS, "__range": f"{time.time() - since_s:.0f}s"}]
     for variable in dashboard.variables:
-        found = labels(story, variable, values)
-        assert found, variable.query
-        values[variable.name] = "|".join(map(re.escape, found)) if variable.many else found[0]
-    return values
+        options = labels(prometheus, variable, found[0])
+        assert options, variable.query
+        options = ["|".join(map(re.escape, options))] if variable.many else options
+        found = [{**values, variable.name: option} for values in found for option in options]
+    return found
 
 
-def labels(story: Story, variable: Variable, values: dict[str, str]) -> list[str]:
+def targets(dashboard: Dashboard) -> list[tuple[str, dict[str, Any]]]:
+    """Return the queries that Grafana sends, each with the title of its panel."""
+    panels = all_panels(dashboard.document())
+    return [(panel["title"], each) for panel in panels for each in panel.get("targets", ())]
+
+
+def labels(prometheus: PrometheusApi, variable: Variable, values: dict[str, str]) -> list[str]:
     selector = filled(variable.selector, values)
-    series = story.prometheus.ask(f"series?match[]={urllib.parse.quote(selector)}")
+    series = prometheus.ask(f"series?match[]={urllib.parse.quote(selector)}")
     return sorted({one[variable.label] for one in series})
 
 
@@ -252,18 +271,19 @@ def filled(expression: str, values: dict[str, str]) -> str:
 def test_every_query_of_every_panel_has_something_to_show(
     story: Story, dashboard: Dashboard
 ) -> None:
-    now_s = time.time()
-    over = {"start": story.began_s, "end": now_s, "step": 5.0}
-    times = {"__rate_interval": "20s", "__range": f"{now_s - story.began_s:.0f}s"}
-    values = {**chosen(story, dashboard), **times}
+    over = {"start": story.began_s, "end": time.time(), "step": 5.0}
+    selections = choices(story.prometheus, dashboard, story.began_s)
     empty = [
-        f"{panel.title}: {query.expression}"
-        for panel in dashboard.panels()
-        for query in panel.queries
-        if not OF_DOUBLED.search(query.expression)
-        and not story.prometheus.numbers(
-            filled(query.expression, values), **({} if panel.instant else over)
+        f"{title}: {target['expr']}"
+        for title, target in targets(dashboard)
+        if not OF_DOUBLED.search(target["expr"])
+        and not any(
+            story.prometheus.numbers(
+                filled(target["expr"], values), **({} if target["instant"] else over)
+            )
+            for values in selections
         )
+        and not (target["instant"] and title in CALM)
     ]
     assert empty == []
 
@@ -271,14 +291,36 @@ def test_every_query_of_every_panel_has_something_to_show(
 @pytest.mark.parametrize("dashboard", ALL, ids=lambda one: one.name)
 def test_faults_are_marked(story: Story, dashboard: Dashboard) -> None:
     over = {"start": story.began_s, "end": time.time(), "step": 5.0}
-    values = {"datacenter": "watched"}
     marked = {
         each.name
         for each in dashboard.annotations
+        for values in choices(story.prometheus, dashboard, story.began_s)
         if story.prometheus.numbers(filled(each.expression, values), **over)
     }
-    befell = {"Experiment", "Host down", "VM restarted"}
-    assert marked == {each.name for each in dashboard.annotations} & befell
+    befell = {"Experiment", "Fault", "Host down", "VM restarted", "Migration"}
+    # Time is slow if the machine is busy.
+    assert marked - {"Time"} == {each.name for each in dashboard.annotations} & befell
+
+
+def test_the_first_screen_leads_from_a_fault_to_its_vm(story: Story) -> None:
+    query = next(it["expr"] for title, it in targets(ALL[0]) if title == "Injected faults")
+    ((row, _),) = story.prometheus.series(filled(query, {"datacenter": "watched"}))
+    way = {"dashboard": "vm", "variable": "vm", "selected": "web-01"}
+    assert row == {"kind": "guest_crash", "target": "web-01", **way}
+
+
+@needs_chromium
+def test_the_console_links_to_the_dashboards_of_what_is_chosen(
+    up: Launched, tmp_path: Path
+) -> None:
+    with browser.begun(tmp_path) as page:
+        page.open(up.state.console_url, "map?host=cna-01&vm=big")
+        page.shows("Dashboard of big", "aside")
+        links = page.value("[...document.querySelectorAll('aside a')].map((it) => it.href)")
+    assert sorted(links) == [
+        f"{up.state.observers['grafana']}/d/fusion-{kind}?var-datacenter=watched&var-{kind}={name}"
+        for kind, name in (("host", "cna-01"), ("vm", "big"))
+    ]
 
 
 def test_grafana_is_started_on_what_was_written(up: Launched) -> None:
@@ -307,19 +349,42 @@ def test_they_end_with_the_datacenter(up: Launched) -> None:
     assert_nothing_is_left(up, last)
 
 
-def test_panels_of_standbys_sites_and_guest_clusters_have_data(
+def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name, value in {**shared_ray.variables(), "FUSION_HOME": str(tmp_path / "home")}.items():
         monkeypatch.setenv(name, value)
     (tmp_path / "doubled.yaml").write_text(DOUBLED, encoding="utf-8")
-    values = {"datacenter": "doubled", "__rate_interval": "20s"}
-    queries = (query.expression for one in ALL for panel in one.panels() for query in panel.queries)
+    values = {"datacenter": "doubled", "__range": "60s", **STEPS}
+    queries = (target["expr"] for dashboard in ALL for _, target in targets(dashboard))
     wanted = [filled(query, values) for query in queries if OF_DOUBLED.search(query)]
     assert wanted
     try:
         assert run(["up", str(tmp_path / "doubled.yaml"), "--detach", "--observe"]) == 0
         prometheus = PrometheusApi(find("doubled").observers["prometheus"])
         becomes(lambda: [query for query in wanted if not prometheus.numbers(query)], [], 120.0)
+        began_s = time.time() - 10
+        assert run(["vm", "migrate", "db-1", "-d", "doubled"]) == 0
+        assert run(["chaos", "inject", "vrm_node_crash", "vrm-1", "-d", "doubled"]) == 0
+        rates = 'count(deriv(fusion_vrm_clock_seconds{datacenter="doubled"}[5m])) > 1'
+        eventually("both nodes were scraped", lambda: prometheus.series(rates), 120.0, 0.5)
+        assert ambiguous(prometheus, began_s) == []
     finally:
         run(["down", "--if-running"])
+
+
+def ambiguous(prometheus: PrometheusApi, since_s: float) -> list[str]:
+    """Return the panels in which two series have one name; no query may fail."""
+    over = {"start": since_s, "end": time.time(), "step": 5.0}
+    found = []
+    for dashboard in ALL:
+        for values in choices(prometheus, dashboard, since_s):
+            names: Counter[tuple[str, str]] = Counter()
+            for title, target in targets(dashboard):
+                query = filled(target["expr"], values)
+                for series in prometheus.result(query, **({} if target["instant"] else over)):
+                    if legend := target["legendFormat"]:
+                        fields = defaultdict(str, series["metric"])
+                        names[title, legend.format().format_map(fields)] += 1
+            found += [f"{title}: {name}" for (title, name), count in names.items() if count > 1]
+    return found

@@ -38,8 +38,8 @@ class PrometheusApi:
         data = self.ask(f"query?query={quote(query)}")
         return [(one["metric"], float(one["value"][1])) for one in data["result"]] if data else []
 
-    def numbers(self, query: str, **over: float) -> int:
-        """Return the count of values of ``query``, now or ``over`` a range (start, end, step).
+    def result(self, query: str, **over: float) -> list[dict[str, Any]]:
+        """Return the series of ``query``, now or ``over`` a range (start, end, step).
 
         Raises ``AssertionError`` with the server's message where it refuses the query.
         """
@@ -47,9 +47,14 @@ class PrometheusApi:
         url = f"{self.url}/api/v1/{'query_range' if over else 'query'}?{words}"
         try:
             with urllib.request.urlopen(url, timeout=30) as answer:
-                result = json.load(answer)["data"]["result"]
+                result: list[dict[str, Any]] = json.load(answer)["data"]["result"]
         except urllib.error.HTTPError as refused:
             raise AssertionError(f"{query}: {json.load(refused)['error']}") from refused
+        return result
+
+    def numbers(self, query: str, **over: float) -> int:
+        """Return the count of finite values in the ``result`` of ``query``."""
+        result = self.result(query, **over)
         samples = [sample for one in result for sample in one.get("values", [one.get("value")])]
         return sum(math.isfinite(float(value)) for _, value in samples)
 

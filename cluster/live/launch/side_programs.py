@@ -73,6 +73,7 @@ class SidePrograms:
             self._datacenter,
             programs.prometheus_url(ports) if ports else observe_folder.DEFAULT_PROMETHEUS_URL,
             prometheus_yml(self._datacenter.name, discovery_url, scrape),
+            grafana_url=programs.grafana_url(ports or {}),
         )
 
     async def start_observers(self) -> None:

@@ -7,7 +7,9 @@ has held, and the alert is held back while that is too short. Firing alerts go o
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import manual
 from cluster.telemetry.observe.alerts import Alert, alerts
+from cluster.telemetry.observe.links import path
 from cluster.telemetry.observe.recordings import Recording
 from cluster.telemetry.observe.timing import LEAST_WALL_S, Timing
 
@@ -17,7 +19,7 @@ _AGE = "rule:fusion_condition_age:seconds"
 _OWN = "ignoring (rule, datacenter)"
 
 
-def alert_rules(datacenter: str, timing: Timing) -> list[dict[str, object]]:
+def alert_rules(datacenter: str, timing: Timing, grafana_url: str = "") -> list[dict[str, object]]:
     """Return the alerts in the format of a rule file.
 
     Dashboards and reports select alerts by ``datacenter``, a label that not every expression has.
@@ -27,7 +29,11 @@ def alert_rules(datacenter: str, timing: Timing) -> list[dict[str, object]]:
             "alert": alert.name,
             **_condition(alert, datacenter, timing),
             "labels": {"severity": alert.severity.value, "datacenter": datacenter},
-            "annotations": {"summary": alert.summary, "description": alert.description},
+            "annotations": {
+                "summary": alert.summary,
+                "description": alert.description,
+                **_links(alert, datacenter, grafana_url.rstrip("/")),
+            },
         }
         for alert in alerts(datacenter, timing)
     ]
@@ -47,6 +53,18 @@ def condition_ages(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
         for alert in alerts(datacenter, timing)
         if alert.lasting
     )
+
+
+def _links(alert: Alert, datacenter: str, grafana_url: str) -> dict[str, str]:
+    dashboard, selection = manual.SECTIONS[alert.name].shown_on, [f"var-datacenter={datacenter}"]
+    if dashboard in manual.SELECTED:
+        label, variable = manual.SELECTED[dashboard]
+        selection.append(f"var-{variable}={{{{ $labels.{label} | urlquery }}}}")
+    return {
+        "dashboard_url": grafana_url + path(dashboard, *selection),
+        "runbook_url": grafana_url + path("alerts", f"viewPanel={manual.panel_of(alert.name)}"),
+        "manual": manual.anchor(alert.name),
+    }
 
 
 def _condition(alert: Alert, datacenter: str, timing: Timing) -> dict[str, str]:

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import accumulate
 from typing import Any
 
+from cluster.telemetry.observe.features import Feature
+from cluster.telemetry.observe.links import SELECTION, path, uid
 from cluster.telemetry.observe.panels import DATASOURCE, Colour, Panel
+from fusion.spec import Datacenter
 
-#: Tag by which dashboards link to each other.
+#: Tag by which Grafana finds all dashboards.
 TAG = "fusion"
 
 _COLUMNS = 24
@@ -23,13 +27,15 @@ class Variable:
     title: str
     label: str
     selector: str
-    many: bool = True
+    many: bool = False
+    all_value: str = ""  # in place of a list of all values
 
     @property
     def query(self) -> str:
         return f"label_values({self.selector}, {self.label})"
 
-    def document(self) -> dict[str, Any]:
+    def document(self, first: str = "") -> dict[str, Any]:
+        """Return its JSON; ``first`` is selected at the start, if it is among the values."""
         return {
             "name": self.name,
             "label": self.title,
@@ -41,6 +47,8 @@ class Variable:
             "multi": self.many,
             "includeAll": self.many,
             **({"current": {"text": ["All"], "value": ["$__all"]}} if self.many else {}),
+            **({"current": {"text": first, "value": first}} if first else {}),
+            **({"allValue": self.all_value} if self.all_value else {}),
         }
 
 
@@ -67,10 +75,17 @@ class Annotation:
 
 @dataclass(frozen=True, slots=True)
 class PanelRow:
-    """Panels under a heading, from left to right and top to bottom."""
+    """Panels under a heading, from left to right and top to bottom.
+
+    The row is collapsed for a datacenter that lacks what it ``needs``, and for an unknown one.
+    """
 
     title: str
     panels: tuple[Panel, ...]
+    needs: Feature | None = None
+
+    def is_open(self, datacenter: Datacenter | None) -> bool:
+        return self.needs is None or (datacenter is not None and self.needs.is_in(datacenter))
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,10 +103,14 @@ class Dashboard:
         for row in self.rows:
             yield from row.panels
 
-    def document(self) -> dict[str, Any]:
-        """Return the JSON for Grafana's provisioning."""
+    def document(
+        self, datacenter: Datacenter | None = None, others: Sequence[Dashboard] = ()
+    ) -> dict[str, Any]:
+        """Return the JSON for Grafana's provisioning, with links to ``others``."""
+        first = {"datacenter": datacenter.name} if datacenter else {}
+        variables = [each.document(first.get(each.name, "")) for each in self.variables]
         return {
-            "uid": f"fusion-{self.name}",
+            "uid": uid(self.name),
             "title": f"Fusion / {self.title}",
             "description": self.description,
             "tags": [TAG],
@@ -102,38 +121,66 @@ class Dashboard:
             "time": {"from": "now-15m", "to": "now"},
             "refresh": "5s",
             "timezone": "browser",
-            "links": [_LINK],
-            "templating": {"list": [_DATASOURCE_VARIABLE, *(v.document() for v in self.variables)]},
+            "links": [_link(other) for other in others if other is not self],
+            "templating": {"list": [_DATASOURCE_VARIABLE, *variables]},
             "annotations": {"list": [each.document() for each in self.annotations]},
-            "panels": list(self._laid_out()),
+            "panels": list(self._laid_out(datacenter)),
         }
 
-    def _laid_out(self) -> Iterator[dict[str, Any]]:
-        number, y = 1, 0
-        for row in self.rows:
-            yield _heading(row.title, number, y)
-            number, y = number + 1, y + 1
-            x = height = 0
-            for panel in row.panels:
-                if x + panel.width > _COLUMNS:
-                    x, y, height = 0, y + height, 0
-                yield panel.document(number, x, y)
-                number, x, height = number + 1, x + panel.width, max(height, panel.height)
-            y += height
+    def _laid_out(self, datacenter: Datacenter | None) -> Iterator[dict[str, Any]]:
+        # A panel has the same number for every datacenter, so that links to it last.
+        firsts = accumulate((1 + len(row.panels) for row in self.rows), initial=1)
+        rows = list(zip(self.rows, firsts, strict=False))
+        if datacenter is not None:
+            rows.sort(key=lambda each: not each[0].is_open(datacenter))
+        y = 0
+        for row, number in rows:
+            if row.needs is None or row.is_open(datacenter):
+                panels, end = _placed(row.panels, number + 1, y + 1)
+                yield from (_heading(row.title, number, y, []), *panels)
+                y = end
+                continue
+            hint = row.needs.hint
+            hinted = [
+                replace(panel, absent=_hinted(panel, hint, datacenter)) for panel in row.panels
+            ]
+            title = f"{row.title} (needs {row.needs.keys})" if datacenter else row.title
+            yield _heading(title, number, y, _placed(hinted, number + 1, y + 1)[0])
+            y += 1
 
 
-_LINK = {
-    "title": "Fusion",
-    "type": "dashboards",
-    "tags": [TAG],
-    "asDropdown": True,
-    "includeVars": True,
-    "keepTime": True,
-    "targetBlank": False,
-    "icon": "external link",
-    "tooltip": "",
-    "url": "",
-}
+def _hinted(panel: Panel, hint: str, datacenter: Datacenter | None) -> str:
+    """Return why ``panel`` is empty; an unknown datacenter may have the feature after all."""
+    return f"{panel.absent}. {hint}" if panel.absent and datacenter is None else hint
+
+
+def _placed(panels: Sequence[Panel], first: int, y: int) -> tuple[list[dict[str, Any]], int]:
+    """Return ``panels`` with numbers from ``first`` on, placed below ``y``, and their lower end."""
+    placed = []
+    x = height = 0
+    for number, panel in enumerate(panels, first):
+        if x + panel.width > _COLUMNS:
+            x, y, height = 0, y + height, 0
+        placed.append(panel.document(number, x, y))
+        x, height = x + panel.width, max(height, panel.height)
+    return placed, y + height
+
+
+def _link(dashboard: Dashboard) -> dict[str, Any]:
+    """Return a link that does not pass hosts on: *Host* cannot select several."""
+    return {
+        "title": dashboard.title,
+        "type": "link",
+        "url": path(dashboard.name, SELECTION),
+        "tags": [],
+        "asDropdown": False,
+        "includeVars": False,
+        "keepTime": True,
+        "targetBlank": False,
+        "icon": "dashboard",
+        "tooltip": dashboard.description,
+    }
+
 
 _DATASOURCE_VARIABLE = {
     "name": "datasource",
@@ -146,12 +193,12 @@ _DATASOURCE_VARIABLE = {
 }
 
 
-def _heading(title: str, number: int, y: int) -> dict[str, Any]:
+def _heading(title: str, number: int, y: int, hidden: list[dict[str, Any]]) -> dict[str, Any]:
     return {
         "id": number,
         "type": "row",
         "title": title,
-        "collapsed": False,
+        "collapsed": bool(hidden),
         "gridPos": {"x": 0, "y": y, "w": _COLUMNS, "h": 1},
-        "panels": [],
+        "panels": hidden,
     }

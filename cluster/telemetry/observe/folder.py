@@ -42,23 +42,27 @@ def write(
     scrape_s: float = SCRAPE_S,
     *,
     steady: bool = False,
+    grafana_url: str = "",
 ) -> list[Path]:
     """Write all files, and return them.
 
     ``configuration`` is that of Prometheus, where there is one, and ``scrape_s`` its scrape
     interval. Rules for ``steady`` time do not read their own results, so they can be backfilled.
+    Links in alerts begin with ``grafana_url``.
     """
     timing = Timing.of(datacenter, scrape_s, steady=steady)
     dashboards = folder.absolute() / DASHBOARDS
     contents = {
-        f"{RULES}/alerts.yaml": alerts_yaml(datacenter.name, timing),
+        f"{RULES}/alerts.yaml": alerts_yaml(datacenter.name, timing, grafana_url),
         f"{RULES}/recordings.yaml": recordings_yaml(datacenter.name, timing),
         f"{PROVISIONING}/datasources/fusion.yaml": datasource_yaml(prometheus_url, timing),
         f"{PROVISIONING}/dashboards/fusion.yaml": dashboards_yaml(dashboards),
         GRAFANA_INI: CONFIGURATION,
     }
     for dashboard in ALL:
-        contents[f"{DASHBOARDS}/{dashboard.name}.json"] = dashboard_json(dashboard, timing)
+        contents[f"{DASHBOARDS}/{dashboard.name}.json"] = dashboard_json(
+            dashboard, timing, datacenter
+        )
     if configuration is not None:
         contents[PROMETHEUS_YML] = configuration
     return [_written(folder / name, text) for name, text in contents.items()]

@@ -8,7 +8,9 @@ from pathlib import Path
 import yaml
 
 from cluster.telemetry.observe.dashboard import Dashboard
+from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.timing import Timing
+from fusion.spec import Datacenter
 
 #: Identifier of the data source in dashboards that are shared.
 DATASOURCE_UID = "fusion-prometheus"
@@ -46,14 +48,19 @@ def dashboards_yaml(folder: Path) -> str:
     return yaml.safe_dump({"apiVersion": 1, "providers": [provider]}, sort_keys=False)
 
 
-def dashboard_json(dashboard: Dashboard, timing: Timing) -> str:
-    """Return the file of ``dashboard``.
+def dashboard_json(
+    dashboard: Dashboard, timing: Timing, datacenter: Datacenter | None = None
+) -> str:
+    """Return the file of ``dashboard`` for ``datacenter``, or for any.
 
     Grafana makes the window of a rate four times as long as the minimum step of its query. Without
     one it uses the interval of the data source, which may be that of another datacenter.
     """
-    document = dashboard.document()
-    for panel in document["panels"]:
-        for target in panel.get("targets", ()):
-            target["interval"] = timing.step
+    document = dashboard.document(datacenter, ALL)
+    for outer in document["panels"]:
+        for panel in (outer, *outer.get("panels", ())):
+            for target in panel.get("targets", ()):
+                target["interval"] = timing.step
+    for annotation in document["annotations"]["list"]:
+        annotation["step"] = timing.step  # a minute otherwise, which misses short faults
     return json.dumps(document, indent=2, ensure_ascii=False) + "\n"

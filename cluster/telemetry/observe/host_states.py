@@ -1,31 +1,67 @@
-"""Panel with the states of all hosts over time, shared by several dashboards."""
+"""States and figures of all hosts, shared by several dashboards."""
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.panels import Colour, States, Unit, state_queries
-from cluster.telemetry.observe.variables import ON_HOSTS
+from cluster.telemetry.observe.panels import FULLNESS, Colour, Palette, States, Unit
+from cluster.telemetry.observe.queries import HERE, Query, numbered
+from cluster.telemetry.observe.tables import Column, Table
 from fusion.hosts.states import HostState
 
-_COLOURS = {
-    HostState.POWERED_OFF: Colour.IDLE,
-    HostState.BOOTING: Colour.BUSY,
-    HostState.INITIALISING: Colour.BUSY,
-    HostState.NORMAL: Colour.GOOD,
-    HostState.MAINTENANCE: Colour.IDLE,
-    HostState.DISCONNECTED: Colour.WARN,
-    HostState.ISOLATED: Colour.WARN,
-    HostState.FAULTY: Colour.BAD,
-}
+#: Text of panels that have no data without the VRM.
+NO_VRM = "No VRM"
+
+#: From the best state to the worst.
+HOST_COLOURS: Palette = (
+    (HostState.NORMAL.value, Colour.GOOD),
+    (HostState.POWERED_OFF.value, Colour.IDLE),
+    (HostState.MAINTENANCE.value, Colour.IDLE),
+    (HostState.INITIALISING.value, Colour.BUSY),
+    (HostState.BOOTING.value, Colour.BUSY),
+    (HostState.DISCONNECTED.value, Colour.WARN),
+    (HostState.ISOLATED.value, Colour.WARN),
+    (HostState.FAULTY.value, Colour.BAD),
+)
 
 
-def host_states(width: int) -> States:
-    """Return the panel, ``width`` columns wide."""
-    numbers = {state.value: number for number, state in enumerate(_COLOURS)}
+def state_numbers(selector: str) -> str:
+    """Return the states of the selected hosts as places in ``HOST_COLOURS``."""
+    return numbered("fusion_vrm_host_state", selector, "state", [name for name, _ in HOST_COLOURS])
+
+
+def host_states(width: int, height: int = 8) -> States:
+    """Return the panel with the states of all hosts over time."""
     return States(
         "States of hosts",
-        "State of every selected host over time in the VRM's records, also while it is silent.",
-        (state_queries("fusion_vrm_host_state", ON_HOSTS, ("host",), numbers),),
+        "State of hosts in the VRM's records, also while they are silent; the worst counts as "
+        "highest.",
+        (Query(state_numbers(HERE), "{{host}}"),),
         Unit.STATE,
         width=width,
-        states=tuple((state.value, colour) for state, colour in _COLOURS.items()),
+        height=height,
+        states=HOST_COLOURS,
     )
+
+
+HOSTS_NOW = Table(
+    "Hosts",
+    "All hosts now, those in the worst state first. A name leads to the dashboard of its host.",
+    (
+        Column(state_numbers(HERE), "state", states=HOST_COLOURS),
+        Column(f"fusion_host_vms{{{HERE}}}", "VMs"),
+        *(
+            Column(
+                f"host:fusion_{name}_utilisation:ratio{{{HERE}}}",
+                title,
+                Unit.RATIO,
+                FULLNESS,
+                bar=True,
+            )
+            for name, title in (("cpu", "processors"), ("memory", "memory"), ("dom0", "Dom0"))
+        ),
+        Column(f"fusion_host_power_watts{{{HERE}}}", "power", Unit.WATTS, decimals=0),
+    ),
+    width=24,
+    height=7,
+    labels=("host", "cluster"),
+    order=("-state",),
+)

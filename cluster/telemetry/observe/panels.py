@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
+from cluster.telemetry.observe.links import DETAILS, details_link
+from cluster.telemetry.observe.queries import Query
+
 #: Data source that is selected at the top of every dashboard.
 DATASOURCE = {"type": "prometheus", "uid": "${datasource}"}
+
+#: Most series in a panel of lines.
+MOST_LINES = 20
 
 
 class Unit(StrEnum):
@@ -17,12 +24,14 @@ class Unit(StrEnum):
     NUMBER = "short"
     RATIO = "percentunit"
     SECONDS = "s"
-    DURATION = "dtdurations"
+    DURATION = "dthms"
     BYTES = "bytes"
     BYTES_PER_SECOND = "binBps"
+    BITS_PER_SECOND = "bps"
     HERTZ = "hertz"
     WATTS = "watt"
     PER_SECOND = "ops"
+    SPEED = "suffix:×"
     STATE = "none"
 
 
@@ -34,14 +43,12 @@ class Colour(StrEnum):
     BAD = "red"
     BUSY = "blue"
     IDLE = "#808080"
+    PLAIN = "text"
+    TIME = "purple"
 
 
-@dataclass(frozen=True, slots=True)
-class Query:
-    """An expression and the legend of its series; ``{{label}}`` is replaced by a label's value."""
-
-    expression: str
-    legend: str
+#: Names of states with their colours. Where values stand for states, they are places in it.
+Palette = tuple[tuple[str, Colour], ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +62,30 @@ class Threshold:
 FULLNESS = (Threshold(0.75, Colour.WARN), Threshold(0.9, Colour.BAD))
 ANY_IS_BAD = (Threshold(1, Colour.BAD),)
 ANY_IS_WORTH_A_LOOK = (Threshold(1, Colour.WARN),)
+
+
+def steps(thresholds: tuple[Threshold, ...], neutral: Colour = Colour.PLAIN) -> dict[str, Any]:
+    """Return thresholds for Grafana. Without any, no value counts as good."""
+    lowest = {"value": None, "color": (Colour.GOOD if thresholds else neutral).value}
+    others = [{"value": each.above, "color": each.colour.value} for each in thresholds]
+    return {"mode": "absolute", "steps": [lowest, *others]}
+
+
+def mappings(states: Palette) -> list[dict[str, Any]]:
+    """Return the value mappings from numbers to ``states``."""
+    options = {
+        str(number): {"text": state, "color": colour.value, "index": number}
+        for number, (state, colour) in enumerate(states)
+    }
+    return [{"type": "value", "options": options}]
+
+
+def override(name: str, properties: Mapping[str, Any], matcher: str = "byName") -> dict[str, Any]:
+    """Return settings of one series or column."""
+    return {
+        "matcher": {"id": matcher, "options": name},
+        "properties": [{"id": key, "value": value} for key, value in properties.items()],
+    }
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,10 +103,18 @@ class Panel:
     height: int = 8
     thresholds: tuple[Threshold, ...] = ()
     most: float | None = None
+    #: Reason for which it can be empty, in place of "No data".
+    absent: str = ""
+    #: Series whose colour has a meaning.
+    colours: Palette = ()
+    #: Whether the lowest series are kept where there are too many, and not the highest.
+    lowest: bool = False
 
     #: Whether it shows only the current value.
     instant = False
     kind = ""
+    #: Most points of a series. Grafana would ask for one a pixel.
+    points = 300
 
     def document(self, number: int, x: int, y: int) -> dict[str, Any]:
         """Return the panel in the format of a dashboard, at its place in the grid."""
@@ -83,18 +122,22 @@ class Panel:
             "id": number,
             "type": self.kind,
             "title": self.title,
-            "description": self.description,
+            "description": self.description + self._note_on_limit(),
             "datasource": DATASOURCE,
             "gridPos": {"x": x, "y": y, "w": self.width, "h": self.height},
             "targets": [self._target(place, query) for place, query in enumerate(self.queries)],
+            "maxDataPoints": self.points,
             "fieldConfig": {
                 "defaults": {
                     "unit": self.unit.value,
                     "min": 0,
                     **({} if self.most is None else {"max": self.most}),
+                    **({"noValue": self.absent} if self.absent else {}),
+                    **({"decimals": 1} if self.unit is Unit.RATIO and self.instant else {}),
+                    "links": self._links(),
                     **self._field_defaults(),
                 },
-                "overrides": [],
+                "overrides": self._overrides(),
             },
             "options": self._options(),
             "transformations": self._transformations(),
@@ -104,20 +147,42 @@ class Panel:
         return {
             "refId": chr(ord("A") + place),
             "datasource": DATASOURCE,
-            "expr": query.expression,
+            "expr": self._expression(query),
             "legendFormat": query.legend,
             "instant": self.instant,
             "range": not self.instant,
             "format": "time_series",
         }
 
-    def _steps(self) -> dict[str, Any]:
-        steps: list[dict[str, Any]] = [{"value": None, "color": Colour.GOOD.value}]
-        steps += [{"value": each.above, "color": each.colour.value} for each in self.thresholds]
-        return {"mode": "absolute", "steps": steps}
+    def _limit(self) -> int:
+        """Return the most series of a query that grows with the datacenter; 0 for all."""
+        return 0
+
+    def _expression(self, query: Query) -> str:
+        if query.is_bounded or not self._limit():
+            return query.by_legend
+        return query.limited(self._limit(), self.lowest)
+
+    def _note_on_limit(self) -> str:
+        if not self._limit() or all(query.is_bounded for query in self.queries):
+            return ""
+        return f" Of many, the {self._limit()} {'lowest' if self.lowest else 'highest'} are shown."
+
+    def _links(self) -> list[dict[str, str]]:
+        linked = [label for label in self.queries[0].labels if label in DETAILS]
+        return [details_link(label, f"${{__field.labels.{label}}}") for label in linked]
+
+    def _overrides(self) -> list[dict[str, Any]]:
+        coloured = [
+            override(name, {"color": {"mode": "fixed", "fixedColor": colour.value}})
+            for name, colour in self.colours
+        ]
+        # Otherwise the reason for an empty panel stands for each missing value as well.
+        gaps = [override("number", {"noValue": "-"}, "byType")] if self.absent else []
+        return coloured + gaps
 
     def _field_defaults(self) -> dict[str, Any]:
-        return {"color": {"mode": "thresholds"}, "thresholds": self._steps()}
+        return {"color": {"mode": "thresholds"}, "thresholds": steps(self.thresholds)}
 
     def _options(self) -> dict[str, Any]:
         return {}
@@ -133,6 +198,8 @@ _LAST = {"calcs": ["lastNotNull"], "fields": "", "values": False}
 class Stat(Panel):
     """Current value as one number."""
 
+    width: int = 4
+    height: int = 3
     instant = True
     kind = "stat"
 
@@ -143,24 +210,41 @@ class Stat(Panel):
             "colorMode": "value",
             "graphMode": "none",
             "justifyMode": "auto",
-            "textMode": "auto",
+            "textMode": "value_and_name" if self.colours else "auto",
         }
 
 
 @dataclass(frozen=True, slots=True)
 class Bars(Panel):
-    """Bar for the current value of every series."""
+    """Bar for the current value of every series, the longest first."""
 
     instant = True
     kind = "bargauge"
+
+    def _limit(self) -> int:
+        return self.height + 2
+
+    def _expression(self, query: Query) -> str:
+        return f"sort_desc(topk({self._limit()}, {query.by_legend}))"
+
+    def _field_defaults(self) -> dict[str, Any]:
+        # Grafana leaves out the name of a single bar, unless the panel sets it.
+        name = re.sub(r"\{\{(\w+)\}\}", r"${__field.labels.\1}", self.queries[0].legend)
+        return {
+            "color": {"mode": "thresholds"},
+            "thresholds": steps(self.thresholds, Colour.BUSY),
+            **({"displayName": name} if len(self.queries) == 1 else {}),
+        }
 
     def _options(self) -> dict[str, Any]:
         return {
             "reduceOptions": _LAST,
             "orientation": "horizontal",
-            "displayMode": "gradient",
+            "displayMode": "basic",
             "valueMode": "color",
             "showUnfilled": True,
+            "minVizHeight": 12,
+            "text": {"titleSize": 12, "valueSize": 14},
         }
 
 
@@ -171,14 +255,20 @@ class Lines(Panel):
     stacked: bool = False
     kind = "timeseries"
 
+    def _limit(self) -> int:
+        return MOST_LINES // max(2, len(self.queries))
+
     def _field_defaults(self) -> dict[str, Any]:
+        # Without a soft maximum, an axis of zeros ends at 100. With one, Grafana ignores "max".
+        soft = {Unit.RATIO: 0.01, Unit.SECONDS: 0.001, Unit.PER_SECOND: 0.1}.get(self.unit, 1)
         return {
             "color": {"mode": "palette-classic"},
             "custom": {
                 "drawStyle": "line",
                 "lineInterpolation": "linear",
-                "lineWidth": 1,
-                "fillOpacity": 40 if self.stacked else 8,
+                "lineWidth": 0 if self.stacked else 1,
+                "fillOpacity": 70 if self.stacked else 0,
+                **({"axisSoftMax": soft} if self.most is None else {}),
                 "showPoints": "never",
                 "spanNulls": False,
                 "stacking": {"mode": "normal" if self.stacked else "none", "group": "A"},
@@ -190,18 +280,42 @@ class Lines(Panel):
             "legend": {
                 "showLegend": True,
                 "displayMode": "table",
-                "placement": "bottom",
-                "calcs": ["lastNotNull", "max"],
+                "placement": "right",
+                "calcs": ["last"],  # none for a series that has ended
+                "sortBy": "Last",
+                "sortDesc": not self.lowest,
             },
             "tooltip": {"mode": "multi", "sort": "desc"},
         }
 
 
 @dataclass(frozen=True, slots=True)
-class Heat(Panel):
+class _Bands(Panel):
+    """Row for every series, as many as have room for their names."""
+
+    def _limit(self) -> int:
+        return 2 * self.height - 4
+
+    def _options(self) -> dict[str, Any]:
+        return {
+            "perPage": self._limit(),
+            "rowHeight": 0.85,
+            "legend": {
+                "showLegend": isinstance(self, States),
+                "displayMode": "list",
+                "placement": "bottom",
+                "calcs": [],
+            },
+            "tooltip": {"mode": "single", "sort": "none"},
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Heat(_Bands):
     """Row of coloured cells for every series, from cold to hot."""
 
     kind = "status-history"
+    points = 100  # Grafana draws nothing with more than half the width of the panel
 
     def _field_defaults(self) -> dict[str, Any]:
         return {
@@ -210,98 +324,40 @@ class Heat(Panel):
         }
 
     def _options(self) -> dict[str, Any]:
-        return {
-            "showValue": "never",
-            "rowHeight": 0.9,
-            "colWidth": 0.95,
-            "legend": {
-                "showLegend": False,
-                "displayMode": "list",
-                "placement": "bottom",
-                "calcs": [],
-            },
-            "tooltip": {"mode": "single", "sort": "none"},
-        }
+        return {**_Bands._options(self), "showValue": "never", "colWidth": 0.95}
 
 
 @dataclass(frozen=True, slots=True)
-class States(Panel):
-    """Coloured band of states for every series; its values are the numbers of the states."""
+class States(_Bands):
+    """Coloured band of states for every series; its values are places in ``states``."""
 
-    states: tuple[tuple[str, Colour], ...] = ()
+    states: Palette = ()
     kind = "state-timeline"
 
     def _field_defaults(self) -> dict[str, Any]:
-        options = {
-            str(number): {"text": state, "color": colour.value, "index": number}
-            for number, (state, colour) in enumerate(self.states)
-        }
         return {
-            "color": {"mode": "thresholds"},
-            "thresholds": self._steps(),
+            # With "thresholds", Grafana merges values by threshold and ignores the mappings.
+            "color": {"mode": "fixed", "fixedColor": Colour.IDLE.value},
             "custom": {"fillOpacity": 80, "lineWidth": 0},
-            "mappings": [{"type": "value", "options": options}],
+            "mappings": mappings(self.states),
         }
 
     def _options(self) -> dict[str, Any]:
-        return {
-            "mergeValues": True,
-            "showValue": "auto",
-            "alignValue": "left",
-            "rowHeight": 0.85,
-            "legend": {
-                "showLegend": True,
-                "displayMode": "list",
-                "placement": "bottom",
-                "calcs": [],
-            },
-            "tooltip": {"mode": "single", "sort": "none"},
-        }
+        merged = {"mergeValues": True, "showValue": "auto", "alignValue": "left"}
+        return {**_Bands._options(self), **merged}
 
 
 @dataclass(frozen=True, slots=True)
-class Table(Panel):
-    """Row for the current value of every series of its one query, with the named labels."""
+class Text(Panel):
+    """Its ``description`` in Markdown, without any query."""
 
-    columns: tuple[str, ...] = ()
-    value: str = "Value"
-    instant = True
-    kind = "table"
+    queries: tuple[Query, ...] = ()
+    unit: Unit = Unit.STATE
+    height: int = 4
+    kind = "text"
 
-    def _target(self, place: int, query: Query) -> dict[str, Any]:
-        return {**Panel._target(self, place, query), "format": "table"}
-
-    def _field_defaults(self) -> dict[str, Any]:
-        return {
-            "color": {"mode": "thresholds"},
-            "thresholds": self._steps(),
-            "custom": {"align": "auto", "cellOptions": {"type": "auto"}, "inspect": False},
-        }
+    def _links(self) -> list[dict[str, str]]:
+        return []
 
     def _options(self) -> dict[str, Any]:
-        return {"showHeader": True, "cellHeight": "sm"}
-
-    def _transformations(self) -> list[dict[str, Any]]:
-        places = {name: place for place, name in enumerate((*self.columns, "Value"))}
-        options = {
-            "excludeByName": {"Time": True},
-            "indexByName": places,
-            "renameByName": {"Value": self.value},
-        }
-        return [{"id": "organize", "options": options}]
-
-
-def state_queries(
-    metric: str, selector: str, by: Sequence[str], numbers: Mapping[str, int]
-) -> Query:
-    """Return a query whose values are the numbers of states.
-
-    ``metric`` has the name of the state in its label ``state``. ``by`` are the labels that identify
-    an entity.
-    """
-    labels = ", ".join(by)
-    parts = [
-        f'max by ({labels}) ({metric}{{{selector}, state="{state}"}}) * {number}'
-        for state, number in numbers.items()
-    ]
-    return Query("\nor ".join(parts), " ".join(f"{{{{{label}}}}}" for label in by))
+        return {"mode": "markdown", "content": self.description}

@@ -119,6 +119,11 @@ def prometheus_url(ports: Mapping[str, int]) -> str:
     return _url(ports[PROMETHEUS])
 
 
+def grafana_url(ports: Mapping[str, int]) -> str:
+    """Return the address of Grafana, for links in alerts; empty if it has no port."""
+    return _url(ports[GRAFANA]) if GRAFANA in ports else ""
+
+
 def _url(port: int) -> str:
     return f"http://127.0.0.1:{port}"
 

@@ -74,9 +74,10 @@ def joined_yml(runs: Mapping[str, Path]) -> str:
     return _yaml(joined)
 
 
-def alerts_yaml(datacenter: str, timing: Timing) -> str:
+def alerts_yaml(datacenter: str, timing: Timing, grafana_url: str = "") -> str:
     """Return the file of alert rules."""
-    return _rule_file(f"fusion-{datacenter}-alerts", alert_rules(datacenter, timing))
+    rules = alert_rules(datacenter, timing, grafana_url)
+    return _rule_file(f"fusion-{datacenter}-alerts", rules)
 
 
 def recordings_yaml(datacenter: str, timing: Timing) -> str:

@@ -1,44 +1,15 @@
-"""Variables at the top of dashboards, their names in queries, and annotations on panels."""
+"""Variables at the top of dashboards."""
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.dashboard import Annotation, Variable
-from cluster.telemetry.observe.panels import Colour
+from cluster.telemetry.observe.dashboard import Variable
+from cluster.telemetry.observe.queries import HERE
 
-#: Selectors for the selected entities, to be put between braces.
-HERE = 'datacenter="$datacenter"'
-ON_HOSTS = f'{HERE}, host=~"$host"'
-OF_VMS = f'{HERE}, vm_name=~"$vm"'
+_HOSTS = f"fusion_vrm_host_state{{{HERE}}}"
 
-DATACENTER = Variable(
-    "datacenter", "Datacenter", "datacenter", "fusion_vrm_clock_seconds", many=False
-)
-RACK = Variable("rack", "Rack", "rack", f"fusion_vrm_host_state{{{HERE}}}")
-HOST = Variable("host", "Host", "host", f'fusion_vrm_host_state{{{HERE}, rack=~"$rack"}}')
-VM = Variable("vm", "VM", "vm_name", f"fusion_vm_state{{{ON_HOSTS}}}")
+DATACENTER = Variable("datacenter", "Datacenter", "datacenter", "fusion_vrm_clock_seconds")
+HOST = Variable("host", "Host", "host", _HOSTS)
+VM = Variable("vm", "VM", "vm_name", f"fusion_vm_vcpus{{{HERE}}}")
 
-WITH_HOSTS = (DATACENTER, RACK, HOST)
-WITH_VMS = (*WITH_HOSTS, VM)
-
-#: Annotations of failures and experiments.
-FAULTS = (
-    Annotation(
-        "Experiment",
-        f"fusion_experiment_running{{{HERE}}} > 0",
-        Colour.BUSY,
-        "{{experiment}} is running",
-    ),
-    Annotation(
-        "Host down",
-        "max by (datacenter, host)"
-        f' (fusion_vrm_host_state{{{HERE}, state=~"disconnected|isolated|faulty"}}) == 1',
-        Colour.BAD,
-        "{{host}} is down",
-    ),
-    Annotation(
-        "VRM restarted",
-        f'ALERTS{{{HERE}, alertname="FusionVrmRestarted", alertstate="firing"}}',
-        Colour.WARN,
-        "the VRM restarted",
-    ),
-)
+RACKS = Variable("rack", "Rack", "rack", _HOSTS, many=True, all_value=".*")
+HOSTS = Variable("host", "Host", "host", f'{_HOSTS[:-1]}, rack=~"$rack"}}', many=True)

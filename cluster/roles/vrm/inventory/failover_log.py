@@ -88,7 +88,7 @@ class FailoverLog(History[Failover, tuple[str, str]]):
     def __init__(self, store: VrmStore, inventory: Inventory, tasks: Tasks) -> None:
         self._restarted: dict[int, Failover] = {}  # by the number of the VM
         #: Seconds of each phase, of the failovers that ended in this run of the VRM.
-        self.spent_s: dict[str, float] = {}
+        self.spent_s = dict.fromkeys(_PHASES, 0.0)  # Prometheus counts from the first scrape on
         totals = ((cause.value, end) for cause in Cause for end in (RUNNING, GAVE_UP))
         super().__init__(store, inventory, tasks, totals)
 
@@ -160,7 +160,7 @@ class FailoverLog(History[Failover, tuple[str, str]]):
         self._end(failover, RUNNING, (failover.cause.value, RUNNING))
         self._restarted[failover.vm.number] = failover
         for phase, duration_s in failover.phases():
-            self.spent_s[phase] = self.spent_s.get(phase, 0.0) + duration_s
+            self.spent_s[phase] += duration_s
         self._tasks.succeed(failover.task)
 
     def give_up(self, failover: Failover, reason: str) -> None:

@@ -8,6 +8,7 @@ arrangement for one topic. ``datacenter`` is the overview, and a good one to rea
 from __future__ import annotations
 
 from cluster.telemetry.observe.dashboard import Dashboard
+from cluster.telemetry.observe.dashboards.alerts import ALERTS
 from cluster.telemetry.observe.dashboards.availability import AVAILABILITY
 from cluster.telemetry.observe.dashboards.balancing import BALANCING
 from cluster.telemetry.observe.dashboards.datacenter import DATACENTER
@@ -27,4 +28,5 @@ ALL: tuple[Dashboard, ...] = (
     AVAILABILITY,
     STORAGE,
     NETWORK,
+    ALERTS,
 )

@@ -2,20 +2,40 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.dashboard import Annotation, Dashboard, PanelRow
-from cluster.telemetry.observe.host_states import host_states
+from cluster.telemetry.observe import features, variables
+from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.dashboards.trouble import (
+    OBJECTIVES,
+    SEVERITIES,
+    firing,
+)
+from cluster.telemetry.observe.host_states import (
+    NO_VRM,
+    host_states,
+)
+from cluster.telemetry.observe.marks import FAULTS, restarts
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
+    Bars,
     Colour,
     Lines,
-    Query,
+    Palette,
     Stat,
     States,
-    Table,
     Threshold,
     Unit,
 )
-from cluster.telemetry.observe.variables import FAULTS, HERE, WITH_HOSTS
+from cluster.telemetry.observe.queries import (
+    HERE,
+    SCRAPED,
+    Query,
+    counted,
+)
+from cluster.telemetry.observe.vm_states import (
+    OUTCOMES,
+    restarted_vms,
+)
+from fusion.policy.sites import SiteRole
 
 _REQUESTS = "fusion_client_requests_total"
 
@@ -27,8 +47,6 @@ _NUMBERS = PanelRow(
             "Chaos experiments under way, which cause failures on purpose.",
             (Query(f"sum(fusion_experiment_running{{{HERE}}}) or vector(0)", "experiments"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=(Threshold(1, Colour.BUSY),),
         ),
         Stat(
@@ -37,48 +55,43 @@ _NUMBERS = PanelRow(
             (
                 Query(
                     f'sum(increase({_REQUESTS}{{{HERE}, outcome="answered"}}[$__range]))'
-                    f" / sum(increase({_REQUESTS}{{{HERE}}}[$__range]))",
+                    f" / (sum(increase({_REQUESTS}{{{HERE}}}[$__range])) > 0)",
                     "answered",
                 ),
             ),
             Unit.RATIO,
-            width=4,
-            height=4,
+            absent="No 'clients'",
         ),
         Stat(
             "Longest gap",
             "Longest time without an answer for any client, since the gateway started (emulated).",
             (Query(f"max(fusion_client_longest_gap_seconds{{{HERE}}})", "gap"),),
-            Unit.DURATION,
-            width=4,
-            height=4,
+            Unit.SECONDS,
+            absent="No 'clients'",
         ),
         Stat(
             "Failing over",
             "VMs that were lost and are not running again yet.",
             (Query(f"sum(fusion_vrm_failovers_under_way{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            absent=NO_VRM,
         ),
         Stat(
             "Waiting for a host",
             "VMs that are fenced and wait for a restart or for capacity.",
             (Query(f"sum(fusion_vrm_restarts_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            absent=NO_VRM,
         ),
         Stat(
             "Starts of the VRM",
             "Number of starts of the VRM; above 1, it has restarted.",
             (Query(f"max(fusion_vrm_generation{{{HERE}}})", "starts"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=(Threshold(2, Colour.WARN),),
+            absent=NO_VRM,
         ),
     ),
 )
@@ -97,6 +110,7 @@ _CLIENTS = PanelRow(
             ),
             Unit.PER_SECOND,
             stacked=True,
+            colours=OUTCOMES,
         ),
         Lines(
             "Latency",
@@ -117,31 +131,29 @@ _CLIENTS = PanelRow(
             (Query(f"client:fusion_availability:ratio{{{HERE}}}", "{{client}}"),),
             Unit.RATIO,
             most=1.0,
+            lowest=True,
         ),
         Lines(
             "Time since the last answer",
             "Time since each client's last answer (emulated seconds): slopes are outages.",
-            (
-                Query(
-                    f"fusion_vrm_clock_seconds{{{HERE}}} - on (datacenter) group_right ()"
-                    f" fusion_client_last_answer_seconds{{{HERE}}}",
-                    "{{client}}",
-                ),
-            ),
+            (Query(f"fusion_client_answer_age_seconds{{{HERE}}}", "{{client}}"),),
             Unit.SECONDS,
         ),
     ),
+    features.CLIENTS,
 )
 
 _SERVICES = PanelRow(
     "Services",
     (
+        OBJECTIVES,
         Lines(
             "Services with answers",
             "Share of the users of each service that have answers. Gaps: nobody measures it.",
             (Query(f"fusion_service_up{{{HERE}}}", "{{service}}"),),
             Unit.RATIO,
             most=1.0,
+            lowest=True,
         ),
         Lines(
             "Time lost by services",
@@ -151,6 +163,7 @@ _SERVICES = PanelRow(
             Unit.DURATION,
         ),
     ),
+    features.SERVICES,
 )
 
 _GUEST_CLUSTERS = PanelRow(
@@ -162,97 +175,101 @@ _GUEST_CLUSTERS = PanelRow(
             (Query(f"fusion_guest_cluster_members{{{HERE}}} > 0", "{{guest_cluster}}: {{state}}"),),
             Unit.NUMBER,
         ),
-        Lines(
+        Bars(
             "Takeovers in guest clusters",
-            "Takeovers since the launch, also planned ones; where all members write, evictions.",
-            (Query(f"fusion_guest_cluster_takeovers_total{{{HERE}}}", "{{guest_cluster}}"),),
+            "Takeovers in the selected time range, also planned ones; where all members write, "
+            "evictions.",
+            (
+                Query(
+                    counted(f"fusion_guest_cluster_takeovers_total{{{HERE}}}", "guest_cluster"),
+                    "{{guest_cluster}}",
+                ),
+            ),
             Unit.NUMBER,
         ),
     ),
+    features.GUEST_CLUSTERS,
 )
 
 _PLATFORM = PanelRow(
     "Recovery",
     (
         host_states(width=12),
-        Lines(
-            "Delay by checkpoints",
-            "Mean time for which answers of protected VMs wait for their standbys (emulated "
-            "seconds); 0 while a VM has none.",
-            (Query(f"fusion_vrm_pair_delay_seconds{{{HERE}}}", "{{vm_name}}"),),
-            Unit.SECONDS,
-            width=12,
+        States(
+            "Silent processes",
+            "Times at which processes did not respond to scrapes.",
+            (Query(f"1 - (up{{{SCRAPED}}} == 0)", "{{process}}"),),
+            Unit.STATE,
+            absent="All have answered",
+            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
         ),
         States(
             "Alerts",
-            "Firing alert rules over time.",
-            (
-                Query(
-                    "max by (alertname, host, vm_name, process)"
-                    f' (ALERTS{{{HERE}, alertstate="firing"}})',
-                    "{{alertname}} {{host}}{{vm_name}}{{process}}",
-                ),
-            ),
+            "Firing alerts over time, with their subjects; the most urgent count as highest.",
+            (Query(firing(), "{{alertname}} {{about}}"),),
             Unit.STATE,
-            states=(("quiet", Colour.IDLE), ("fires", Colour.BAD)),
+            width=24,
+            height=12,
+            absent="No alert has fired",
+            states=SEVERITIES,
         ),
         Lines(
+            "VMs failing over",
+            "VMs that were lost and are not running again yet.",
+            (Query(f"sum(fusion_vrm_failovers_under_way{{{HERE}}})", "under way"),),
+            Unit.NUMBER,
+        ),
+        restarted_vms(HERE),
+        Bars(
             "Failovers",
-            "VMs that are failing over, and failovers that ended since the VRM started, by cause "
-            "and outcome.",
+            "Failovers that ended in the selected time range, by cause and outcome.",
             (
-                Query(f"sum(fusion_vrm_failovers_under_way{{{HERE}}})", "under way"),
                 Query(
-                    f"sum by (cause, outcome) (fusion_vrm_failovers_total{{{HERE}}}) > 0",
+                    counted(f"fusion_vrm_failovers_total{{{HERE}}}", "cause, outcome") + " > 0",
                     "{{cause}}: {{outcome}}",
                 ),
             ),
             Unit.NUMBER,
+            height=6,
+            width=8,
+            absent="None",
         ),
-        Lines(
+        Bars(
             "Phases of recovery",
-            "Mean time that restarted VMs spent in each phase, since the VRM started (emulated "
-            "seconds). The sum is the time from the last sign of life until they ran again.",
+            "Mean time that the VMs restarted in the selected time range spent in each phase "
+            "(emulated seconds). The sum is the time from the last sign of life until they ran.",
             (
                 Query(
-                    f"sum by (phase) (fusion_vrm_failover_phase_seconds_total{{{HERE}}})"
-                    " / on () group_left () (sum(fusion_vrm_failovers_total"
-                    f'{{{HERE}, outcome="running"}}) > 0)',
+                    "sum by (phase) (increase("
+                    f"fusion_vrm_failover_phase_seconds_total{{{HERE}}}[$__range]))"
+                    " / on () group_left () (sum(increase(fusion_vrm_failovers_total"
+                    f'{{{HERE}, outcome="running"}}[$__range])) > 0)',
                     "{{phase}}",
                 ),
             ),
             Unit.SECONDS,
-            stacked=True,
+            width=8,
+            height=6,
+            absent="No VM was restarted",
         ),
-        Table(
-            "Restarted VMs",
-            "VMs that were lost and restarted, with host, cause, and time since the restart "
-            "(emulated).",
-            (
-                Query(
-                    f"max by (vm_name, host, cause) (fusion_vrm_clock_seconds{{{HERE}}}"
-                    " - on (datacenter) group_right ()"
-                    f" fusion_vrm_vm_restarted_seconds{{{HERE}}})",
-                    "",
-                ),
-            ),
-            Unit.DURATION,
-            columns=("vm_name", "host", "cause"),
-            value="ago",
-        ),
-        Lines(
+        Bars(
             "Automatic actions of hosts",
-            "VMs frozen, resumed and discarded, and isolation, as counted by agents.",
-            (
-                Query(
-                    f"sum by (kind) (fusion_agent_notices_total{{{HERE}}})",
-                    "{{kind}}",
-                ),
-            ),
+            "VMs frozen, resumed and discarded, and isolation, in the selected time range.",
+            (Query(counted(f"fusion_agent_notices_total{{{HERE}}}", "kind"), "{{kind}}"),),
             Unit.NUMBER,
+            height=6,
+            width=8,
         ),
     ),
 )
+
+
+def _takeovers(extreme: str) -> str:
+    return (
+        f"{extreme}_over_time((max by (pair, kind) (fusion_node_takeovers_total{{{HERE}}}))"
+        "[$__range:$__interval])"
+    )
+
 
 _PAIRS = PanelRow(
     "Standbys of the VRM and of arrays",
@@ -276,15 +293,11 @@ _PAIRS = PanelRow(
                 ("alone", Colour.WARN),
             ),
         ),
-        Lines(
+        Bars(
             "Takeovers",
-            "Changes of the active node since the launch, planned or not.",
-            (
-                Query(
-                    f"max by (pair, kind) (fusion_node_takeovers_total{{{HERE}}})",
-                    "{{pair}}: {{kind}}",
-                ),
-            ),
+            "Changes of the active node in the selected time range, planned or not.",
+            # Both nodes count all since the launch, and one that starts again learns the number.
+            (Query(f"{_takeovers('max')} - {_takeovers('min')}", "{{pair}}: {{kind}}"),),
             Unit.NUMBER,
         ),
         Lines(
@@ -307,20 +320,90 @@ _PAIRS = PanelRow(
                 ),
             ),
             Unit.SECONDS,
+            absent="Nothing has waited",
         ),
     ),
+    features.STANDBYS,
+)
+
+_PROTECTED = PanelRow(
+    "Protected VMs",
+    (
+        States(
+            "Protection",
+            "Whether each VM that is to be protected has a complete standby.",
+            (Query(f"1 - fusion_vrm_vm_protected{{{HERE}}}", "{{vm_name}}"),),
+            Unit.STATE,
+            states=(("protected", Colour.GOOD), ("unprotected", Colour.WARN)),
+        ),
+        Lines(
+            "Delay by checkpoints",
+            "Mean time for which answers of protected VMs wait for their standbys (emulated "
+            "seconds); 0 while a VM has none.",
+            (Query(f"fusion_vrm_pair_delay_seconds{{{HERE}}}", "{{vm_name}}"),),
+            Unit.SECONDS,
+            width=12,
+        ),
+    ),
+    features.PROTECTION,
+)
+
+
+def _at_both_sites(metric: str, state: str = "") -> str:
+    """Return ``metric`` of this site, and of the other one if this Prometheus has it."""
+    more = f'state="{state}"' if state else ""
+    return (
+        f"{metric}{{{HERE}, {more}}}"
+        f' or {metric}{{{more}}} and on (datacenter) fusion_site_peer_up{{site="$datacenter"}}'
+    )
+
+
+_GROUP = "{{group}} at {{datacenter}}"
+_ROLES: Palette = (
+    (SiteRole.FOLLOWING.value, Colour.IDLE),
+    (SiteRole.SERVING.value, Colour.GOOD),
+    (SiteRole.ASKING.value, Colour.BUSY),
+    (SiteRole.RELEASING.value, Colour.BUSY),
+    (SiteRole.OVERTAKEN.value, Colour.BAD),
 )
 
 _SITES = PanelRow(
-    "Other site",
+    "Both sites",
     (
+        States(
+            "Roles for groups",
+            "Role of each site for each group; gaps show that its VRM was down.",
+            (
+                Query(
+                    " or ".join(
+                        f"(({_at_both_sites('fusion_site_group_role', role)}) == 1) * {number}"
+                        for number, (role, _) in enumerate(_ROLES)
+                    ),
+                    _GROUP,
+                ),
+            ),
+            Unit.STATE,
+            states=_ROLES,
+        ),
+        States(
+            "Link between the sites",
+            "Times at which each site had answers from the other one.",
+            (
+                Query(
+                    f"1 - ({_at_both_sites('fusion_site_peer_up')})",
+                    "{{site}}, seen from {{datacenter}}",
+                ),
+            ),
+            Unit.STATE,
+            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+        ),
         Lines(
             "Age of copies",
             "Time since the last complete copy of each group, and the most that it is to be "
             "(emulated).",
             (
-                Query(f"fusion_site_copy_age_seconds{{{HERE}}}", "{{group}}"),
-                Query(f"fusion_site_copy_interval_seconds{{{HERE}}}", "{{group}}: interval"),
+                Query(_at_both_sites("fusion_site_copy_age_seconds"), _GROUP),
+                Query(_at_both_sites("fusion_site_copy_interval_seconds"), "{{group}}: interval"),
             ),
             Unit.DURATION,
         ),
@@ -328,45 +411,20 @@ _SITES = PanelRow(
             "Size of copies",
             "Data that the last copy of each group has sent, and the size of its volumes.",
             (
-                Query(f"fusion_site_copy_bytes{{{HERE}}}", "{{group}}: sent"),
-                Query(f"fusion_site_group_bytes{{{HERE}}}", "{{group}}: volumes"),
+                Query(_at_both_sites("fusion_site_copy_bytes"), f"{_GROUP}: sent"),
+                Query(_at_both_sites("fusion_site_group_bytes"), "{{group}}: volumes"),
             ),
             Unit.BYTES,
         ),
-        States(
-            "Roles for groups",
-            "Roles that this site has had for each group.",
-            (
-                Query(
-                    f"max by (group, state) (fusion_site_group_role{{{HERE}}}) == 1",
-                    "{{group}}: {{state}}",
-                ),
-            ),
-            Unit.STATE,
-            states=(("no", Colour.IDLE), ("yes", Colour.BUSY)),
-        ),
-        States(
-            "Link to the other site",
-            "Times at which the other site answered.",
-            (Query(f"max by (site) (fusion_site_peer_up{{{HERE}}})", "{{site}}"),),
-            Unit.STATE,
-            states=(("silent", Colour.BAD), ("answers", Colour.GOOD)),
-        ),
     ),
-)
-
-_RESTARTS = Annotation(
-    "VM restarted",
-    f'ALERTS{{{HERE}, alertname="FusionVmRestarted", alertstate="firing"}}',
-    Colour.GOOD,
-    "{{vm_name}} restarted on {{host}}",
+    features.SITES,
 )
 
 AVAILABILITY = Dashboard(
     "availability",
     "Availability and chaos",
     "Failures, recovery, and the effect on clients.",
-    WITH_HOSTS,
-    (_NUMBERS, _SERVICES, _CLIENTS, _PLATFORM, _PAIRS, _GUEST_CLUSTERS, _SITES),
-    (*FAULTS, _RESTARTS),
+    (variables.DATACENTER,),
+    (_SERVICES, _NUMBERS, _PLATFORM, _SITES, _PAIRS, _CLIENTS, _PROTECTED, _GUEST_CLUSTERS),
+    (*FAULTS, restarts(HERE)),
 )

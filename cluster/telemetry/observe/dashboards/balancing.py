@@ -2,20 +2,28 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Annotation, Dashboard, PanelRow
+from cluster.telemetry.observe.host_states import (
+    NO_VRM,
+)
+from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
+    Bars,
     Colour,
     Heat,
     Lines,
-    Query,
     Stat,
     Unit,
 )
-from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+from cluster.telemetry.observe.queries import (
+    HERE,
+    Query,
+    counted,
+)
 
 _READY = "fusion_vm_cpu_ready_seconds_total"
-_CLOCK = f"datacenter:fusion_clock:rate{{{HERE}}}"
 
 _NUMBERS = PanelRow(
     "Now",
@@ -25,8 +33,6 @@ _NUMBERS = PanelRow(
             "Clusters that are unbalanced although no move has helped for several plans.",
             (Query(f"sum(fusion_vrm_balancing_unbalanced{{{HERE}}}) or vector(0)", "clusters"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
         ),
         Stat(
@@ -34,17 +40,15 @@ _NUMBERS = PanelRow(
             "Largest difference between the load of a host and the mean of its cluster.",
             (Query(f"max(fusion_vrm_balancing_load_distance_ratio{{{HERE}}})", "distance"),),
             Unit.RATIO,
-            width=4,
-            height=4,
+            absent=NO_VRM,
         ),
         Stat(
             "Waiting for an operator",
             "Recommendations that can be applied ('fusion drs recommendations').",
             (Query(f'sum(fusion_vrm_recommendations{{{HERE}, state="open"}})', "recommendations"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            absent=NO_VRM,
         ),
         Stat(
             "Under way",
@@ -55,16 +59,13 @@ _NUMBERS = PanelRow(
                 ),
             ),
             Unit.NUMBER,
-            width=4,
-            height=4,
+            absent=NO_VRM,
         ),
         Stat(
             "VMs moved",
-            "VMs that balancing and power management have moved since the VRM started.",
-            (Query(f"sum(fusion_vrm_balancing_moves_total{{{HERE}}})", "VMs"),),
+            "VMs that balancing and power management have moved in the selected time range.",
+            (Query(counted(f"fusion_vrm_balancing_moves_total{{{HERE}}}"), "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
         ),
         Stat(
             "Last plan",
@@ -77,10 +78,10 @@ _NUMBERS = PanelRow(
                 ),
             ),
             Unit.DURATION,
-            width=4,
-            height=4,
+            absent="None yet",
         ),
     ),
+    features.BALANCING,
 )
 
 _LOADS = PanelRow(
@@ -98,21 +99,9 @@ _LOADS = PanelRow(
                 ),
             ),
             Unit.RATIO,
+            width=24,
             height=10,
             most=1.0,
-        ),
-        Lines(
-            "Spread of loads",
-            "Mean load of the hosts of each cluster, standard deviation, and largest distance from "
-            "the mean, by the criterion that the cluster balances.",
-            tuple(
-                Query(
-                    f"fusion_vrm_balancing_load_{name}_ratio{{{HERE}}}", f"{{{{cluster}}}} {name}"
-                )
-                for name in ("mean", "deviation", "distance")
-            ),
-            Unit.RATIO,
-            height=10,
         ),
         Lines(
             "Waiting for processors",
@@ -127,17 +116,11 @@ _LOADS = PanelRow(
             ),
             Unit.RATIO,
         ),
-        Lines(
+        Bars(
             "VMs that wait most",
-            "Number of vCPUs that wait for capacity on average, of the ten VMs with the most.",
-            (
-                Query(
-                    f"topk(10, sum by (datacenter, vm_name) (rate({_READY}{{{HERE}}}"
-                    f"[$__rate_interval])) / on (datacenter) group_left () {_CLOCK})",
-                    "{{vm_name}}",
-                ),
-            ),
-            Unit.NUMBER,
+            "Emulated time for which vCPUs have waited for capacity in the selected time range.",
+            (Query(f"sum by (vm_name) (increase({_READY}{{{HERE}}}[$__range]))", "{{vm_name}}"),),
+            Unit.SECONDS,
         ),
     ),
 )
@@ -146,51 +129,78 @@ _MOVES = PanelRow(
     "Moves",
     (
         Lines(
+            "Spread of loads",
+            "Mean load of the hosts of each cluster, standard deviation, and largest distance from "
+            "the mean, by the criterion that the cluster balances.",
+            tuple(
+                Query(
+                    f"fusion_vrm_balancing_load_{name}_ratio{{{HERE}}}", f"{{{{cluster}}}} {name}"
+                )
+                for name in ("mean", "deviation", "distance")
+            ),
+            Unit.RATIO,
+        ),
+        Bars(
             "Moves by reason",
-            "VMs that were moved since the VRM started, by reason.",
+            "VMs that were moved in the selected time range.",
             (
                 Query(
-                    f"sum by (reason) (fusion_vrm_balancing_moves_total{{{HERE}}})",
-                    "{{reason}}",
+                    counted(f"fusion_vrm_balancing_moves_total{{{HERE}}}", "reason"), "{{reason}}"
                 ),
             ),
             Unit.NUMBER,
-            stacked=True,
         ),
-        Lines(
+        Bars(
             "Gain and cost",
-            "Processor time that VMs gain by these moves until the next plan, and lose by the "
-            "migrations, as forecast (emulated seconds since the VRM started).",
+            "Processor time that VMs gain by the moves of the selected time range until the next "
+            "plan, and lose by the migrations, as forecast (emulated seconds).",
             tuple(
-                Query(f"sum(fusion_vrm_balancing_{name}_seconds_total{{{HERE}}})", name)
+                Query(counted(f"fusion_vrm_balancing_{name}_seconds_total{{{HERE}}}"), name)
                 for name in ("gain", "cost")
             ),
             Unit.SECONDS,
+            height=6,
         ),
-        Lines(
+        Bars(
             "Recommendations",
-            "Recommendations that have ended since the VRM started, by outcome. Expired ones no "
-            "longer fitted, or a later plan did not have them.",
+            "Recommendations that have ended in the selected time range. Expired ones no longer "
+            "fitted, or a later plan did not have them.",
             (
                 Query(
-                    f"sum by (outcome) (fusion_vrm_recommendations_ended_total{{{HERE}}})",
+                    counted(f"fusion_vrm_recommendations_ended_total{{{HERE}}}", "outcome"),
                     "{{outcome}}",
                 ),
             ),
             Unit.NUMBER,
+            height=6,
         ),
-        Lines(
+        Bars(
             "Plans",
-            "Plans since the VRM started, by result.",
+            "Plans in the selected time range, by result.",
             (
                 Query(
-                    f"sum by (cluster, result) (fusion_vrm_balancing_plans_total{{{HERE}}}) > 0",
+                    counted(f"fusion_vrm_balancing_plans_total{{{HERE}}}", "cluster, result"),
                     "{{cluster}} {{result}}",
                 ),
             ),
             Unit.NUMBER,
+            height=6,
+        ),
+        Bars(
+            "Hosts switched",
+            "Hosts that power management has switched on or off in the selected time range.",
+            (
+                Query(
+                    counted(f"fusion_vrm_power_switches_total{{{HERE}}}", "action, reason"),
+                    "{{action}}: {{reason}}",
+                ),
+            ),
+            Unit.NUMBER,
+            height=6,
+            absent="None",
         ),
     ),
+    features.BALANCING,
 )
 
 _POWER = PanelRow(
@@ -211,20 +221,13 @@ _POWER = PanelRow(
                 ),
             ),
             Unit.NUMBER,
-            width=8,
             stacked=True,
-        ),
-        Lines(
-            "Hosts switched",
-            "Hosts that power management has switched on or off since the VRM started.",
-            (
-                Query(
-                    f"sum by (action, reason) (fusion_vrm_power_switches_total{{{HERE}}})",
-                    "{{action}}: {{reason}}",
-                ),
+            colours=(
+                ("in use", Colour.GOOD),
+                ("booting", Colour.BUSY),
+                ("standby", Colour.TIME),
+                ("off", Colour.IDLE),
             ),
-            Unit.NUMBER,
-            width=8,
         ),
         Lines(
             "Power",
@@ -236,7 +239,7 @@ _POWER = PanelRow(
                 ),
             ),
             Unit.WATTS,
-            width=8,
+            absent="Needs 'power' of hosts in the datacenter file",
         ),
         Lines(
             "Hibernation",
@@ -247,6 +250,7 @@ _POWER = PanelRow(
                 Query(f"sum by (action) (fusion_vrm_vms_due{{{HERE}}})", "to {{action}}"),
             ),
             Unit.NUMBER,
+            width=24,
         ),
     ),
 )
@@ -262,7 +266,7 @@ BALANCING = Dashboard(
     "balancing",
     "Balancing",
     "Loads of hosts, moves with their reasons, their effect, and power management.",
-    (DATACENTER,),
+    (variables.DATACENTER,),
     (_NUMBERS, _LOADS, _MOVES, _POWER),
     (*FAULTS, _UNBALANCED),
 )

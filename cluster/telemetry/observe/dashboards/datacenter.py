@@ -2,30 +2,55 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.dashboards.trouble import (
+    ALARMS_NOW,
+    ALERTS_NOW,
+    FAULTS_NOW,
+    LEVELS,
+    SERVICES_NOW,
+)
+from cluster.telemetry.observe.host_states import (
+    HOST_COLOURS,
+    HOSTS_NOW,
+    NO_VRM,
+    host_states,
+)
+from cluster.telemetry.observe.marks import FAULTS, HELD_TIME
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
     ANY_IS_WORTH_A_LOOK,
     FULLNESS,
     Bars,
+    Colour,
     Heat,
     Lines,
-    Query,
     Stat,
     Unit,
 )
-from cluster.telemetry.observe.variables import FAULTS, HERE, ON_HOSTS, WITH_HOSTS
+from cluster.telemetry.observe.queries import (
+    CLOCK_RATE,
+    HERE,
+    Query,
+    relabelled,
+)
+from cluster.telemetry.observe.vm_states import VM_COLOURS
+
+#: Replays have no launcher, and so no other speed than that of the VRM's clock.
+_SPEED = f"(max(fusion_time_speed{{{HERE}}}) or {CLOCK_RATE})"
+_RUNNING_TIME = relabelled(_SPEED, "time", "runs")
 
 _FLEET = PanelRow(
-    "Hosts and VMs",
+    "Now",
     (
         Stat(
             "Hosts in use",
             "Hosts that accept VMs: powered on, connected, and not in maintenance.",
             (Query(f'sum(fusion_vrm_hosts{{{HERE}, state="normal"}})', "hosts"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
+            width=3,
+            absent=NO_VRM,
         ),
         Stat(
             "Hosts down",
@@ -37,17 +62,17 @@ _FLEET = PanelRow(
                 ),
             ),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_BAD,
+            width=3,
+            absent=NO_VRM,
         ),
         Stat(
             "VMs running",
-            "VMs with a running guest, in the VRM's records.",
-            (Query(f'sum(fusion_vrm_vms{{{HERE}, state="running"}})', "VMs"),),
+            "VMs with a running guest, also while they migrate, in the VRM's records.",
+            (Query(f'sum(fusion_vrm_vms{{{HERE}, state=~"running|migrating"}})', "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
+            width=3,
+            absent=NO_VRM,
         ),
         Stat(
             "Processors",
@@ -60,9 +85,9 @@ _FLEET = PanelRow(
                 ),
             ),
             Unit.RATIO,
-            width=4,
-            height=4,
             thresholds=FULLNESS,
+            width=3,
+            absent="No host",
         ),
         Stat(
             "Memory",
@@ -75,25 +100,45 @@ _FLEET = PanelRow(
                 ),
             ),
             Unit.RATIO,
-            width=4,
-            height=4,
             thresholds=FULLNESS,
+            width=3,
+            absent="No host",
         ),
         Stat(
             "Alerts firing",
             "Alert rules of this datacenter that are firing.",
             (Query(f'count(ALERTS{{{HERE}, alertstate="firing"}}) or vector(0)', "alerts"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            width=3,
         ),
+        Stat(
+            "Time",
+            "Emulated seconds per second. Time that is paused or slow causes no alert.",
+            (Query(f"{HELD_TIME} or on () {_RUNNING_TIME}", "{{time}}"),),
+            Unit.SPEED,
+            width=6,
+            absent=NO_VRM,
+            colours=(("runs", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
+        ),
+        FAULTS_NOW,
+        ALERTS_NOW,
+        host_states(width=12),
+        ALARMS_NOW,
+        HOSTS_NOW,
+    ),
+)
+
+_STATES = PanelRow(
+    "Hosts and VMs",
+    (
         Lines(
             "Hosts by state",
             "Number of hosts in each state; states without hosts are omitted.",
             (Query(f"sum by (state) (fusion_vrm_hosts{{{HERE}}}) > 0", "{{state}}"),),
             Unit.NUMBER,
             stacked=True,
+            colours=HOST_COLOURS,
         ),
         Lines(
             "VMs by state",
@@ -101,9 +146,12 @@ _FLEET = PanelRow(
             (Query(f"sum by (state) (fusion_vrm_vms{{{HERE}}}) > 0", "{{state}}"),),
             Unit.NUMBER,
             stacked=True,
+            colours=VM_COLOURS,
         ),
     ),
 )
+
+_RACKS = f"max by (datacenter, host, rack) (fusion_host_info{{{HERE}}})"
 
 _CAPACITY = PanelRow(
     "Capacity",
@@ -144,10 +192,10 @@ _CAPACITY = PanelRow(
             "Share of each rack's processors in use, over powered hosts.",
             (
                 Query(
-                    f"sum by (rack) (fusion_host_cpu_used_mhz{{{ON_HOSTS}}}"
-                    " * on (datacenter, host) group_left (rack) fusion_host_info)"
-                    f" / sum by (rack) (fusion_host_cpu_capacity_mhz{{{ON_HOSTS}}}"
-                    " * on (datacenter, host) group_left (rack) fusion_host_info)",
+                    f"sum by (rack) (fusion_host_cpu_used_mhz{{{HERE}}}"
+                    f" * on (datacenter, host) group_left (rack) {_RACKS})"
+                    f" / sum by (rack) (fusion_host_cpu_capacity_mhz{{{HERE}}}"
+                    f" * on (datacenter, host) group_left (rack) {_RACKS})",
                     "{{rack}}",
                 ),
             ),
@@ -163,7 +211,7 @@ _HEAT = PanelRow(
         Heat(
             "Processors in use, by host",
             "A row per host, from idle (green) to full (red). A host that is off has gaps.",
-            (Query(f"host:fusion_cpu_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"host:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
             height=10,
             most=1.0,
@@ -171,15 +219,15 @@ _HEAT = PanelRow(
         Heat(
             "Memory held, by host",
             "A row per host, from empty (green) to full (red). A host that is off has gaps.",
-            (Query(f"host:fusion_memory_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"host:fusion_memory_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
             height=10,
             most=1.0,
         ),
         Bars(
             "Hottest hosts",
-            "The ten hosts with the highest processor utilisation.",
-            (Query(f"topk(10, host:fusion_cpu_utilisation:ratio{{{ON_HOSTS}}})", "{{host}}"),),
+            "Present processor utilisation of hosts.",
+            (Query(f"host:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
             thresholds=FULLNESS,
             most=1.0,
@@ -187,7 +235,7 @@ _HEAT = PanelRow(
         Lines(
             "Hosts short of reservations",
             "1 where a host cannot provide its VMs' reservations: a fault reduced its capacity.",
-            (Query(f"fusion_host_cpu_short_of_reservations{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"fusion_host_cpu_short_of_reservations{{{HERE}}}", "{{host}}"),),
             Unit.NUMBER,
         ),
     ),
@@ -221,12 +269,63 @@ _CONTROL = PanelRow(
                 ),
             ),
             Unit.PER_SECOND,
+            colours=(("info", Colour.BUSY), ("warning", Colour.WARN), ("error", Colour.BAD)),
         ),
         Lines(
             "Tasks",
             "Tasks in the VRM's records, by kind and status ('fusion task list').",
             (Query(f"fusion_vrm_tasks{{{HERE}}} > 0", "{{kind}} {{status}}"),),
             Unit.NUMBER,
+            absent="The VRM has no tasks",
+        ),
+        Lines(
+            "Active alarms",
+            "Number of the VRM's active alarms, by level ('fusion alarm list').",
+            (Query(f"fusion_vrm_alarms{{{HERE}}}", "{{level}}"),),
+            Unit.NUMBER,
+            colours=LEVELS,
+            stacked=True,
+        ),
+        Lines(
+            "Requests of the VRM",
+            "Requests that agents' processes executed, by kind and outcome.",
+            (
+                Query(
+                    "sum by (kind, outcome)"
+                    f" (rate(fusion_agent_orders_total{{{HERE}}}[$__rate_interval]))",
+                    "{{kind}} {{outcome}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+            width=24,
+        ),
+    ),
+)
+
+_LAUNCHED = "Only in launched datacenters"
+
+_EMULATOR = PanelRow(
+    "Emulator",
+    (
+        Lines(
+            "Speed of time",
+            "Emulated seconds per second, and the limit that is set ('fusion time').",
+            (Query(_SPEED, "reached"), Query(f"fusion_time_speed_limit{{{HERE}}}", "limit")),
+            Unit.SPEED,
+        ),
+        Lines(
+            "Time stands still",
+            "Share of the wall clock's time in which no emulated time passes, by cause.",
+            (
+                Query(
+                    f"rate(fusion_time_waited_seconds_total{{{HERE}}}[$__rate_interval])",
+                    "{{cause}}",
+                ),
+            ),
+            Unit.RATIO,
+            most=1.0,
+            absent=_LAUNCHED,
+            stacked=True,
         ),
         Lines(
             "Processor use of the emulator",
@@ -240,6 +339,21 @@ _CONTROL = PanelRow(
             ),
             Unit.NUMBER,
             stacked=True,
+            absent=_LAUNCHED,
+        ),
+        Lines(
+            "Delay of sent heartbeats",
+            "Delay with which agents' processes send heartbeats, 99th percentile (emulated "
+            "seconds). If it grows, the machine is overloaded.",
+            (
+                Query(
+                    "histogram_quantile(0.99, sum by (agent, le) (rate("
+                    f"fusion_agent_heartbeat_lateness_seconds_bucket{{{HERE}}}"
+                    "[$__rate_interval])))",
+                    "{{agent}}",
+                ),
+            ),
+            Unit.SECONDS,
         ),
     ),
 )
@@ -247,8 +361,8 @@ _CONTROL = PanelRow(
 DATACENTER = Dashboard(
     "datacenter",
     "Datacenter",
-    "Hosts and VMs, capacity, hot spots, and the state of the VRM.",
-    WITH_HOSTS,
-    (_FLEET, _CAPACITY, _HEAT, _CONTROL),
+    "What is wrong now; hosts and VMs, capacity, hot spots, the VRM and the emulator.",
+    (variables.DATACENTER,),
+    (SERVICES_NOW, _FLEET, _STATES, _CAPACITY, _HEAT, _CONTROL, _EMULATOR),
     FAULTS,
 )

@@ -1,43 +1,77 @@
-"""Dashboard of hosts: states, capacity, and its use by VMs."""
+"""Dashboard of one host: state, capacity, and its use by VMs."""
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.host_states import host_states
-from cluster.telemetry.observe.panels import Heat, Lines, Query, Table, Unit
-from cluster.telemetry.observe.variables import FAULTS, HERE, ON_HOSTS, WITH_HOSTS
+from cluster.telemetry.observe.host_states import (
+    HOST_COLOURS,
+    HOSTS_NOW,
+    state_numbers,
+)
+from cluster.telemetry.observe.marks import FAULTS, migrations
+from cluster.telemetry.observe.panels import (
+    Heat,
+    Lines,
+    States,
+    Unit,
+)
+from cluster.telemetry.observe.queries import (
+    HERE,
+    OF_HOST,
+    Query,
+    emulated_rate,
+)
+from cluster.telemetry.observe.tables import Column, Table
+from cluster.telemetry.observe.vm_states import vms_now
+
+_ALL = PanelRow("All hosts", (HOSTS_NOW,))
+
+_OFF = "The host is off, or silent"
+_NOT_HERE = "Not on this host"
+_NO_VM = "No VM has run on the host in this time"
 
 _STATE = PanelRow(
-    "State",
+    "Host $host",
     (
-        host_states(width=16),
+        States(
+            "State",
+            "State of the host in the VRM's records, also while it is silent.",
+            (Query(state_numbers(OF_HOST), "{{host}}"),),
+            Unit.STATE,
+            height=4,
+            states=HOST_COLOURS,
+        ),
         Table(
             "Hardware",
-            "Constant properties of powered hosts.",
+            "Constant properties of the host.",
             (
-                Query(
-                    "max by (host, cluster, rack, cores, core_mhz, cpu_generation)"
-                    f" (fusion_host_info{{{ON_HOSTS}}})",
-                    "",
+                Column(
+                    f"fusion_host_memory_bytes{{{OF_HOST}}}"
+                    f" * on (host) group_right () fusion_host_info{{{OF_HOST}}}",
+                    "memory",
+                    Unit.BYTES,
                 ),
             ),
-            Unit.NUMBER,
-            width=8,
-            columns=("host", "cluster", "rack", "cores", "core_mhz", "cpu_generation"),
-            value="on",
+            height=4,
+            absent=_OFF,
+            labels=("cluster", "rack", "cores", "core_mhz", "cpu_generation"),
         ),
+        vms_now("VMs of the host", OF_HOST, "No VM is on the host, or it is silent"),
         Lines(
             "Age of the last heartbeat",
-            "Time since the last heartbeat of each host in use (emulated seconds). It stays below "
-            "one interval if heartbeats are punctual.",
-            (Query(f"host:fusion_heartbeat_age:seconds{{{ON_HOSTS}}}", "{{host}}"),),
+            "Time since the last heartbeat while it is in use (emulated seconds). It stays "
+            "below one interval if heartbeats are punctual.",
+            (Query(f"host:fusion_heartbeat_age:seconds{{{OF_HOST}}}", "{{host}}"),),
             Unit.SECONDS,
+            absent=_OFF,
         ),
         Lines(
             "VMs",
             "VMs on the host, except stopped ones.",
-            (Query(f"fusion_host_vms{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"fusion_host_vms{{{OF_HOST}}}", "{{host}}"),),
             Unit.NUMBER,
+            absent=_OFF,
         ),
     ),
 )
@@ -48,44 +82,45 @@ _PROCESSORS = PanelRow(
         Lines(
             "Processors in use",
             "Share of the host's capacity that its VMs use.",
-            (Query(f"host:fusion_cpu_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"host:fusion_cpu_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
             most=1.0,
+            absent=_OFF,
         ),
         Lines(
             "Demand and use",
             "Demand of the guests on the host, before limits, and their use.",
             (
-                Query(f"fusion_host_cpu_demand_mhz{{{ON_HOSTS}}} * 1e6", "{{host}} demand"),
-                Query(f"fusion_host_cpu_used_mhz{{{ON_HOSTS}}} * 1e6", "{{host}} used"),
+                Query(f"fusion_host_cpu_demand_mhz{{{OF_HOST}}} * 1e6", "demand"),
+                Query(f"fusion_host_cpu_used_mhz{{{OF_HOST}}} * 1e6", "used"),
             ),
             Unit.HERTZ,
+            absent=_OFF,
         ),
         Heat(
             "Processors in use, by VM",
-            "A row per VM on the selected hosts: its processor use, compared with the busiest VM.",
+            "A row per VM of the host: its processor use, compared with the busiest VM.",
             (
                 Query(
-                    f"max by (vm_name) (fusion_vm_cpu_used_mhz{{{ON_HOSTS}}}) * 1e6",
+                    f"max by (vm_name) (fusion_vm_cpu_used_mhz{{{OF_HOST}}}) * 1e6",
                     "{{vm_name}}",
                 ),
             ),
             Unit.HERTZ,
+            absent=_NO_VM,
         ),
         Lines(
             "Waiting for processors",
             "Share of time that the vCPUs of the host's VMs wait for capacity.",
             (
                 Query(
-                    "sum by (datacenter, host)"
-                    f" (rate(fusion_vm_cpu_ready_seconds_total{{{ON_HOSTS}}}[$__rate_interval]))"
-                    f" / on (datacenter, host) sum by (datacenter, host)"
-                    f" (fusion_vm_vcpus{{{ON_HOSTS}}})"
-                    f" / on (datacenter) group_left () datacenter:fusion_clock:rate{{{HERE}}}",
-                    "{{host}}",
+                    emulated_rate(f"fusion_vm_cpu_ready_seconds_total{{{OF_HOST}}}")
+                    + f" / sum(fusion_vm_vcpus{{{OF_HOST}}})",
+                    "waiting",
                 ),
             ),
             Unit.RATIO,
+            absent=_NO_VM,
         ),
     ),
 )
@@ -96,129 +131,126 @@ _MEMORY = PanelRow(
         Lines(
             "Memory held",
             "Share of the host's memory that its VMs hold.",
-            (Query(f"host:fusion_memory_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
+            (Query(f"host:fusion_memory_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
             most=1.0,
+            absent=_OFF,
         ),
         Lines(
             "Memory",
             "Memory of the host for VMs, and memory that they hold.",
             (
-                Query(f"fusion_host_memory_bytes{{{ON_HOSTS}}}", "{{host}} capacity"),
-                Query(f"fusion_host_memory_used_bytes{{{ON_HOSTS}}}", "{{host}} held"),
+                Query(f"fusion_host_memory_bytes{{{OF_HOST}}}", "capacity"),
+                Query(f"fusion_host_memory_used_bytes{{{OF_HOST}}}", "held"),
             ),
             Unit.BYTES,
+            absent=_OFF,
         ),
+    ),
+)
+
+_OVERCOMMIT = PanelRow(
+    "Overcommitted memory",
+    (
         Lines(
             "Frames in use",
             "Share of the physical memory that the VMs of overcommitted hosts use.",
             (
                 Query(
-                    f"fusion_host_frames_used_bytes{{{ON_HOSTS}}}"
-                    f" / fusion_host_frames_bytes{{{ON_HOSTS}}}",
+                    f"fusion_host_frames_used_bytes{{{OF_HOST}}}"
+                    f" / fusion_host_frames_bytes{{{OF_HOST}}}",
                     "{{host}}",
                 ),
             ),
             Unit.RATIO,
             most=1.0,
+            absent=_NOT_HERE,
         ),
         Lines(
             "Reclaimed memory",
             "Memory that overcommitted hosts take from their VMs, by mechanism.",
             (
                 Query(
-                    f"fusion_host_memory_reclaimed_bytes{{{ON_HOSTS}}}",
-                    "{{host}} {{mechanism}}",
+                    f"fusion_host_memory_reclaimed_bytes{{{OF_HOST}}}",
+                    "{{mechanism}}",
                 ),
             ),
             Unit.BYTES,
+            absent=_NOT_HERE,
         ),
         Lines(
             "Time lost by guests",
-            "Share of its time that the slowest VM of each overcommitted host loses, since memory "
+            "Share of its time that the slowest VM of the host loses, since memory "
             "was taken from it.",
             (
                 Query(
-                    f"max by (host) (fusion_vm_memory_lost_ratio{{{ON_HOSTS}}})",
+                    f"max by (host) (fusion_vm_memory_lost_ratio{{{OF_HOST}}})",
                     "{{host}}",
                 ),
             ),
             Unit.RATIO,
+            absent=_NOT_HERE,
         ),
+    ),
+    features.OVERCOMMIT,
+)
+
+_NUMA = PanelRow(
+    "NUMA",
+    (
         Lines(
             "Demand on NUMA nodes",
             "Demanded share of the processors of each node, on hosts that have several.",
             (
                 Query(
-                    f"fusion_host_numa_cpu_demand_mhz{{{ON_HOSTS}}}"
-                    f" / fusion_host_numa_cpu_mhz{{{ON_HOSTS}}}",
-                    "{{host}} {{node}}",
+                    f"fusion_host_numa_cpu_demand_mhz{{{OF_HOST}}}"
+                    f" / fusion_host_numa_cpu_mhz{{{OF_HOST}}}",
+                    "node {{node}}",
                 ),
             ),
             Unit.RATIO,
+            absent=_NOT_HERE,
         ),
         Lines(
             "Time lost to distant memory",
-            "Share of its processor time for which the slowest VM of each host waits for memory of "
+            "Share of its processor time for which the slowest VM of the host waits for memory of "
             "other NUMA nodes, or memory that others use.",
             (
                 Query(
-                    f"max by (host) (fusion_vm_numa_lost_ratio{{{ON_HOSTS}}})",
+                    f"max by (host) (fusion_vm_numa_lost_ratio{{{OF_HOST}}})",
                     "{{host}}",
                 ),
             ),
             Unit.RATIO,
+            absent=_NOT_HERE,
         ),
+    ),
+    features.NUMA,
+)
+
+_GPUS = PanelRow(
+    "GPUs",
+    (
         Lines(
             "GPUs",
             "GPUs that VMs want, and get, by use: shared, or passed through to one VM each.",
             (
-                Query(f"fusion_vrm_host_gpus_wanted{{{ON_HOSTS}}}", "{{host}} {{use}} wanted"),
-                Query(f"fusion_vrm_host_gpus_used{{{ON_HOSTS}}}", "{{host}} {{use}} used"),
+                Query(f"fusion_vrm_host_gpus_wanted{{{OF_HOST}}}", "{{use}} wanted"),
+                Query(f"fusion_vrm_host_gpus_used{{{OF_HOST}}}", "{{use}} used"),
             ),
             Unit.NUMBER,
             width=24,
+            absent=_NOT_HERE,
         ),
     ),
-)
-
-_AGENT = PanelRow(
-    "Agents",
-    (
-        Lines(
-            "Requests of the VRM",
-            "Requests that agents' processes executed, by kind and outcome.",
-            (
-                Query(
-                    "sum by (kind, outcome)"
-                    f" (rate(fusion_agent_orders_total{{{HERE}}}[$__rate_interval]))",
-                    "{{kind}} {{outcome}}",
-                ),
-            ),
-            Unit.PER_SECOND,
-        ),
-        Lines(
-            "Delay of sent heartbeats",
-            "Delay with which agents' processes send heartbeats, 99th percentile (emulated "
-            "seconds). If it grows, the machine is overloaded.",
-            (
-                Query(
-                    "histogram_quantile(0.99, sum by (agent, le) (rate("
-                    f"fusion_agent_heartbeat_lateness_seconds_bucket{{{HERE}}}"
-                    "[$__rate_interval])))",
-                    "{{agent}}",
-                ),
-            ),
-            Unit.SECONDS,
-        ),
-    ),
+    features.GPUS,
 )
 
 HOST = Dashboard(
     "host",
     "Host",
-    "The selected hosts: states, processors, memory, and agents.",
-    WITH_HOSTS,
-    (_STATE, _PROCESSORS, _MEMORY, _AGENT),
-    FAULTS,
+    "One host: state, VMs, processors and memory.",
+    (variables.DATACENTER, variables.HOST),
+    (_ALL, _STATE, _PROCESSORS, _MEMORY, _OVERCOMMIT, _NUMA, _GPUS),
+    (*FAULTS, migrations(f'{HERE}, source="$host"', f'{HERE}, destination="$host"')),
 )

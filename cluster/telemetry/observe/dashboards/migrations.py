@@ -2,9 +2,24 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.panels import ANY_IS_WORTH_A_LOOK, Lines, Query, Stat, Unit
-from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+from cluster.telemetry.observe.host_states import (
+    NO_VRM,
+)
+from cluster.telemetry.observe.marks import FAULTS, migrations
+from cluster.telemetry.observe.panels import (
+    ANY_IS_WORTH_A_LOOK,
+    Lines,
+    Stat,
+    Unit,
+)
+from cluster.telemetry.observe.queries import (
+    HERE,
+    Query,
+    counted,
+    emulated_rate,
+)
 
 
 def _quantiles(metric: str) -> tuple[Query, ...]:
@@ -12,7 +27,7 @@ def _quantiles(metric: str) -> tuple[Query, ...]:
     return tuple(
         Query(
             f"histogram_quantile({quantile}, sum by (le) (increase("
-            f'{metric}_bucket{{{HERE}, outcome="moved"}}[$__range])))',
+            f'{metric}_bucket{{{HERE}, outcome="moved"}}[$__range]))) >= 0',  # not NaN
             name,
         )
         for quantile, name in ((0.5, "p50"), (0.9, "p90"))
@@ -27,33 +42,27 @@ _NUMBERS = PanelRow(
             "VMs that are migrating between hosts.",
             (Query(f"sum(fusion_vrm_migrations_under_way{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
+            absent=NO_VRM,
         ),
         Stat(
             "Waiting",
             "Migrations that wait for a slot of a host or of their cluster.",
             (Query(f"sum(fusion_vrm_migrations_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
+            absent=NO_VRM,
         ),
         Stat(
             "Moved",
-            "Migrations that ended at their destination, since the VRM started.",
-            (Query(f'sum(fusion_vrm_migrations_total{{{HERE}, outcome="moved"}})', "VMs"),),
+            "Migrations that ended at their destination in the selected time range.",
+            (Query(counted(f'fusion_vrm_migrations_total{{{HERE}, outcome="moved"}}'), "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
         ),
         Stat(
             "Stayed",
-            "Migrations that failed or were cancelled, since the VRM started: their VMs stay on "
-            "their hosts.",
-            (Query(f'sum(fusion_vrm_migrations_total{{{HERE}, outcome!="moved"}})', "VMs"),),
+            "Migrations that failed or were cancelled in the selected time range: their VMs stay "
+            "on their hosts.",
+            (Query(counted(f'fusion_vrm_migrations_total{{{HERE}, outcome!="moved"}}'), "VMs"),),
             Unit.NUMBER,
-            width=4,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
         ),
         Stat(
@@ -61,21 +70,20 @@ _NUMBERS = PanelRow(
             "Duration of successful migrations in the selected time range (emulated seconds).",
             _quantiles("fusion_migration_duration_seconds"),
             Unit.SECONDS,
-            width=4,
-            height=4,
+            absent="None moved",
         ),
         Stat(
             "Downtime",
             "Pause of guests that migrated in the selected time range (emulated seconds).",
             _quantiles("fusion_migration_downtime_seconds"),
             Unit.SECONDS,
-            width=4,
-            height=4,
+            absent="None moved",
         ),
     ),
 )
 
-_MOVING = "{{vm_name}} {{source}} to {{destination}}"
+_NONE = "No scrape has seen a migration in this time"
+_MOVING = "{{vm_name}} to {{destination}}"
 
 _UNDER_WAY = PanelRow(
     "Under way",
@@ -86,6 +94,7 @@ _UNDER_WAY = PanelRow(
             "migration converges.",
             (Query(f"fusion_vrm_migration_remaining_bytes{{{HERE}}}", _MOVING),),
             Unit.BYTES,
+            absent=_NONE,
         ),
         Lines(
             "Sent and overwritten",
@@ -98,12 +107,14 @@ _UNDER_WAY = PanelRow(
                 ),
             ),
             Unit.BYTES_PER_SECOND,
+            absent=_NONE,
         ),
         Lines(
             "Rounds",
             "Current round of pages of each migration.",
             (Query(f"fusion_vrm_migration_round{{{HERE}}}", _MOVING),),
             Unit.NUMBER,
+            absent=_NONE,
         ),
         Lines(
             "Guests slowed down",
@@ -111,6 +122,7 @@ _UNDER_WAY = PanelRow(
             (Query(f"fusion_vrm_migration_throttle_ratio{{{HERE}}}", _MOVING),),
             Unit.RATIO,
             most=1.0,
+            absent=_NONE,
         ),
     ),
 )
@@ -120,10 +132,10 @@ _TRAFFIC = PanelRow(
     (
         Lines(
             "On the migration network",
-            "Guest memory that agents send, before and after compression (bytes per second).",
+            "Guest memory that agents send, before and after compression (per emulated second).",
             tuple(
                 Query(
-                    f"sum(rate(fusion_migration_{kind}_bytes_total{{{HERE}}}[$__rate_interval]))",
+                    emulated_rate(f"fusion_migration_{kind}_bytes_total{{{HERE}}}"),
                     name,
                 )
                 for kind, name in (("raw", "memory"), ("wire", "network"))
@@ -148,7 +160,7 @@ MIGRATIONS = Dashboard(
     "migrations",
     "Migrations",
     "Live migrations: those under way, duration and downtime of the others, and traffic.",
-    (DATACENTER,),
+    (variables.DATACENTER,),
     (_NUMBERS, _UNDER_WAY, _TRAFFIC),
-    FAULTS,
+    (*FAULTS, migrations(HERE)),
 )

@@ -2,33 +2,34 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.alerts import UPLINK_FULL
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
     ANY_IS_WORTH_A_LOOK,
     Bars,
     Colour,
     Lines,
-    Query,
     Stat,
+    States,
     Threshold,
     Unit,
 )
-from cluster.telemetry.observe.variables import FAULTS, HERE, ON_HOSTS, WITH_HOSTS
-
-#: Number of series in panels of the busiest ones.
-_MOST = 10
+from cluster.telemetry.observe.queries import (
+    HERE,
+    ON_HOSTS,
+    Query,
+    emulated_rate,
+)
 
 _UPLINK = "{{host}} {{nic}}"
 
 
 def _rate(metric: str, by: str) -> str:
     """Return the increase of a counter per emulated second."""
-    return (
-        f"sum by (datacenter, {by}) (rate({metric}{{{ON_HOSTS}}}[$__rate_interval]))"
-        f" / on (datacenter) group_left () datacenter:fusion_clock:rate{{{HERE}}}"
-    )
+    return emulated_rate(f"{metric}{{{ON_HOSTS}}}", by)
 
 
 _NUMBERS = PanelRow(
@@ -40,7 +41,6 @@ _NUMBERS = PanelRow(
             (Query(f"count(fusion_uplink_up{{{ON_HOSTS}}} == 0) or vector(0)", "uplinks"),),
             Unit.NUMBER,
             width=6,
-            height=4,
             thresholds=ANY_IS_BAD,
         ),
         Stat(
@@ -49,8 +49,8 @@ _NUMBERS = PanelRow(
             (Query(f"max(uplink:fusion_utilisation:ratio{{{ON_HOSTS}}})", "use"),),
             Unit.RATIO,
             width=6,
-            height=4,
             thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
+            absent="No host",
         ),
         Stat(
             "Outdated hosts",
@@ -64,23 +64,30 @@ _NUMBERS = PanelRow(
             ),
             Unit.NUMBER,
             width=6,
-            height=4,
             thresholds=ANY_IS_WORTH_A_LOOK,
         ),
         Stat(
             "Revision",
-            "Last revision of the network's configuration: it rises with every change.",
-            (Query(f"max(fusion_host_network_latest_revision{{{HERE}}})", "revision"),),
+            "Last revision of the network's configuration that the selected hosts have heard of.",
+            (Query(f"max(fusion_host_network_latest_revision{{{ON_HOSTS}}})", "revision"),),
             Unit.NUMBER,
             width=6,
-            height=4,
+            absent="No host",
         ),
     ),
+    features.NETWORKS,
 )
 
 _UPLINKS = PanelRow(
     "Uplinks and Dom0",
     (
+        States(
+            "States of uplinks",
+            "Whether each uplink, and its physical switch, works; gaps where its host is silent.",
+            (Query(f"1 - fusion_uplink_up{{{ON_HOSTS}}}", _UPLINK),),
+            Unit.STATE,
+            states=(("up", Colour.GOOD), ("down", Colour.BAD)),
+        ),
         Bars(
             "Use of uplinks",
             "Present use of each uplink, in its busier direction.",
@@ -88,21 +95,25 @@ _UPLINKS = PanelRow(
             Unit.RATIO,
             thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
             most=1.0,
+            absent="No uplink of the selected hosts works",
         ),
         Lines(
             "Traffic of uplinks",
             "What hosts send and receive over each uplink per emulated second.",
             tuple(
-                Query(f"fusion_uplink_{what}_bytes_per_second{{{ON_HOSTS}}}", f"{_UPLINK} {what}")
+                Query(
+                    f"8 * fusion_uplink_{what}_bytes_per_second{{{ON_HOSTS}}}", f"{_UPLINK} {what}"
+                )
                 for what in ("sent", "received")
             ),
-            Unit.BYTES_PER_SECOND,
+            Unit.BITS_PER_SECOND,
         ),
         Lines(
             "Capacity of uplinks",
             "Bandwidth of each uplink in one direction: 0 while it is down.",
-            (Query(f"fusion_uplink_capacity_bytes_per_second{{{ON_HOSTS}}}", _UPLINK),),
-            Unit.BYTES_PER_SECOND,
+            (Query(f"8 * fusion_uplink_capacity_bytes_per_second{{{ON_HOSTS}}}", _UPLINK),),
+            Unit.BITS_PER_SECOND,
+            lowest=True,
         ),
         Lines(
             "Use of Dom0",
@@ -110,8 +121,10 @@ _UPLINKS = PanelRow(
             "100 %, all of them slow down.",
             (Query(f"host:fusion_dom0_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
             Unit.RATIO,
+            width=24,
         ),
     ),
+    features.NETWORKS,
 )
 
 _PORTS = PanelRow(
@@ -120,22 +133,26 @@ _PORTS = PanelRow(
         *(
             Lines(
                 f"Ports that {verb} most",
-                f"The {_MOST} ports whose VMs {verb} most per emulated second.",
+                f"What the VMs of ports {verb} per emulated second.",
                 (
                     Query(
-                        f"topk({_MOST}, {_rate(f'fusion_port_{what}_bytes_total', 'port')})",
+                        "8 * " + _rate(f"fusion_port_{what}_bytes_total", "port"),
                         "{{port}}",
                     ),
                 ),
-                Unit.BYTES_PER_SECOND,
+                Unit.BITS_PER_SECOND,
             )
             for verb, what in (("send", "sent"), ("receive", "received"))
         ),
         Lines(
             "Traffic by port group",
             "What the VMs of each port group send per emulated second.",
-            (Query(_rate("fusion_port_sent_bytes_total", "port_group"), "{{port_group}}"),),
-            Unit.BYTES_PER_SECOND,
+            (
+                Query(
+                    "8 * " + _rate("fusion_port_sent_bytes_total", "port_group"), "{{port_group}}"
+                ),
+            ),
+            Unit.BITS_PER_SECOND,
             stacked=True,
         ),
         Lines(
@@ -153,25 +170,27 @@ _PORTS = PanelRow(
         ),
         Lines(
             "Refused requests",
-            "Requests that the switch did not let through, since their VMs arrived on their hosts: "
-            "by reason, such as a security rule or a closed port.",
+            "Requests a second that the switch did not let through, by reason, such as a security "
+            "rule or a closed port.",
             (
                 Query(
-                    f"sum by (port, reason) (fusion_port_refused_requests_total{{{ON_HOSTS}}}) > 0",
-                    "{{port}}: {{reason}}",
+                    f"{_rate('fusion_port_refused_requests_total', 'vm_name, port, reason')} > 0",
+                    "{{vm_name}} ({{port}}): {{reason}}",
                 ),
             ),
-            Unit.NUMBER,
+            Unit.PER_SECOND,
             width=24,
+            absent="None",
         ),
     ),
+    features.NETWORKS,
 )
 
 NETWORK = Dashboard(
     "network",
     "Network",
     "The distributed switch: uplinks, ports, and what does not pass.",
-    WITH_HOSTS,
+    (variables.DATACENTER, variables.RACKS, variables.HOSTS),
     (_NUMBERS, _UPLINKS, _PORTS),
     FAULTS,
 )

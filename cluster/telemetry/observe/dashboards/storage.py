@@ -2,22 +2,60 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.panels import FULLNESS, Bars, Colour, Lines, Query, Threshold, Unit
-from cluster.telemetry.observe.variables import DATACENTER, FAULTS, HERE
+from cluster.telemetry.observe.marks import FAULTS
+from cluster.telemetry.observe.panels import (
+    FULLNESS,
+    Bars,
+    Colour,
+    Lines,
+    States,
+    Threshold,
+    Unit,
+)
+from cluster.telemetry.observe.queries import (
+    HERE,
+    SCRAPED,
+    Query,
+    counted,
+)
 from fusion.storage.conditions import FULL, NEARLY_FULL
 
 _OF_DATASTORE = "{{array}} {{datastore}}"
 
-_SPACE = PanelRow(
-    "Space",
+_NOW = PanelRow(
+    "Now",
     (
+        States(
+            "Arrays",
+            "Whether each array, or each of its nodes, responds to scrapes.",
+            (Query(f'1 - up{{{SCRAPED}, role="array"}}', "{{process}}"),),
+            Unit.STATE,
+            height=6,
+            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+        ),
         Bars(
             "Datastore utilisation",
             "Share of each datastore that thick volumes reserve and thin ones have written.",
             (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
             Unit.RATIO,
             thresholds=(Threshold(NEARLY_FULL, Colour.WARN), Threshold(FULL, Colour.BAD)),
+            most=1.0,
+            height=6,
+            absent="No array answers",
+        ),
+    ),
+)
+
+_SPACE = PanelRow(
+    "Space",
+    (
+        Lines(
+            "Utilisation over time",
+            "Share of each datastore that is in use; it has gaps while its array is silent.",
+            (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
+            Unit.RATIO,
             most=1.0,
         ),
         Lines(
@@ -38,43 +76,15 @@ _SPACE = PanelRow(
         ),
         Lines(
             "Growth",
-            "Growth of allocated space per second, on average over the last five minutes.",
-            (Query(f"deriv(fusion_datastore_allocated_bytes{{{HERE}}}[5m])", _OF_DATASTORE),),
-            Unit.BYTES_PER_SECOND,
-        ),
-        Lines(
-            "Space of images",
-            "Parts of the allocated space that only snapshots hold, and that memory images take.",
-            tuple(
-                Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {legend}")
-                for what, legend in (("snapshot", "snapshots"), ("memory_image", "memory"))
-            ),
-            Unit.BYTES,
-        ),
-        Lines(
-            "Swap files",
-            "Part of the allocated space that VMs of overcommitted clusters take while they run.",
-            (Query(f"fusion_datastore_swap_bytes{{{HERE}}}", _OF_DATASTORE),),
-            Unit.BYTES,
-        ),
-        Lines(
-            "VMs without a swap file",
-            "Running VMs whose swap files find no room beside their first volumes.",
-            (Query(f"fusion_vrm_vms_without_swap_file{{{HERE}}}", "VMs"),),
-            Unit.NUMBER,
-        ),
-        Lines(
-            "Images",
-            "Volumes frozen by snapshots, memory images of VMs, and volumes of linked clones that "
-            "read images.",
-            tuple(
+            "Growth of allocated space per second; a fall is shown as none.",
+            (
                 Query(
-                    f"fusion_datastore_{what}{{{HERE}}}",
-                    f"{_OF_DATASTORE} {what.replace('_', ' ')}",
-                )
-                for what in ("snapshots", "memory_images", "clones")
+                    f"clamp_min(deriv(fusion_datastore_allocated_bytes{{{HERE}}}"
+                    "[$__rate_interval]), 0)",
+                    _OF_DATASTORE,
+                ),
             ),
-            Unit.NUMBER,
+            Unit.BYTES_PER_SECOND,
         ),
     ),
 )
@@ -112,36 +122,17 @@ _GUESTS = PanelRow(
             (Query(f"fusion_array_guest_wait_seconds{{{HERE}}}", "{{array}}"),),
             Unit.SECONDS,
         ),
-        Lines(
-            "Busiest volumes",
-            "Operations per second that the ten busiest volumes get, within their limits.",
-            (
-                Query(
-                    f"topk(10, fusion_vm_volume_served_iops{{{HERE}}})",
-                    "{{vm_name}} volume {{volume}}",
-                ),
-            ),
-            Unit.PER_SECOND,
-        ),
-        Lines(
-            "Corrections",
-            "Attachments, sizes, limits and loads that the VRM restored on hosts in five minutes.",
-            (Query(f"increase(fusion_vrm_volume_corrections_total{{{HERE}}}[5m])", "{{aspect}}"),),
-            Unit.NUMBER,
-        ),
         Bars(
-            "VMs that wait most for their disk",
-            "Share of the operations that a guest wants and does not get, of the ten highest.",
+            "Corrections",
+            "Attachments, sizes, limits and loads that the VRM restored on hosts in the selected "
+            "time range.",
             (
                 Query(
-                    f"topk(10, 1 - fusion_vm_disk_served_iops{{{HERE}}}"
-                    f" / (fusion_vm_disk_wanted_iops{{{HERE}}} > 0))",
-                    "{{vm_name}}",
+                    counted(f"fusion_vrm_volume_corrections_total{{{HERE}}}", "aspect"),
+                    "{{aspect}}",
                 ),
             ),
-            Unit.RATIO,
-            thresholds=FULLNESS,
-            most=1.0,
+            Unit.NUMBER,
         ),
     ),
 )
@@ -175,12 +166,13 @@ _SERVICE = PanelRow(
             tuple(
                 Query(
                     f"rate(fusion_array_{what}_seconds_sum{{{HERE}}}[$__rate_interval])"
-                    f" / rate(fusion_array_{what}_seconds_count{{{HERE}}}[$__rate_interval])",
+                    f" / (rate(fusion_array_{what}_seconds_count{{{HERE}}}[$__rate_interval]) > 0)",
                     f"{{{{array}}}} {what}",
                 )
                 for what in ("wait", "service")
             ),
             Unit.SECONDS,
+            absent="No client has written to a disk in this time",
         ),
         Lines(
             "Channels",
@@ -207,19 +199,128 @@ _LEASES = PanelRow(
             ),
             Unit.PER_SECOND,
         ),
-        Lines(
+        Bars(
             "Refused by arrays",
-            "Writes, opens, renewals and hand-overs that arrays refused since they started, "
-            "because their epoch is barred: each would have been a second instance of a VM.",
-            (Query(f"fusion_array_refused_total{{{HERE}}}", "{{array}}"),),
+            "Writes, opens, renewals and hand-overs that arrays refused in the selected time "
+            "range, because their epoch is barred: each would have been a second instance of a VM.",
+            (Query(counted(f"fusion_array_refused_total{{{HERE}}}", "array"), "{{array}}"),),
+            Unit.NUMBER,
+            width=6,
+        ),
+        Bars(
+            "Reservation conflicts",
+            "Writes, reads and commands that reservations of shared volumes excluded in the "
+            "selected time range: each was an I/O error for a guest.",
+            (
+                Query(
+                    counted(f"fusion_array_reservation_conflicts_total{{{HERE}}}", "array"),
+                    "{{array}}",
+                ),
+            ),
+            Unit.NUMBER,
+            width=6,
+        ),
+    ),
+)
+
+_VOLUMES = PanelRow(
+    "Disk load of VMs",
+    (
+        Lines(
+            "Busiest volumes",
+            "Operations per second that volumes get, within their limits.",
+            (
+                Query(
+                    f"fusion_vm_volume_served_iops{{{HERE}}}",
+                    "{{vm_name}} volume {{volume}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+        ),
+        Bars(
+            "VMs that wait most for their disk",
+            "Share of the operations that a guest wants and does not get.",
+            (
+                Query(
+                    f"1 - fusion_vm_disk_served_iops{{{HERE}}}"
+                    f" / (fusion_vm_disk_wanted_iops{{{HERE}}} > 0)",
+                    "{{vm_name}}",
+                ),
+            ),
+            Unit.RATIO,
+            thresholds=FULLNESS,
+            most=1.0,
+            absent="No guest wants operations now",
+        ),
+    ),
+    features.DISK_LOAD,
+)
+
+_SWAP = PanelRow(
+    "Swap files",
+    (
+        Lines(
+            "Swap files",
+            "Part of the allocated space that VMs of overcommitted clusters take while they run.",
+            (Query(f"fusion_datastore_swap_bytes{{{HERE}}}", _OF_DATASTORE),),
+            Unit.BYTES,
+        ),
+        Lines(
+            "VMs without a swap file",
+            "Running VMs whose swap files find no room beside their first volumes.",
+            (Query(f"fusion_vrm_vms_without_swap_file{{{HERE}}}", "VMs"),),
+            Unit.NUMBER,
+        ),
+    ),
+    features.OVERCOMMIT,
+)
+
+_IMAGES = PanelRow(
+    "Snapshots, images and moves",
+    (
+        Lines(
+            "Space of images",
+            "Parts of the allocated space that only snapshots hold, and that memory images take.",
+            tuple(
+                Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {legend}")
+                for what, legend in (("snapshot", "snapshots"), ("memory_image", "memory"))
+            ),
+            Unit.BYTES,
+        ),
+        Lines(
+            "Images",
+            "Volumes frozen by snapshots, memory images of VMs, and volumes of linked clones that "
+            "read images.",
+            tuple(
+                Query(
+                    f"fusion_datastore_{what}{{{HERE}}}",
+                    f"{_OF_DATASTORE} {what.replace('_', ' ')}",
+                )
+                for what in ("snapshots", "memory_images", "clones")
+            ),
             Unit.NUMBER,
         ),
         Lines(
-            "Reservation conflicts",
-            "Writes, reads and commands that reservations of shared volumes excluded since the "
-            "arrays started: each was an I/O error for a guest.",
-            (Query(f"fusion_array_reservation_conflicts_total{{{HERE}}}", "{{array}}"),),
+            "Snapshots",
+            "Snapshots of VMs and of single volumes in the VRM's records.",
+            (
+                Query(f"sum(fusion_vrm_snapshots{{{HERE}}})", "of VMs"),
+                Query(f"sum(fusion_vrm_volume_snapshots{{{HERE}}})", "of volumes"),
+            ),
             Unit.NUMBER,
+            absent="None",
+        ),
+        Bars(
+            "Moves of volumes",
+            "Moves of volumes between datastores that have ended in the selected time range.",
+            (
+                Query(
+                    counted(f"fusion_vrm_volume_moves_total{{{HERE}}}", "way, outcome") + " > 0",
+                    "{{way}}: {{outcome}}",
+                ),
+            ),
+            Unit.NUMBER,
+            absent="None",
         ),
     ),
 )
@@ -228,7 +329,7 @@ STORAGE = Dashboard(
     "storage",
     "Storage",
     "Space on datastores, disk load of guests, speed of arrays, leases and fencing.",
-    (DATACENTER,),
-    (_SPACE, _GUESTS, _SERVICE, _LEASES),
+    (variables.DATACENTER,),
+    (_NOW, _SPACE, _GUESTS, _VOLUMES, _SERVICE, _LEASES, _IMAGES, _SWAP),
     FAULTS,
 )

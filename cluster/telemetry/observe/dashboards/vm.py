@@ -1,75 +1,46 @@
-"""Dashboard of VMs: hosts, resources, and the view of their clients."""
+"""Dashboard of one VM: hosts, resources, and the view of its clients."""
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.panels import (
-    Colour,
-    Lines,
-    Query,
-    States,
-    Table,
-    Unit,
-    state_queries,
-)
-from cluster.telemetry.observe.variables import FAULTS, HERE, OF_VMS, WITH_VMS
-from fusion.vms.states import VmState
+from dataclasses import replace
 
-_AT_WORK = {VmState.RUNNING: Colour.GOOD, VmState.UNKNOWN: Colour.BAD}
-_AT_REST = (VmState.STOPPED, VmState.PAUSED, VmState.HIBERNATED)
-_COLOURS = {
-    state: _AT_WORK.get(state, Colour.IDLE if state in _AT_REST else Colour.BUSY)
-    for state in VmState
-}
+from cluster.telemetry.observe import features, variables
+from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.marks import FAULTS, migrations, restarts
+from cluster.telemetry.observe.panels import (
+    Lines,
+    States,
+    Unit,
+)
+from cluster.telemetry.observe.queries import (
+    HERE,
+    OF_VM,
+    Query,
+    emulated_rate,
+)
+from cluster.telemetry.observe.vm_states import (
+    OUTCOMES,
+    VM_COLOURS,
+    restarted_vms,
+    vm_states,
+    vms_now,
+)
+
+_ALL = PanelRow("All VMs", (vms_now("VMs", HERE, "No host reports a VM"),))
 
 _WHERE = PanelRow(
-    "State",
+    "VM $vm",
     (
         States(
-            "States of VMs",
-            "State of every selected VM over time, reported by its host; gaps where it has none.",
-            (
-                state_queries(
-                    "fusion_vm_state",
-                    OF_VMS,
-                    ("vm_name",),
-                    {state.value: number for number, state in enumerate(_COLOURS)},
-                ),
-            ),
+            "State on each host",
+            "State of the VM as its hosts report it. It continues on another host after a "
+            "migration or a restart; in gaps it has none.",
+            (Query(vm_states(OF_VM), "{{host}}"),),
             Unit.STATE,
-            states=tuple((state.value, colour) for state, colour in _COLOURS.items()),
-        ),
-        States(
-            "Hosts of VMs",
-            "A band for every VM on every host that it ran on. It continues on another host after "
-            "a migration or a restart.",
-            (
-                Query(
-                    f'max by (vm_name, host) (fusion_vm_state{{{OF_VMS}, state="running"}})',
-                    "{{vm_name}} on {{host}}",
-                ),
-            ),
-            Unit.STATE,
-            states=(("absent", Colour.IDLE), ("runs here", Colour.GOOD)),
-        ),
-        Table(
-            "Restarted by high availability",
-            "VMs that were lost and restarted, with host, cause, and time since the restart "
-            "(emulated).",
-            (
-                Query(
-                    f"max by (vm_name, host, cause) (fusion_vrm_clock_seconds{{{HERE}}}"
-                    " - on (datacenter) group_right ()"
-                    f" fusion_vrm_vm_restarted_seconds{{{OF_VMS}}})",
-                    "",
-                ),
-            ),
-            Unit.DURATION,
-            width=24,
             height=6,
-            columns=("vm_name", "host", "cause"),
-            value="ago",
+            states=VM_COLOURS,
         ),
+        replace(restarted_vms(OF_VM), height=6),
     ),
 )
 
@@ -80,8 +51,8 @@ _PROCESSORS = PanelRow(
             "Processors",
             "Demand of the guest, before limits, and its use.",
             (
-                Query(f"fusion_vm_cpu_demand_mhz{{{OF_VMS}}} * 1e6", "{{vm_name}} demand"),
-                Query(f"fusion_vm_cpu_used_mhz{{{OF_VMS}}} * 1e6", "{{vm_name}} used"),
+                Query(f"fusion_vm_cpu_demand_mhz{{{OF_VM}}} * 1e6", "demand"),
+                Query(f"fusion_vm_cpu_used_mhz{{{OF_VM}}} * 1e6", "used"),
             ),
             Unit.HERTZ,
         ),
@@ -90,39 +61,23 @@ _PROCESSORS = PanelRow(
             "Share of time that the VM's vCPUs wait for capacity.",
             (
                 Query(
-                    "sum by (datacenter, vm_name)"
-                    f" (rate(fusion_vm_cpu_ready_seconds_total{{{OF_VMS}}}[$__rate_interval]))"
-                    " / on (datacenter, vm_name) max by (datacenter, vm_name)"
-                    f" (fusion_vm_vcpus{{{OF_VMS}}})"
-                    f" / on (datacenter) group_left () datacenter:fusion_clock:rate{{{HERE}}}",
-                    "{{vm_name}}",
+                    emulated_rate(f"fusion_vm_cpu_ready_seconds_total{{{OF_VM}}}")
+                    + f" / max(fusion_vm_vcpus{{{OF_VM}}})",
+                    "waiting",
                 ),
             ),
             Unit.RATIO,
         ),
         Lines(
-            "Speed of busy vCPUs",
-            "Relative to a core and near memory of their own, on hosts with hyper-threads, a "
-            "scheduler or NUMA nodes.",
-            (Query(f"min by (vm_name) (fusion_vm_cpu_speed_ratio{{{OF_VMS}}})", "{{vm_name}}"),),
-            Unit.RATIO,
-        ),
-        Lines(
-            "Wait for a processor",
-            "Mean time until a vCPU that wakes runs, on the same hosts (emulated seconds).",
-            (Query(f"max by (vm_name) (fusion_vm_cpu_wake_seconds{{{OF_VMS}}})", "{{vm_name}}"),),
-            Unit.SECONDS,
-        ),
-        Lines(
             "vCPUs",
             "Number of vCPUs, which changes by command or with the load.",
-            (Query(f"max by (vm_name) (fusion_vm_vcpus{{{OF_VMS}}})", "{{vm_name}}"),),
+            (Query(f"max by (vm_name) (fusion_vm_vcpus{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.NUMBER,
         ),
         Lines(
             "Memory size",
             "Memory of the VM, whether its guest uses it or not.",
-            (Query(f"max by (vm_name) (fusion_vm_memory_bytes{{{OF_VMS}}})", "{{vm_name}}"),),
+            (Query(f"max by (vm_name) (fusion_vm_memory_bytes{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.BYTES,
         ),
         Lines(
@@ -130,35 +85,27 @@ _PROCESSORS = PanelRow(
             "Reserved capacity, and the limit of the VM, if it has one.",
             (
                 Query(
-                    f"max by (vm_name) (fusion_vm_cpu_reservation_mhz{{{OF_VMS}}}) * 1e6",
-                    "{{vm_name}} reservation",
+                    f"max by (vm_name) (fusion_vm_cpu_reservation_mhz{{{OF_VM}}}) * 1e6",
+                    "reservation",
                 ),
                 Query(
-                    f"max by (vm_name) (fusion_vm_cpu_limit_mhz{{{OF_VMS}}}) * 1e6",
-                    "{{vm_name}} limit",
+                    f"max by (vm_name) (fusion_vm_cpu_limit_mhz{{{OF_VM}}}) * 1e6",
+                    "limit",
                 ),
             ),
             Unit.HERTZ,
-            width=8,
         ),
         Lines(
             "Shares",
             "Weight among the VMs of the same host, when capacity is short.",
-            (Query(f"max by (vm_name) (fusion_vm_cpu_shares{{{OF_VMS}}})", "{{vm_name}}"),),
+            (Query(f"max by (vm_name) (fusion_vm_cpu_shares{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.NUMBER,
-            width=8,
-        ),
-        Lines(
-            "Memory",
-            "Memory of the VM.",
-            (Query(f"max by (vm_name) (fusion_vm_memory_bytes{{{OF_VMS}}})", "{{vm_name}}"),),
-            Unit.BYTES,
-            width=8,
         ),
     ),
 )
 
-_OF_CLIENTS = f'{HERE}, vm=~"$vm"'
+_NO_CLIENT = "No client has had answers from this VM"
+_OF_CLIENTS = f'{HERE}, vm="$vm"'
 
 _CLIENTS = PanelRow(
     "Clients",
@@ -168,33 +115,117 @@ _CLIENTS = PanelRow(
             "Requests of clients by outcome; all but the answered ones have failed.",
             (
                 Query(
-                    "sum by (vm, outcome)"
+                    "sum by (outcome)"
                     f" (rate(fusion_client_requests_total{{{_OF_CLIENTS}}}[$__rate_interval]))",
-                    "{{vm}} {{outcome}}",
+                    "{{outcome}}",
                 ),
             ),
             Unit.PER_SECOND,
+            colours=OUTCOMES,
+            absent=_NO_CLIENT,
         ),
         Lines(
             "Latency",
             "Time from a request to its answer, 99th percentile (emulated seconds).",
             (
                 Query(
-                    "histogram_quantile(0.99, sum by (vm, le) (rate("
+                    "histogram_quantile(0.99, sum by (le) (rate("
                     f"fusion_client_latency_seconds_bucket{{{_OF_CLIENTS}}}[$__rate_interval])))",
-                    "{{vm}}",
+                    "p99",
                 ),
             ),
             Unit.SECONDS,
+            absent=_NO_CLIENT,
         ),
     ),
+    features.CLIENTS,
+)
+
+_SCHEDULING = PanelRow(
+    "Scheduling",
+    (
+        Lines(
+            "Speed of busy vCPUs",
+            "Relative to a core and near memory of their own, on hosts with hyper-threads, a "
+            "scheduler or NUMA nodes.",
+            (Query(f"min by (vm_name) (fusion_vm_cpu_speed_ratio{{{OF_VM}}})", "{{vm_name}}"),),
+            Unit.RATIO,
+            absent="Not on the host of this VM",
+        ),
+        Lines(
+            "Wait for a processor",
+            "Mean time until a vCPU that wakes runs, on the same hosts (emulated seconds).",
+            (Query(f"max by (vm_name) (fusion_vm_cpu_wake_seconds{{{OF_VM}}})", "{{vm_name}}"),),
+            Unit.SECONDS,
+            absent="Not on the host of this VM",
+        ),
+    ),
+    features.SCHEDULING,
+)
+
+_NO_DISK_LOAD = "This VM has no 'disk' load"
+
+_DISK = PanelRow(
+    "Disk",
+    (
+        Lines(
+            "Disk operations",
+            "Reads and writes a second that the guest wants and gets, on all its volumes.",
+            tuple(
+                Query(f"fusion_vm_disk_{what}_iops{{{OF_VM}}}", what)
+                for what in ("wanted", "served")
+            ),
+            Unit.PER_SECOND,
+            absent=_NO_DISK_LOAD,
+        ),
+        Lines(
+            "Operations by volume",
+            "Reads and writes a second that the guest gets of each volume.",
+            (Query(f"fusion_vm_volume_served_iops{{{OF_VM}}}", "volume {{volume}}"),),
+            Unit.PER_SECOND,
+            absent=_NO_DISK_LOAD,
+        ),
+    ),
+    features.DISK_LOAD,
+)
+
+_NETWORK = PanelRow(
+    "Network",
+    (
+        Lines(
+            "Traffic of ports",
+            "What the VM sends and receives at each of its ports, per emulated second.",
+            tuple(
+                Query(
+                    "8 * " + emulated_rate(f"fusion_port_{what}_bytes_total{{{OF_VM}}}", "port"),
+                    f"{{{{port}}}} {what}",
+                )
+                for what in ("sent", "received")
+            ),
+            Unit.BITS_PER_SECOND,
+            absent="No port of this VM has had traffic",
+        ),
+        Lines(
+            "Refused requests",
+            "Requests a second that the switch did not let through to the VM, by port and reason.",
+            (
+                Query(
+                    emulated_rate(f"fusion_port_refused_requests_total{{{OF_VM}}}", "port, reason"),
+                    "{{port}}: {{reason}}",
+                ),
+            ),
+            Unit.PER_SECOND,
+            absent="None",
+        ),
+    ),
+    features.NETWORKS,
 )
 
 VM = Dashboard(
     "vm",
     "VM",
-    "The selected VMs: states, hosts, processors, memory, and clients.",
-    WITH_VMS,
-    (_WHERE, _PROCESSORS, _CLIENTS),
-    FAULTS,
+    "One VM: state, hosts, clients, processors, memory, disk and network.",
+    (variables.DATACENTER, variables.VM),
+    (_ALL, _WHERE, _CLIENTS, _PROCESSORS, _DISK, _NETWORK, _SCHEDULING),
+    (*FAULTS, restarts(OF_VM), migrations(OF_VM)),
 )

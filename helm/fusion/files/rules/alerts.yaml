@@ -15,6 +15,10 @@ groups:
       summary: Host {{ $labels.host }} is down
       description: It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats ended too,
         its VMs are fenced and restarted elsewhere; see 'fusion failover list'.
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=2'
+      manual: docs/alerts.md#fusionhostdown
   - alert: FusionHeartbeatLate
     expr: (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) > @late@
       unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]) <=
@@ -32,6 +36,10 @@ groups:
       description: 'The last one is {{ $value | humanizeDuration }} old on average, with an interval of
         @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed ones it
         counts as disconnected.'
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
+      manual: docs/alerts.md#fusionheartbeatlate
   - alert: FusionHostSwapping
     expr: (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}
@@ -46,6 +54,10 @@ groups:
       summary: Host {{ $labels.host }} swaps memory of its VMs out
       description: 'They need more than it has, and wait for pages that are read back: see ''fusion host
         memory {{ $labels.host }}''. Move some away, or lower the ratio of the cluster.'
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
+      manual: docs/alerts.md#fusionhostswapping
   - alert: FusionRealtimeVmsWait
     expr: (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}
@@ -60,6 +72,10 @@ groups:
       summary: Realtime VMs wait for processors on {{ $labels.host }}
       description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM wants more than
         its share, or the host has fewer processors than realtime vCPUs. Move some away.
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
+      manual: docs/alerts.md#fusionrealtimevmswait
   - alert: FusionVrmDown
     expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"} + (time() + 5
@@ -73,6 +89,9 @@ groups:
     annotations:
       summary: The VRM of {{ $labels.datacenter }} does not respond to scrapes
       description: VMs keep running, but none is placed, migrated or restarted until the VRM is back.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
+      manual: docs/alerts.md#fusionvrmdown
   - alert: FusionVrmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -84,6 +103,9 @@ groups:
     annotations:
       summary: The VRM of {{ $labels.datacenter }} has restarted
       description: It resumes operations from its store; its logs have the reason for the restart.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
+      manual: docs/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
     expr: (up{job="fusion-@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
@@ -96,6 +118,9 @@ groups:
     annotations:
       summary: '{{ $labels.process }} does not respond to scrapes'
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
+      manual: docs/alerts.md#fusionprocessdown
   - alert: FusionNoStandby
     expr: (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) ==
       0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}
@@ -110,6 +135,9 @@ groups:
       summary: '{{ $labels.pair }} has no standby'
       description: Only one node has its records, and must not be lost. The other one is down, cut off
         or too slow; it joins by itself once that is over.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
+      manual: docs/alerts.md#fusionnostandby
   - alert: FusionWitnessAway
     expr: (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}
@@ -124,6 +152,9 @@ groups:
       summary: '{{ $labels.pair }} does not reach the witness'
       description: 'Roles cannot change: the standby cannot take over, and without it the active node
         stands still. Check the arbiter, and the management network.'
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
+      manual: docs/alerts.md#fusionwitnessaway
   - alert: FusionStandbyLags
     expr: (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}
@@ -138,6 +169,9 @@ groups:
       summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
       description: Answers wait for it. The active node goes on alone after half a lease, unless it cannot
         reach the witness either.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
+      manual: docs/alerts.md#fusionstandbylags
   - alert: FusionTakeover
     expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
       group_right () max by (datacenter, pair) (fusion_node_last_takeover_seconds{datacenter="@datacenter@",kind="unplanned"})
@@ -149,6 +183,9 @@ groups:
     annotations:
       summary: The standby of {{ $labels.pair }} has taken over
       description: The node that was active fell silent. Nothing that it had acknowledged is lost.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
+      manual: docs/alerts.md#fusiontakeover
   - alert: FusionNodeDiskFailed
     expr: (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1)
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"}
@@ -163,6 +200,9 @@ groups:
       summary: '{{ $labels.node }} cannot write to its disk'
       description: It can be neither active nor the standby. Free space on its machine; the node then
         joins by itself.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
+      manual: docs/alerts.md#fusionnodediskfailed
   - alert: FusionSiteCopyLate
     expr: (fusion_site_copy_late{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}))
@@ -176,6 +216,9 @@ groups:
       summary: The last copy of group {{ $labels.group }} is older than its interval
       description: The loss of its site would cost more data than the interval promises. The other site
         is silent, or the link is too slow for what the VMs write.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
+      manual: docs/alerts.md#fusionsitecopylate
   - alert: FusionSiteSilent
     expr: (fusion_site_peer_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}))
@@ -189,6 +232,9 @@ groups:
       summary: The site {{ $labels.site }} does not answer
       description: It is lost, or the link to it is cut. No group fails over until an operator requests
         that.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
+      manual: docs/alerts.md#fusionsitesilent
   - alert: FusionSiteOvertaken
     expr: (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}
@@ -203,6 +249,9 @@ groups:
       summary: The other site has taken group {{ $labels.group }} over
       description: It did so while this site was silent, and lacks what the VMs wrote here after their
         last copy.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
+      manual: docs/alerts.md#fusionsiteovertaken
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -214,6 +263,10 @@ groups:
       summary: '{{ $labels.vm_name }} was restarted on {{ $labels.host }}'
       description: High availability restarted it after its loss ({{ $labels.cause }}). See 'fusion client
         list' for the effect on clients.
+      dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
+      manual: docs/alerts.md#fusionvmrestarted
   - alert: FusionGuestFaulty
     expr: (fusion_vm_guest_fault{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}))
@@ -227,6 +280,10 @@ groups:
       summary: The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})
       description: '{{ $labels.host }} leaves it as it is. Reboot the VM, or change its response: ''fusion
         vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
+      dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
+      manual: docs/alerts.md#fusionguestfaulty
   - alert: FusionMigrationNotConverging
     expr: (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
       and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"}
@@ -242,6 +299,9 @@ groups:
       summary: The migration of {{ $labels.vm_name }} does not converge
       description: Its guest writes memory as fast as {{ $labels.source }} sends it, although it is slowed
         down as far as its cluster allows. Cancel it, or retry at lower load.
+      dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
+      manual: docs/alerts.md#fusionmigrationnotconverging
   - alert: FusionVmUnprotected
     expr: (fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
@@ -256,6 +316,10 @@ groups:
       summary: '{{ $labels.vm_name }} has no standby'
       description: It would lose its memory with its host. No suitable host has room, or the copy is not
         complete; 'fusion ft list' has the reason.
+      dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
+      manual: docs/alerts.md#fusionvmunprotected
   - alert: FusionCheckpointsLate
     expr: (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}
@@ -270,6 +334,10 @@ groups:
       summary: Checkpoints of {{ $labels.vm_name }} are taken less often than wanted
       description: 'One every {{ $value | humanizeDuration }}: its guest writes memory faster than the
         migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
+      dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
+      manual: docs/alerts.md#fusioncheckpointslate
   - alert: FusionHibernationPlanLate
     expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
@@ -283,6 +351,9 @@ groups:
       summary: VMs that are to {{ $labels.action }} by their plans have not yet
       description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
         name a VM and its reason.
+      dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
+      manual: docs/alerts.md#fusionhibernationplanlate
   - alert: FusionServiceDown
     expr: (fusion_service_up{datacenter="@datacenter@"} < 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
@@ -296,6 +367,9 @@ groups:
       summary: Service {{ $labels.service }} is down
       description: '{{ $value | humanizePercentage }} of its users have answers. ''fusion status'' names
         the VMs that are silent, and their hosts.'
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
+      manual: docs/alerts.md#fusionservicedown
   - alert: FusionDatastoreNearlyFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
       <= 0.95) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}
@@ -310,6 +384,9 @@ groups:
       summary: Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage
         }} full
       description: Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.
+      dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
+      manual: docs/alerts.md#fusiondatastorenearlyfull
   - alert: FusionDatastoreFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring
       (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}
@@ -324,6 +401,9 @@ groups:
       summary: Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage
         }} full
       description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
+      dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
+      manual: docs/alerts.md#fusiondatastorefull
   - alert: FusionArrayOverloaded
     expr: (array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}
@@ -339,6 +419,9 @@ groups:
       description: Guests get {{ $value | humanizePercentage }} of the operations that they want, and
         boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another
         array.
+      dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
+      manual: docs/alerts.md#fusionarrayoverloaded
   - alert: FusionGuestClusterDown
     expr: (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
       == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}
@@ -352,6 +435,9 @@ groups:
     annotations:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
+      manual: docs/alerts.md#fusionguestclusterdown
   - alert: FusionGuestClusterNoWrites
     expr: (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
       == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}
@@ -366,6 +452,9 @@ groups:
       summary: Guest cluster {{ $labels.guest_cluster }} takes no entries
       description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
         has the reason.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
+      manual: docs/alerts.md#fusionguestclusternowrites
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:
@@ -376,6 +465,9 @@ groups:
       description: 'No move has helped for several plans in a row: VMs are too large or not to be moved,
         rules forbid it, or moves would cost more than they gain. ''fusion drs show {{ $labels.cluster
         }}'' has the reason.'
+      dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
+      manual: docs/alerts.md#fusionclusterunbalanced
   - alert: FusionRecommendationsWaiting
     expr: (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
@@ -390,6 +482,9 @@ groups:
       summary: Recommendations for cluster {{ $labels.cluster }} wait for an operator
       description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
         apply them with 'fusion drs apply --all'.
+      dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
+      manual: docs/alerts.md#fusionrecommendationswaiting
   - alert: FusionUplinkDown
     expr: (fusion_uplink_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}))
@@ -403,6 +498,10 @@ groups:
       summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is down
       description: Its ports use the other uplinks of the host. Without any, its VMs reach only each other.
         'fusion net trace client VM --port N' shows who is affected.
+      dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
+        | urlquery }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
+      manual: docs/alerts.md#fusionuplinkdown
   - alert: FusionUplinkFull
     expr: (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"} + (time()
@@ -417,6 +516,10 @@ groups:
       summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is {{ $value | humanizePercentage }} full
       description: Its ports share the bandwidth, and slow each other down. 'fusion net top' has the busiest
         ones; limit them, or migrate VMs.
+      dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
+        | urlquery }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
+      manual: docs/alerts.md#fusionuplinkfull
   - alert: FusionDom0Full
     expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}
@@ -431,6 +534,10 @@ groups:
       summary: Dom0 of {{ $labels.host }} is full
       description: Switching, I/O and compression need more cores than it has, so all of them are slow.
         Migrate busy VMs, or use network cards that need less of it.
+      dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
+        | urlquery }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
+      manual: docs/alerts.md#fusiondom0full
   - alert: FusionNetworkOutdated
     expr: (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
       < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
@@ -446,6 +553,10 @@ groups:
       summary: '{{ $labels.host }} has an outdated network configuration'
       description: It still forwards and filters by revision {{ $value }}. It receives the changes once
         it reaches the VRM again.
+      dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
+        | urlquery }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
+      manual: docs/alerts.md#fusionnetworkoutdated
   - alert: FusionRequestsBlocked
     expr: increase(fusion_port_refused_requests_total{datacenter="@datacenter@",reason="security-rule"}[@window@])
       > 0
@@ -456,6 +567,10 @@ groups:
       summary: Security rules block requests to {{ $labels.vm_name }}
       description: '{{ $value | printf "%.0f" }} requests to port {{ $labels.port }} were refused lately.
         If they should pass, ''fusion net trace client {{ $labels.vm_name }} --port N'' names the rule.'
+      dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
+      manual: docs/alerts.md#fusionrequestsblocked
   - alert: FusionExperimentRunning
     expr: fusion_experiment_running{datacenter="@datacenter@"} > 0
     labels:
@@ -464,3 +579,6 @@ groups:
     annotations:
       summary: Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}
       description: It injects faults until it ends; expect alerts about their effects.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
+      manual: docs/alerts.md#fusionexperimentrunning

@@ -19,19 +19,27 @@ from cluster.telemetry.observe.dashboard import Annotation, Dashboard
 from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.folder import write
 from cluster.telemetry.observe.grafana import dashboard_json
-from cluster.telemetry.observe.panels import Panel, States, Unit
+from cluster.telemetry.observe.panels import Panel, States, Text, Unit
 from cluster.telemetry.observe.timing import Timing
 from tests.support.cli_output import Fusion
 
 #: What the Prometheus plugin reads of an annotation beyond what all data sources have.
 ANNOTATION_OF_PROMETHEUS = {"titleFormat", "textFormat"}
 
+#: It is in the schema of Grafana 13, and not yet in that of the library.
+NEWER = {"perPage"}
+
 each_dashboard = pytest.mark.parametrize("dashboard", ALL, ids=lambda one: one.name)
 
 
 def documents(dashboard: Dashboard) -> list[dict[str, Any]]:
     """Return the panels of ``dashboard`` as they are written."""
-    return [panel for panel in dashboard.document()["panels"] if panel["type"] != "row"]
+    return [panel for panel in all_panels(dashboard.document()) if panel["type"] != "row"]
+
+
+def all_panels(document: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return rows and panels, also those in collapsed rows."""
+    return [each for outer in document["panels"] for each in (outer, *outer.get("panels", ()))]
 
 
 def missing(written: Any, taken: Any, place: str = "") -> list[str]:
@@ -54,10 +62,10 @@ def missing(written: Any, taken: Any, place: str = "") -> list[str]:
 @each_dashboard
 def test_grafanas_own_schema_knows_all_that_is_written(dashboard: Dashboard) -> None:
     plugins.register_default_plugins()  # what panels of each kind may have
-    written = dashboard.document()
+    written = dashboard.document(load("tour"), ALL)
     taken = json.loads(JSONEncoder().encode(GrafanaDashboard.from_json(written)))
     unknown = {place.rpartition(".")[2] for place in missing(written, taken)}
-    assert unknown <= ANNOTATION_OF_PROMETHEUS
+    assert unknown <= ANNOTATION_OF_PROMETHEUS | NEWER
 
 
 def test_grafanas_own_schema_knows_the_least_step() -> None:
@@ -67,8 +75,9 @@ def test_grafanas_own_schema_knows_the_least_step() -> None:
 
 
 @each_dashboard
-def test_panels_lie_side_by_side_in_the_grid(dashboard: Dashboard) -> None:
-    places = [panel["gridPos"] for panel in dashboard.document()["panels"]]
+@pytest.mark.parametrize("scenario", ["demo", "tour"])
+def test_panels_lie_side_by_side_in_the_grid(dashboard: Dashboard, scenario: str) -> None:
+    places = [panel["gridPos"] for panel in dashboard.document(load(scenario))["panels"]]
     for place in places:
         assert place["x"] + place["w"] <= 24
     for one, other in combinations(places, 2):
@@ -89,20 +98,24 @@ def test_every_panel_says_what_it_shows_in_which_unit(dashboard: Dashboard) -> N
         assert panel["description"].endswith("."), panel["title"]
         assert len(panel["description"].split()) >= 4, panel["title"]
         assert panel["fieldConfig"]["defaults"]["unit"], panel["title"]
-        assert panel["targets"], panel["title"]
+        assert panel["targets"] or panel["type"] == "text", panel["title"]
 
 
 @each_dashboard
 def test_states_alone_go_without_a_unit(dashboard: Dashboard) -> None:
     for panel in dashboard.panels():
-        assert (panel.unit is Unit.STATE) == isinstance(panel, States), panel.title
+        assert (panel.unit is Unit.STATE) == isinstance(panel, States | Text), panel.title
 
 
 @each_dashboard
 def test_queries_refer_to_variables_that_the_dashboard_has(dashboard: Dashboard) -> None:
     known = {variable.name for variable in dashboard.variables}
     for expression in expressions(dashboard):
-        used = set(re.findall(r"\$(\w+)", expression)) - {"__rate_interval", "__range"}
+        used = set(re.findall(r"\$(\w+)", expression)) - {
+            "__rate_interval",
+            "__range",
+            "__interval",
+        }
         assert used <= known, expression
         assert "$datacenter" in expression, expression
 
@@ -129,15 +142,18 @@ def test_variables_depend_on_those_before_them(dashboard: Dashboard) -> None:
 
 
 def test_the_dashboards_are_there_and_told_apart() -> None:
-    names = "datacenter host vm migrations balancing availability storage network"
+    names = "datacenter host vm migrations balancing availability storage network alerts"
     assert [dashboard.name for dashboard in ALL] == names.split()
-    assert len({dashboard.document()["uid"] for dashboard in ALL}) == len(ALL)
+    released = [f"fusion-{name}" for name in names.split()]
+    assert [dashboard.document()["uid"] for dashboard in ALL] == released
 
 
 def test_availability_is_marked_with_faults() -> None:
     availability = next(dashboard for dashboard in ALL if dashboard.name == "availability")
     names = [each.name for each in availability.annotations]
-    assert names == ["Experiment", "Host down", "VRM restarted", "VM restarted"]
+    assert names == [
+        *("Experiment", "Fault", "Host down", "VRM restarted", "Takeover", "Time", "VM restarted")
+    ]
 
 
 def test_the_folder_is_one_that_grafana_starts_on(tmp_path: Path) -> None:
@@ -182,8 +198,10 @@ def test_observe_write_takes_rates_over_four_scrapes(
     (source,) = (tmp_path / "grafana" / "provisioning" / "datasources").iterdir()
     assert f"timeInterval: {step}" in source.read_text()
     for file in (tmp_path / "dashboards").iterdir():
-        panels = json.loads(file.read_text())["panels"]
-        assert {one["interval"] for panel in panels for one in panel.get("targets", [])} == {step}
+        document = json.loads(file.read_text())
+        steps = {one["interval"] for it in all_panels(document) for one in it.get("targets", [])}
+        steps |= {one["step"] for one in document["annotations"]["list"]}
+        assert steps == (set() if file.stem == "alerts" else {step})
 
 
 @pytest.mark.parametrize("interval", ["0", "often", "0.1ms"])

@@ -1,0 +1,136 @@
+"""Manual of alerts: for each, the dashboard with its cause, its meaning, and what to do.
+
+The dashboard *Alerts* and ``docs/alerts.md`` both have these texts.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+PAGE = "docs/alerts.md"
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    """Section of an alert. ``shown_on`` names a dashboard."""
+
+    shown_on: str
+    text: str
+
+
+def anchor(alert: str) -> str:
+    """Return the address of the section of ``alert`` in the documentation."""
+    return f"{PAGE}#{alert.lower()}"
+
+
+def panel_of(alert: str) -> int:
+    """Return the number of the panel with the section of ``alert``; the first is a heading."""
+    return 2 + list(SECTIONS).index(alert)
+
+
+def markdown() -> str:
+    """Return all sections as the documentation has them."""
+    return "".join(f"\n### {name}\n\n{section.text}\n" for name, section in SECTIONS.items())
+
+
+def _on(dashboard: str, **texts: str) -> dict[str, Section]:
+    return {f"Fusion{name}": Section(dashboard, text) for name, text in texts.items()}
+
+
+SECTIONS = {
+    **_on(
+        "host",
+        HostDown="A host is disconnected, isolated or faulty. If its storage heartbeats have ended "
+        "too, its VMs are restarted elsewhere: see `fusion failover list`. `fusion host on` starts "
+        "a dead host again.",
+        HeartbeatLate="The last heartbeat of a host in use is, on average, one and a half "
+        "intervals old. Look for loss or delay on its management network.",
+        HostSwapping="The VMs of an overcommitted host need more memory than it has. `fusion host "
+        "memory` shows which ones wait. Migrate some, or lower the ratio of the cluster.",
+        RealtimeVmsWait="vCPUs of the class `realtime` wait for longer than 1 ms. Migrate VMs "
+        "until the host has a processor for each realtime vCPU.",
+    ),
+    **_on(
+        "vm",
+        VmRestarted="High availability has recently restarted a VM. `fusion failover list` has "
+        "the cause, and `fusion client list` the effect on clients.",
+        GuestFaulty="A guest hangs or has crashed, and is not booted again. Reboot the VM, or "
+        "change its response with `fusion vm set --on-guest-fault restart`.",
+        VmUnprotected="A VM that is to be protected has had no standby for three intervals of "
+        "balancing. `fusion ft list` has the reason; usually no suitable host has room.",
+        CheckpointsLate="A protected guest writes memory faster than checkpoints can be sent. "
+        "Allow a longer interval, or end its protection.",
+        RequestsBlocked="Security rules refuse requests to a VM. If they should pass, `fusion net "
+        "trace` names the rule.",
+    ),
+    **_on(
+        "availability",
+        ServiceDown="Users of a service have no answers. `fusion status` names the VMs that are "
+        "silent, and their hosts.",
+        VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
+        "migrated or restarted until it is back.",
+        VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
+        "log has the reason.",
+        ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
+        "Prometheus. `fusion chaos status` shows whether a fault keeps it down.",
+        NoStandby="A VRM or an array that is to have a standby has none, so its active node must "
+        "not be lost. The other node joins by itself once it runs and is reached.",
+        WitnessAway="A node of a VRM or of an array does not reach the witness, so roles cannot "
+        "change. Check the arbiter and the management network.",
+        StandbyLags="A transaction has waited for a standby for one and a half heartbeats, and "
+        "answers wait with it. Check the link between the nodes.",
+        Takeover="A standby has recently taken over from a node that fell silent. Nothing that was "
+        "acknowledged is lost. Find out why that node failed.",
+        NodeDiskFailed="A node cannot write to its disk. Free space on its machine; the node then "
+        "joins by itself.",
+        SiteCopyLate="The last copy of a group is older than its interval. The other site is "
+        "silent, or the link is too slow for what the VMs write.",
+        SiteSilent="The other site does not answer: it is lost, or the link is cut. No group fails "
+        "over until an operator requests that.",
+        SiteOvertaken="The other site has taken a group over while this one was silent. It lacks "
+        "what the VMs wrote here after their last copy.",
+        GuestClusterDown="No member of a guest cluster is active. `fusion guest-cluster list` has "
+        "the roles of its members.",
+        GuestClusterNoWrites="A guest cluster takes no entries: its volume or datastore is full, "
+        "or its array does not answer. `fusion alarm list` has the reason.",
+        ExperimentRunning="A chaos experiment runs, or a fault by hand. Expect alerts about its "
+        "effects. `fusion chaos status` lists the faults.",
+    ),
+    **_on(
+        "migrations",
+        MigrationNotConverging="From the third round of a migration on, its guest writes as fast "
+        "as its pages are sent. Cancel the migration, or repeat it at a lower load.",
+    ),
+    **_on(
+        "storage",
+        DatastoreNearlyFull="More than 85 % of a datastore is used. Expand it, or move or delete "
+        "volumes.",
+        DatastoreFull="More than 95 % of a datastore is used. VMs whose thin volumes cannot grow "
+        "are frozen. Expand it, or move or delete volumes.",
+        ArrayOverloaded="Guests get less than 95 % of the operations that they want. Start fewer "
+        "VMs at once, limit the busiest volumes, or use another array.",
+    ),
+    **_on(
+        "balancing",
+        ClusterUnbalanced="A cluster stays unbalanced, and no move helps. `fusion drs show` has "
+        "the reason.",
+        RecommendationsWaiting="Recommendations have waited for an operator for three plans. See "
+        "`fusion drs recommendations`, and apply them with `fusion drs apply`.",
+        HibernationPlanLate="VMs have been due to hibernate, or to wake, for three intervals of "
+        "balancing. The events `vm.hibernation-plan` name a VM and its reason.",
+    ),
+    **_on(
+        "network",
+        UplinkDown="An uplink of a host is down, and its ports use the others. `fusion net trace` "
+        "shows whether a VM is still reached.",
+        UplinkFull="An uplink uses more than 95 % of its bandwidth in one direction. `fusion net "
+        "top` has the busiest ports; limit them, or migrate VMs.",
+        Dom0Full="Switching and all other work of Dom0 need more cores than it has. Migrate busy "
+        "VMs, or use network cards that need less of it.",
+        NetworkOutdated="A host lacks the last changes of the network's configuration. It receives "
+        "them once it reaches the VRM again.",
+    ),
+}
+
+#: Label of alerts and variable by which a dashboard selects their subject.
+SELECTED = {"host": ("host", "host"), "vm": ("vm_name", "vm"), "network": ("host", "host")}

@@ -1,0 +1,92 @@
+"""Queries of panels, and the parts of PromQL that several dashboards need."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+#: Selectors for the selected entities, to be put between braces.
+HERE = 'datacenter="$datacenter"'
+ON_HOSTS = f'{HERE}, host=~"$host"'
+OF_HOST = f'{HERE}, host="$host"'
+OF_VM = f'{HERE}, vm_name="$vm"'
+SCRAPED = 'job="fusion-$datacenter"'
+
+#: Emulated seconds per second, from the launcher or the VRM.
+CLOCK_RATE = (
+    f'max(deriv({{__name__=~"fusion_(time|vrm_clock)_seconds", {HERE}}}[$__rate_interval]))'
+)
+
+#: Emulated seconds since the launch.
+NOW = f'scalar(max({{__name__=~"fusion_(time|vrm_clock)_seconds", {HERE}}}))'
+
+#: Labels with a few values, whatever the size of the datacenter.
+_BOUNDED = frozenset(
+    (
+        *("action", "aspect", "cause", "datacenter", "direction", "level", "mechanism", "memory"),
+        *("outcome", "phase", "reason", "result", "role", "severity", "state", "time", "use"),
+    )
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Query:
+    """An expression and the legend of its series; ``{{label}}`` is replaced by a label's value."""
+
+    expression: str
+    legend: str
+
+    @property
+    def labels(self) -> list[str]:
+        return list(dict.fromkeys(re.findall(r"\{\{(\w+)\}\}", self.legend)))
+
+    @property
+    def is_bounded(self) -> bool:
+        """Whether it has a few series in any datacenter."""
+        return _BOUNDED.issuperset(self.labels)
+
+    @property
+    def by_legend(self) -> str:
+        """The expression with one series for each legend.
+
+        Other labels change when a VM moves, or when another node of the VRM becomes active.
+        """
+        return f"max by ({', '.join(self.labels)}) ({self.expression})"
+
+    def limited(self, series: int, lowest: bool = False) -> str:
+        """Return ``by_legend`` with those ``series`` that reach the highest values in the range.
+
+        A plain ``topk`` chooses anew at each step, and so has any number of series.
+        """
+        choose, extreme = ("bottomk", "min") if lowest else ("topk", "max")
+        ranks = f"{extreme}_over_time(({self.by_legend})[$__range:$__interval] @ end())"
+        return f"{self.by_legend}\nand {choose}({series}, {ranks})"
+
+
+def numbered(metric: str, selector: str, label: str, values: Sequence[str]) -> str:
+    """Return an expression whose values are places in ``values``; ``metric`` is 1 for one."""
+    return "\nor ".join(
+        f'{metric}{{{selector}, {label}="{value}"}} * {number}'
+        for number, value in enumerate(values)
+    )
+
+
+def emulated_rate(series: str, by: str = "") -> str:
+    """Return the increase of counters per emulated second.
+
+    A pause is a gap, with its edges: there the scrapes of two processes cover different times.
+    """
+    paused = f"min_over_time(fusion_time_speed{{{HERE}}}[$__rate_interval]) == 0"
+    clock = f"({CLOCK_RATE} > 0 unless on () {paused})"
+    return f"sum by ({by}) (rate({series}[$__rate_interval])) / on () group_left () {clock}"
+
+
+def counted(series: str, by: str = "") -> str:
+    """Return the increase of counters in the chosen time, over restarts and takeovers."""
+    return f"round(sum by ({by}) (increase({series}[$__range])))"
+
+
+def relabelled(expression: str, label: str, value: str, source: str = "", match: str = "") -> str:
+    """Return ``expression`` with ``value`` as ``label`` where ``source`` matches ``match``."""
+    return f'label_replace({expression}, "{label}", "{value}", "{source}", "{match}")'

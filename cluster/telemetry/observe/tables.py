@@ -1,0 +1,121 @@
+"""Tables of Grafana that join the current values of several queries."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from cluster.telemetry.observe.links import DETAILS, details_link
+from cluster.telemetry.observe.panels import (
+    Palette,
+    Panel,
+    Threshold,
+    Unit,
+    mappings,
+    override,
+    steps,
+)
+from cluster.telemetry.observe.queries import Query
+
+#: Titles of columns where the name of the label is not one.
+_TITLES = {"vm_name": "VM", "alertname": "alert", "core_mhz": "MHz", "cpu_generation": "CPU"}
+
+
+@dataclass(frozen=True, slots=True)
+class Column(Query):
+    """Column of values, with ``legend`` as its title. ``states`` are names for them."""
+
+    unit: Unit = Unit.NUMBER
+    thresholds: tuple[Threshold, ...] = ()
+    states: Palette = ()
+    decimals: int | None = None
+    bar: bool = False  # for shares
+
+    def properties(self) -> dict[str, Any]:
+        """Return its settings for Grafana."""
+        found: dict[str, Any] = {"unit": self.unit.value, "noValue": "-"}
+        if self.decimals is not None:
+            found["decimals"] = self.decimals
+        if self.states:
+            found |= {"mappings": mappings(self.states), "custom.align": "left"}
+        if self.thresholds:
+            found["thresholds"] = steps(self.thresholds)
+        if self.bar:
+            gauge = {"type": "gauge", "mode": "basic"}
+            found |= {"max": 1, "decimals": 0, "custom.cellOptions": gauge}
+        elif self.states or self.thresholds:
+            found["custom.cellOptions"] = {"type": "color-text"}
+        return found
+
+
+@dataclass(frozen=True, slots=True)
+class Table(Panel):
+    """Row for each combination of the ``labels``, and a column for each of them and each query.
+
+    Rows are sorted by their first label, after the columns in ``order``, of which those with a
+    minus descend. ``hidden`` labels only serve ``links``, which are those of labels' columns.
+    """
+
+    queries: tuple[Column, ...]
+    unit: Unit = Unit.NUMBER
+    labels: tuple[str, ...] = ()
+    hidden: tuple[str, ...] = ()
+    order: tuple[str, ...] = ()
+    links: Mapping[str, dict[str, str]] = field(default_factory=dict)
+    widths: Mapping[str, int] = field(default_factory=dict)  # pixels
+    instant = True
+    kind = "table"
+
+    def _target(self, place: int, query: Query) -> dict[str, Any]:
+        return {**Panel._target(self, place, query), "legendFormat": "", "format": "table"}
+
+    def _expression(self, query: Query) -> str:
+        return f"max by ({', '.join((*self.labels, *self.hidden))}) ({query.expression})"
+
+    def _links(self) -> list[dict[str, str]]:
+        return []
+
+    def _overrides(self) -> list[dict[str, Any]]:
+        # The reason for an empty table would also fill its empty cells.
+        text = {"unit": "string", "noValue": " "}
+        columns: dict[str, dict[str, Any]] = {}
+        for label in self.labels:
+            own = details_link(label, "${__value.raw}") if label in DETAILS else None
+            link = self.links.get(label, own)
+            columns[label] = {**text, "custom.filterable": True, "links": [link] if link else []}
+        # Grafana 12.2 has renamed the setting.
+        unseen = {**text, "custom.hidden": True, "custom.hideFrom.viz": True}
+        columns |= dict.fromkeys(self.hidden, unseen)
+        columns |= {column.legend: column.properties() for column in self.queries}
+        for name, width in self.widths.items():
+            columns[name]["custom.width"] = width
+        return [override(_TITLES.get(name, name), each) for name, each in columns.items()]
+
+    def _field_defaults(self) -> dict[str, Any]:
+        return {
+            **Panel._field_defaults(self),
+            "custom": {"align": "auto", "cellOptions": {"type": "auto"}, "minWidth": 60},
+        }
+
+    def _options(self) -> dict[str, Any]:
+        return {"showHeader": True, "cellHeight": "sm"}
+
+    def _transformations(self) -> list[dict[str, Any]]:
+        # A value has the letter of its query in its name, unless it is the only one.
+        values = {"Value": self.queries[0].legend}
+        values |= {f"Value #{chr(ord('A') + n)}": it.legend for n, it in enumerate(self.queries)}
+        names = (*self.labels, *values, *self.hidden)
+        organized = {
+            "excludeByName": {"Time": True},
+            "indexByName": {name: place for place, name in enumerate(names)},
+            "renameByName": {**{it: _TITLES[it] for it in names if it in _TITLES}, **values},
+        }
+        # Each step sorts by one column, and keeps the order of equal rows.
+        keys = (_TITLES.get(self.labels[0], self.labels[0]), *reversed(self.order))
+        sorts = [{"field": key.removeprefix("-"), "desc": key.startswith("-")} for key in keys]
+        return [
+            {"id": "merge", "options": {}},
+            {"id": "organize", "options": organized},
+            *({"id": "sortBy", "options": {"sort": [each]}} for each in sorts),
+        ]

@@ -1,0 +1,66 @@
+"""States and figures of VMs, shared by several dashboards."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.panels import Colour, Palette, Unit
+from cluster.telemetry.observe.queries import NOW, numbered
+from cluster.telemetry.observe.tables import Column, Table
+from fusion.vms.states import VmState
+
+_AT_REST = (VmState.STOPPED, VmState.PAUSED, VmState.HIBERNATED)
+_OTHERS = (state for state in VmState if state not in (VmState.RUNNING, VmState.UNKNOWN, *_AT_REST))
+
+#: From the best state to the worst.
+VM_COLOURS: Palette = (
+    (VmState.RUNNING.value, Colour.GOOD),
+    *((state.value, Colour.IDLE) for state in _AT_REST),
+    *((state.value, Colour.BUSY) for state in _OTHERS),
+    (VmState.UNKNOWN.value, Colour.BAD),
+)
+
+#: Outcomes of requests of clients.
+OUTCOMES: Palette = (
+    ("answered", Colour.GOOD),
+    ("unavailable", Colour.BAD),
+    ("timed-out", Colour.WARN),
+    ("not-found", Colour.IDLE),
+    ("outdated", Colour.BUSY),
+    ("failed", Colour.TIME),
+)
+
+
+def vm_states(selector: str) -> str:
+    """Return the states of the selected VMs as places in ``VM_COLOURS``."""
+    return numbered("fusion_vm_state", selector, "state", [name for name, _ in VM_COLOURS])
+
+
+def vms_now(title: str, selector: str, absent: str) -> Table:
+    """Return the table of the selected VMs."""
+    return Table(
+        title,
+        "VMs as their hosts report them now. A name leads to its dashboard.",
+        (
+            Column(vm_states(selector), "state", states=VM_COLOURS),
+            Column(f"fusion_vm_vcpus{{{selector}}}", "vCPUs"),
+            Column(f"fusion_vm_cpu_demand_mhz{{{selector}}} * 1e6", "demand", Unit.HERTZ),
+            Column(f"fusion_vm_cpu_used_mhz{{{selector}}} * 1e6", "used", Unit.HERTZ),
+            Column(f"fusion_vm_memory_bytes{{{selector}}}", "memory", Unit.BYTES),
+        ),
+        width=24,
+        height=7,
+        absent=absent,
+        labels=("vm_name", "host"),
+        order=("-state",),
+    )
+
+
+def restarted_vms(selector: str) -> Table:
+    """Return the table with the last restart of each selected VM."""
+    return Table(
+        "Restarts by high availability",
+        "Last restart after a loss, with the new host, the cause, and the time since (emulated).",
+        (Column(f"{NOW} - fusion_vrm_vm_restarted_seconds{{{selector}}}", "ago", Unit.DURATION),),
+        absent="No restart, or the VRM is silent",
+        labels=("vm_name", "host", "cause"),
+        order=("ago",),
+    )
