@@ -45,11 +45,13 @@ class LiveState:
         without_power: Callable[[], Awaitable[Collection[str]]] | None = None,
         *,
         time_facts: Callable[[], dict[str, Any]] | None = None,
+        dashboards: Callable[[], dict[str, str]] | None = None,
     ) -> None:
         """``beside`` adds tables that do not come from the VRM.
 
         ``without_power`` returns hosts, and raises ``FusionError`` if nobody answers.
-        ``time_facts`` returns the speed of time, and why it stands still.
+        ``time_facts`` returns the speed of time, and why it stands still. ``dashboards`` returns
+        the addresses to which the name of a host or VM is appended, while Grafana runs.
         """
         self._about = about
         self._recorder = recorder
@@ -57,6 +59,7 @@ class LiveState:
         self._beside = beside
         self._without_power = without_power
         self._time_facts = time_facts
+        self._facts = {"time": time_facts, "dashboards": dashboards}
         self._sampled_s = -math.inf
         self._tables = CurrentTables()
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
@@ -84,8 +87,9 @@ class LiveState:
         if self._beside:
             self._beside(sample.patch)
         has_news = bool(sample.patch)
-        if self._time_facts and (facts := self._time_facts()) != self._tables.facts.get("time"):
-            sample.patch.facts["time"] = facts
+        for name, read in self._facts.items():
+            if read and (facts := read()) != self._tables.facts.get(name):
+                sample.patch.facts[name] = facts
         self._whole = b""
         self._tables.apply(sample.patch)
         if stands_still and not has_news:  # a long pause must not fill the history

@@ -39,6 +39,7 @@ from cluster.telemetry.state_history.sections.section import MakeSection
 from cluster.tools.chaos.live.fault_service import FaultService
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
+from cluster.tools.console.dashboards import dashboards
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.listener import listener
@@ -73,6 +74,8 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
         time_facts=lambda: time_facts(control.status()),
+        # Grafana listens on loopback, which is not that of a visitor from elsewhere.
+        dashboards=None if place.public else lambda: dashboards(run),
     )
     first = login.read(folder)
     users = LoggedIn(

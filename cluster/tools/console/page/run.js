@@ -8,6 +8,7 @@
  * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number,
  *   time?: { speed: number, paused: boolean, hindrance: string, fixed: boolean }, racks: string[],
  *   rack: number[], hosts: string[], clusters: string[], cluster: string[], vms: string[], launched?: number,
+ *   dashboards?: { host?: string, vm?: string },
  *   [table: string]: any }} About
  *
  * @typedef {[number: number, first: number, last: number]} Chunk frames that the source has together

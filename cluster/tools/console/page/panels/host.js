@@ -29,6 +29,7 @@ export function Host(page) {
         h("em", s === RUNS ? percent(share) : STATES[s]));
     })),
     vms.length > SHOWN && h("button.button", { onclick: () => go({ vms: shown === vms ? null : name }) }, shown === vms ? "Show fewer" : `Show all ${number(vms.length)}`),
+    Dashboard(page, "host", name),
     HostActions(page, name));
 }
 
@@ -42,7 +43,14 @@ export function Vm(page) {
       .filter(Boolean).join(" · "))),
     ways.length > 0 && h("ol.events", ways.map(({ at, from, to, why, level }) =>
       h("li", { key: `${at} ${to}`, class: level }, h("time", clock(at, run.about.starts)), h("i"), h("p", `${from} → ${to} `, h("span.quiet", why))))),
+    Dashboard(page, "vm", state.vm ?? ""),
     VmActions(page, state.vm ?? ""));
+}
+
+/** Link to Grafana, while that runs. @param {Page} page @param {"host" | "vm"} kind @param {string} name */
+function Dashboard({ run: { about } }, kind, name) {
+  const address = about.source === "live" && about.dashboards?.[kind];
+  return address ? h("p", h("a.button", { href: address + encodeURIComponent(name), target: "_blank", rel: "noreferrer" }, `Dashboard of ${name}`)) : null;
 }
 
 /** Changes of its host, the last one first. @param {Page} page @param {string} vm */
