@@ -22,6 +22,9 @@ SHORT_LIVE_FILES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
 #: A test that takes less is too cheap to be recorded by case, or to wait for the night.
 CHEAP_S = 0.05
 
+#: A case that takes this long waits for the night, unless it is the cheapest of its test.
+DEAR_S = 25.0
+
 
 @dataclass(frozen=True, slots=True)
 class Case:
@@ -48,6 +51,7 @@ def divide(cases: Sequence[Case], budget_s: float = BUDGET_S) -> dict[str, str]:
     """Return the suite of each case, by its name."""
     suites = {case.name: LONG for case in cases}
     suites |= {case.name: NIGHTLY for case in _further_seeds(cases)}
+    suites |= {case.name: NIGHTLY for case in _further_dear_cases(cases, suites)}
     suites |= {case.name: SHORT for case in cases if case.file in SHORT_LIVE_FILES}
     suites |= {case.name: SHORT for case in cases if case.seconds is None}
 
@@ -79,6 +83,18 @@ def _further_seeds(cases: Sequence[Case]) -> Iterator[Case]:
         repeats = case.seed is not None and case.seed - 1 in seeds[case.series]
         if repeats and not case.planted and (case.seconds or 0) >= CHEAP_S:
             yield case
+
+
+def _further_dear_cases(cases: Sequence[Case], suites: dict[str, str]) -> list[Case]:
+    """Return the dear cases of tests that keep a cheaper case."""
+    by_test = defaultdict(list)
+    for case in cases:
+        if suites[case.name] == LONG and not (case.live or case.planted or case.seconds is None):
+            by_test[case.name.partition("[")[0]].append(case)
+    further = (
+        sorted(found, key=lambda it: (it.seconds, it.name))[1:] for found in by_test.values()
+    )
+    return [case for found in further for case in found if case.seconds >= DEAR_S]
 
 
 def _indispensable(cheapest_first: Sequence[Case]) -> Iterator[Case]:

@@ -100,3 +100,9 @@ def test_the_plugins_in_a_run_of_their_own(tmp_path):
     nightly = run("--suite=nightly", "-v")
     assert "test_seeded[2] PASSED" in nightly
     assert "1 passed, 3 deselected" in nightly
+
+
+def test_a_test_keeps_its_cheapest_case_however_dear_that_is():
+    times = {"a[x]": 90.0, "a[y]": 60.0, "b[x]": 1.0, "b[y]": 24.0, "b[z]": 25.0, "c": 99.0}
+    cases = [Case(f"tests/test_one.py::{name}", seconds) for name, seconds in times.items()]
+    assert suites(*cases, budget_s=1.0) == [NIGHTLY, LONG, SHORT, LONG, NIGHTLY, LONG]
