@@ -147,10 +147,15 @@ def begin_session(up: Launched) -> str:
 def test_the_clock_of_the_datacenter_is_that_of_its_clients(up: Launched) -> None:
     token = {"X-Auth-Token": begin_session(up)}
     (site,) = json.loads(ask_rest(up, "GET", "/service/sites", **token)[1])["sites"]
-    began_s = time.time()
     path = f"{site['uri']}/monitors/getSysCurrentTime"
-    emulated_s = int(json.loads(ask_rest(up, "GET", path, **token)[1])["currentUtcTime"]) / 1000
-    assert began_s - 0.5 <= emulated_s <= time.time() + 0.5
+
+    def agrees() -> bool:
+        began_s = time.time()
+        emulated_s = int(json.loads(ask_rest(up, "GET", path, **token)[1])["currentUtcTime"]) / 1000
+        assert emulated_s <= time.time() + 0.5
+        return began_s - 0.5 <= emulated_s
+
+    becomes(agrees, True)  # on a busy machine, time first makes up for its waits
 
 
 def test_the_rest_interface_has_a_login_and_is_started_again(up: Launched) -> None:

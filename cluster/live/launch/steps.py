@@ -77,7 +77,9 @@ def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: b
     elif (first := page_of_other_site(datacenter, second=prepared.second_site)) is not None:
         first.share_with(record.folder)
     else:
-        TimePage.create(record.folder, datacenter.speed, prepared.record.began_s)
+        page = TimePage.create(record.folder, datacenter.speed, prepared.record.began_s)
+        if prepared.starts_now and datacenter.speed == 1:
+            page.keep_date()
     notes = [_TOO_FAST.format(speed=datacenter.speed)] if prepared.too_fast else []
     record.update(launched_at=origin.unix_s, origin=origin, notes=notes)
     if prepared.starts_now:  # the file was read before Ray started

@@ -83,7 +83,9 @@ class Supervision:
         if resumes:
             return await watch.wait_for_resume()
         await watch.wait_for_hosts()
-        return await watch.wait_for_vms()
+        shortfall = await watch.wait_for_vms()
+        await watch.wait_for_date()
+        return shortfall
 
     def close(self) -> None:
         """Refuse further requests for power, and expect hosts to end."""

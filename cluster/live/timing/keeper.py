@@ -34,6 +34,10 @@ WINDOW_SHARE, MOST_WINDOW_WALL_S = 0.25, 0.25
 #: Interval of promises and of grants, as a share of the window.
 STEP_SHARE = 0.4
 
+#: Time that keeps the present date passes at this speed while it lags by more than this. The rest
+#: of a grant at that speed makes up for less, so time never gets ahead.
+CATCH_UP_SPEED, MOST_LAG_S = 4.0, 0.3
+
 #: Wall time between two turns during a pause, and between two attempts to become the keeper.
 _IDLE_S = 0.25
 
@@ -86,6 +90,7 @@ class TimeKeeper:
         since_s = wall_s - self._report.wall_s
         waited_for = self._count_standstill(wall_s)
         self._marks.add(unix_s, now_s, grant.speed)
+        speed = self._wanted_speed(wall_s)
         cause, slowest = Cause.NONE, None
         if page.paused:
             cause = Cause.PAUSED
@@ -94,16 +99,20 @@ class TimeKeeper:
         else:
             slowest = self._watch.find_slowest(now_s, self._spare_s(wall_s, since_s))
             cause = self._cause_of(slowest, now_s)
-            if left_s <= 0 or page.speed == grant.speed:
-                self._extend(wall_s, slowest, waited_for)
+            if left_s <= 0 or speed == grant.speed:
+                self._extend(wall_s, speed, slowest, waited_for)
         slot = slowest.member.slot if cause and slowest and slowest.member else -1
         report = self._report._replace(wall_s=wall_s, unix_s=unix_s, now_s=now_s)
         page.report = self._report = report._replace(cause=cause, slowest=slot)
         wait_s = left_s
-        if left_s <= 0 or (slowest is not None and page.speed == grant.speed):
+        if left_s <= 0 or (slowest is not None and speed == grant.speed):
             wait_s = self._until_next_turn_s(wall_s, cause)
         self._due_wall_s = wall_s + wait_s
         return wait_s
+
+    def _wanted_speed(self, wall_s: float) -> float:
+        is_late = self._page.lag_s(wall_s) > MOST_LAG_S
+        return CATCH_UP_SPEED if is_late else self._page.speed
 
     def _until_next_turn_s(self, wall_s: float, cause: Cause) -> float:
         if cause in LASTING:
@@ -127,11 +136,11 @@ class TimeKeeper:
             return Cause.PAUSED  # Ctrl-Z of an experiment
         return Cause.STARTING if slowest.member.kind == MemberKind.START else Cause.BEHIND
 
-    def _extend(self, wall_s: float, slowest: Slowest, waited_for: Cause) -> None:
+    def _extend(self, wall_s: float, speed: float, slowest: Slowest, waited_for: Cause) -> None:
         """Extend the grant, or begin the next one where it is used up."""
-        grant, speed = self._grant, self._page.speed
+        grant = self._grant
         now_s = grant.instant_at(wall_s)
-        window_s = min(WINDOW_SHARE * slowest.silence_s, MOST_WINDOW_WALL_S * speed)
+        window_s = min(WINDOW_SHARE * slowest.silence_s, MOST_WINDOW_WALL_S * self._page.speed)
         step_s = STEP_SHARE * window_s
         until_s = max(min(now_s + step_s, slowest.promise_s) + window_s, grant.until_s)
         if wall_s < grant.until_wall_s:

@@ -220,6 +220,7 @@ class TimePage:
     @paused.setter
     def paused(self, paused: bool) -> None:
         self._request[0] = float(paused)
+        self._request[2] = 0.0
 
     @property
     def speed(self) -> float:
@@ -229,6 +230,19 @@ class TimePage:
     @speed.setter
     def speed(self, speed: float) -> None:
         self._request[1] = float(speed)
+        self._request[2] = 0.0
+
+    def keep_date(self) -> None:
+        """Have time make up for its waits from now on, until a pause or a new speed."""
+        wall_s = time.monotonic()
+        self._request[3] = wall_s - self.grant.instant_at(wall_s)
+        self._request[2] = 1.0
+
+    def lag_s(self, wall_s: float) -> float:
+        """Return the time that is still to be made up for at a monotonic instant."""
+        if not self._request[2]:
+            return 0.0
+        return wall_s - self._request[3] - self.grant.instant_at(wall_s)
 
     def stands_still(self) -> bool:
         """Return whether the grant is used up."""

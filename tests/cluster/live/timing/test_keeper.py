@@ -4,6 +4,7 @@ import itertools
 import os
 import signal
 import subprocess
+import time
 from types import SimpleNamespace
 
 import pytest
@@ -244,3 +245,19 @@ def test_the_marks_of_the_calendar_are_bounded(machine, monkeypatch):
     machine.run(1.0)
     assert machine.page.marks_file.stat().st_size <= 16 * 16
     assert Calendar.of(machine.page).instant_s(unix_s) == pytest.approx(now_s, abs=0.3)
+
+
+@pytest.mark.parametrize("stall_s", [0.7, 5.0, 30.0])
+def test_time_with_the_present_date_makes_up_for_waits_but_not_for_a_pause(
+    machine, monkeypatch, stall_s
+):
+    monkeypatch.setattr(time, "monotonic", lambda: machine.wall_s)
+    machine.page.keep_date()
+    machine.stall(stall_s)
+    machine.run(stall_s / 2 + 1.0)
+    assert 0.0 <= machine.page.lag_s(machine.wall_s) <= keeper.MOST_LAG_S
+    assert machine.run(2.0) == pytest.approx(2.0, abs=0.01)
+    machine.page.paused = True
+    machine.run(5.0)
+    machine.page.paused = False
+    assert machine.run(2.0) <= 2.01
