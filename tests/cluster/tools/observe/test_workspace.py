@@ -1,0 +1,45 @@
+"""Folders of ``fusion observe``: their locks, their number, and the names of replays."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+
+from cluster.simulated.runs import provenance
+from cluster.tools.observe.replay import key_of
+from cluster.tools.observe.workspace import KEPT, Workspace
+
+RECORD = Path(__file__).parents[3] / "released" / "data" / "record"
+
+
+def test_old_folders_are_removed_unless_they_are_in_use(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    spaces = [Workspace(f"record-{k}") for k in range(KEPT + 2)]
+    for k, space in enumerate(spaces):
+        assert space.claim()
+        os.utime(space.folder, (k, k))
+    assert not Workspace("record-0").claim()
+    for space in spaces[1:]:
+        space.release()
+    spaces[-1].remove_old_ones()
+    spaces[0].release()
+    assert [space for space in spaces if not space.folder.exists()] == [spaces[1]]
+
+
+def test_the_name_of_a_replay_follows_the_record_and_the_code(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(provenance, "code_hash", lambda: "one")
+    copy = Path(shutil.copytree(RECORD, tmp_path / "copy"))
+    keys = [key_of(RECORD)]
+    assert key_of(copy) == keys[0]
+    for file in (copy / "manifest.json", *copy.glob("inputs/*/*.py")):
+        file.write_text(file.read_text() + "\n")
+        keys.append(key_of(copy))
+    monkeypatch.setattr(provenance, "code_hash", lambda: "another")
+    assert len({*keys, key_of(copy)}) == 4
