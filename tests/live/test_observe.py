@@ -8,7 +8,6 @@ import os
 import re
 import shutil
 import signal
-import sys
 import time
 import urllib.parse
 import urllib.request
@@ -24,6 +23,7 @@ from cluster.cli.main import run
 from cluster.files.datacenter import load
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.run.experiment_registry import ExperimentRegistry
+from cluster.live.run.observer_record import observers_of
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import find
 from cluster.telemetry.observe.alert_rules import condition_ages
@@ -35,7 +35,6 @@ from cluster.telemetry.observe.timing import Timing
 from tests.browser import browser
 from tests.browser.browser import needs_chromium
 from tests.cluster.telemetry.observe.test_dashboards import all_panels
-from tests.live import planted_grafana
 from tests.support import shared_ray
 from tests.support.live_launch import (
     Launched,
@@ -45,6 +44,7 @@ from tests.support.live_launch import (
     eventually,
     ports_of,
 )
+from tests.support.observe_command import observing, path_with_grafana, programs_in
 from tests.support.prometheus_api import PrometheusApi
 
 pytestmark = [
@@ -123,12 +123,7 @@ def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("watched")
     file = folder / "watched.yaml"
     file.write_text(DATACENTER, encoding="utf-8")
-    grafana = folder / "bin" / "grafana"
-    grafana.parent.mkdir()
-    grafana.write_text(f"#!{sys.executable}\n{Path(planted_grafana.__file__).read_text()}")
-    grafana.chmod(0o755)
-    path = f"{grafana.parent}{os.pathsep}{os.environ['PATH']}"
-    with brought_up(folder, str(file), "--observe", PATH=path) as launched:
+    with brought_up(folder, str(file), "--observe", PATH=path_with_grafana(folder)) as launched:
         yield launched
 
 
@@ -349,6 +344,17 @@ def test_they_end_with_the_datacenter(up: Launched) -> None:
     assert_nothing_is_left(up, last)
 
 
+def test_its_past_is_shown_after_its_end(story: Story) -> None:
+    with observing(story.up.home) as command:
+        told = command.document
+        times = {"start": told["from_ms"] / 1000, "end": told["to_ms"] / 1000, "step": 5}
+        down = f'ALERTS{{alertname="FusionHostDown",host="{story.lost}"}}'
+        assert PrometheusApi(told["prometheus_url"]).numbers(down, **times)
+        assert PrometheusApi(told["prometheus_url"]).health() == {}
+        assert command.end(signal.SIGINT)[0] == 0
+    assert programs_in(story.up.home) == []
+
+
 def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -363,6 +369,9 @@ def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
         assert run(["up", str(tmp_path / "doubled.yaml"), "--detach", "--observe"]) == 0
         prometheus = PrometheusApi(find("doubled").observers["prometheus"])
         becomes(lambda: [query for query in wanted if not prometheus.numbers(query)], [], 120.0)
+        assert find("spare").observers == {}
+        assert observers_of(find("spare"))["prometheus"] == prometheus.url
+        becomes(lambda: len(prometheus.series("fusion_site_peer_up == 1")), 2)
         began_s = time.time() - 10
         assert run(["vm", "migrate", "db-1", "-d", "doubled"]) == 0
         assert run(["chaos", "inject", "vrm_node_crash", "vrm-1", "-d", "doubled"]) == 0

@@ -17,7 +17,7 @@ DATASOURCE_UID = "fusion-prometheus"
 
 #: Without a configuration file, Grafana reads that of the machine, which may be of another use.
 CONFIGURATION = """\
-; Settings of the Grafana that 'fusion up --observe' starts; environment variables override them.
+; Settings of the Grafana that fusion starts; environment variables override them.
 """
 
 
