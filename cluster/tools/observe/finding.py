@@ -9,9 +9,10 @@ from cluster.live.run.run_state import home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.simulated.runs.manifest import MANIFEST
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES
-from cluster.tools.chaos.state_history import DISTURBED
 from cluster.tools.support.runs import Run, find_run, run_in
 from fusion.errors import InvalidInput, NothingRuns
+
+_REPORT = "report.json"
 
 
 def find_subject(what: str | None) -> Run | Path:
@@ -51,10 +52,10 @@ def _why_no_record(folder: Path) -> str:
         return f"a file, not the folder of a run; {remedy}"
     if records := sorted(file.parent for file in folder.glob(f"*/{MANIFEST}")):
         return f"a folder with several runs; choose one, such as 'fusion observe {records[0]}'"
-    if (folder / TABLES).exists() or any(folder.glob(f"**/{DISTURBED}/{TABLES}")):
+    if (folder / _REPORT).exists() or (folder / TABLES).exists():
         return (
-            "pictures of an experiment, which cannot be repeated from them; see them with 'fusion "
-            "console', or run it with 'fusion chaos run FILE --world live --observe'"
+            "a report, not the record of a run; watch an experiment with 'fusion chaos run FILE "
+            f"--world live --observe', or else {remedy}"
         )
     if (folder / FRAMES).exists():
         return "this run goes on, or was cut off; it can be shown once 'fusion sim' has ended it"

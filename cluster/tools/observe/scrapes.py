@@ -74,10 +74,11 @@ class Scraper:
         self, datacenter: str, target: SimulatedTarget, rows: list[int], values: list[float]
     ) -> None:
         """Add the samples of ``target`` to ``rows`` and ``values``."""
-        known = self._rows.setdefault((datacenter, target.role, target.process), {})
+        instance = target.node or target.process
+        known = self._rows.setdefault((datacenter, target.role, instance), {})
         of_target = {
             "job": f"fusion-{datacenter}",
-            "instance": target.process,
+            "instance": instance,
             "role": target.role,
             "process": target.process,
         }

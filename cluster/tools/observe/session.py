@@ -153,8 +153,8 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
 def _observe_ended(run: Run, terminal: Terminal) -> None:
     data, name = run.folder / PROMETHEUS_DATA, run.datacenter
     unobserved = Refused(
-        f"{name} has ended, and no Prometheus has scraped it; 'fusion replay {name} --out DIR' "
-        "repeats it in the simulated world, for 'fusion observe DIR'"
+        f"{name} has ended, and no Prometheus has scraped it; repeat it in the simulated world "
+        f"with 'fusion replay {run.folder} --out DIR', and see that with 'fusion observe DIR'"
     )
     if not (data.is_dir() and file_of(run.folder).is_file()):
         raise unobserved

@@ -27,6 +27,7 @@ class SimulatedTarget(NamedTuple):
     role: str
     process: str
     collectors: Sequence[Collector] | None
+    node: str = ""  # of the VRM, while it is the active one
 
 
 class SiteTargets:
@@ -67,7 +68,10 @@ class SiteTargets:
         if pair.active is not None:
             self._active_vrm = pair.active.name
         for node, collectors in self._nodes(pair, served):
-            yield SimulatedTarget(VRM if node == self._active_vrm else "standby", node, collectors)
+            if node == self._active_vrm:
+                yield SimulatedTarget(VRM, VRM, collectors, node)
+            else:
+                yield SimulatedTarget("standby", node, collectors)
 
     def _of_arrays(self) -> Iterator[SimulatedTarget]:
         world = self._world

@@ -114,7 +114,9 @@ def test_alerts_fire_and_faults_are_marked(observed: Observed) -> None:
 @needs_prometheus
 def test_both_sites_and_both_nodes_are_scraped(observed: Observed) -> None:
     assert set(observed.seconds("fusion_time_speed == 1", "datacenter")) == {"shop", "spare"}
-    active = observed.seconds('fusion_vrm_clock_seconds{datacenter="shop",role="vrm"}', "process")
+    active = observed.seconds(
+        'fusion_vrm_clock_seconds{datacenter="shop",process="vrm"}', "instance"
+    )
     assert active["vrm-1"][-1] == 45 < active["vrm-2"][0]
     assert observed.seconds('fusion_vrm_node_role{exported_role="paired"} == 1', "datacenter")
 
@@ -192,6 +194,7 @@ def empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("shop.yaml", "observe shop.yaml", "a file, not the folder of a run"),
         ("out/seed-1/manifest.json", "observe out", "such as 'fusion observe out/seed-1'"),
         ("out/summary.csv", "observe out", "studies and experiments have no metrics"),
+        ("out/report.json", "observe out", "a report, not the record of a run"),
         ("out/picture.bin", "observe out", "this run goes on, or was cut off"),
         ("out/manifest.json", "observe out", "prometheus is not installed: install the package"),
         ("", "chaos run a-site-dies --observe", "--observe: only with --world live"),
