@@ -65,7 +65,7 @@ class ScrapedSites:
         fresh.replace(self._configuration)
         for run in self.runs[1:]:
             with suppress(FileExistsError):
-                (Path(run.folder) / PROMETHEUS_DATA).symlink_to(self._data)
+                (Path(run.folder) / PROMETHEUS_DATA).symlink_to(self._data.resolve())
 
     def update(self) -> bool:
         """Return whether the sites have changed, so that Prometheus has to read the file again."""

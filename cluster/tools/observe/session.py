@@ -122,7 +122,10 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
     first = other if other is not None and first_site(run.folder) else run
     data = Path(first.folder) / PROMETHEUS_DATA
     if data.is_symlink() and PROMETHEUS not in present:
-        data.unlink()  # it led to the samples of a site that has ended
+        # It leads to the samples of a site that has ended. They may be removed, or be shown.
+        shown = observer_record.recorded_observers(Workspace(_key_of_data(data)).folder)
+        if shown or not data.exists():
+            data.unlink()
     with _session(_key_of_data(data), terminal) as session:
         sites = ScrapedSites(first, session.workspace.folder / PROMETHEUS_YML, data)
         if session.own:
