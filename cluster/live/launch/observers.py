@@ -15,7 +15,9 @@ from cluster.live.run.observer_record import other_running_site, present_run
 from cluster.live.run.permissions import write_private
 from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.telemetry.observe.folder import write_rules
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import joined_yml
@@ -51,17 +53,24 @@ class ScrapedSites:
     """Keeps the ``configuration`` of a Prometheus at the sites that run: ``run`` and its other.
 
     Ports of a site that has ended must not be scraped, since the next launch uses them. The folder
-    of the other site gets a link to the ``data``.
+    of the other site gets a link to the ``data``. Alerts of both link to ``grafana_url``.
     """
 
-    def __init__(self, run: RunState, configuration: Path, data: Path) -> None:
+    def __init__(self, run: RunState, configuration: Path, data: Path, grafana_url: str) -> None:
         self.runs = [run]
         self._configuration = configuration
         self._data = data
+        self._grafana_url = grafana_url
 
     def write(self) -> None:
-        fresh = self._configuration.with_suffix(".new")
-        write_private(fresh, joined_yml({run.datacenter: Path(run.folder) for run in self.runs}))
+        folders = {run.datacenter: Path(run.folder) for run in self.runs}
+        sites, fresh = (
+            self._configuration.with_name("sites"),
+            self._configuration.with_suffix(".new"),
+        )
+        for name, folder in folders.items():
+            write_rules(sites / name, load_datacenter(folder), self._grafana_url)
+        write_private(fresh, joined_yml(folders, sites))
         fresh.replace(self._configuration)
         for run in self.runs[1:]:
             with suppress(FileExistsError):

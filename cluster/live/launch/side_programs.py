@@ -29,6 +29,7 @@ from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.places import PROMETHEUS_DATA, PROMETHEUS_YML
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import ScrapeTls, prometheus_yml
+from fusion.errors import FusionError
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()
@@ -98,16 +99,18 @@ class SidePrograms:
         """Let Prometheus also scrape the other site whenever that runs; run until cancelled."""
         if self._ports.observers is None:
             return
-        folder = self._record.folder
-        sites = ScrapedSites(self._record.state, folder / PROMETHEUS_YML, folder / PROMETHEUS_DATA)
+        folder, url = self._record.folder, programs.grafana_url(self._ports.observers)
+        sites = ScrapedSites(
+            self._record.state, folder / PROMETHEUS_YML, folder / PROMETHEUS_DATA, url
+        )
         while True:
             await asyncio.sleep(_WATCH_S)
             state = self._record.state
             if programs.PROMETHEUS not in state.observers or not other_site(folder):
                 continue
             try:
-                changed = sites.update()
-            except OSError as error:
+                changed = await asyncio.to_thread(sites.update)
+            except (OSError, FusionError) as error:
                 log.error("the other site cannot be observed", reason=str(error))
                 continue
             for process in state.processes:

@@ -53,8 +53,7 @@ def write(
     timing = Timing.of(datacenter, scrape_s, steady=steady)
     dashboards = folder.absolute() / DASHBOARDS
     contents = {
-        f"{RULES}/alerts.yaml": alerts_yaml(datacenter.name, timing, grafana_url),
-        f"{RULES}/recordings.yaml": recordings_yaml(datacenter.name, timing),
+        **_rule_files(datacenter.name, timing, grafana_url),
         f"{PROVISIONING}/datasources/fusion.yaml": datasource_yaml(prometheus_url, timing),
         f"{PROVISIONING}/dashboards/fusion.yaml": dashboards_yaml(dashboards),
         GRAFANA_INI: CONFIGURATION,
@@ -66,6 +65,19 @@ def write(
     if configuration is not None:
         contents[PROMETHEUS_YML] = configuration
     return [_written(folder / name, text) for name, text in contents.items()]
+
+
+def write_rules(folder: Path, datacenter: Datacenter, grafana_url: str) -> None:
+    """Write only the rules, for a Prometheus of a launch or of ``fusion observe``."""
+    for name, text in _rule_files(datacenter.name, Timing.of(datacenter), grafana_url).items():
+        _written(folder / name, text)
+
+
+def _rule_files(datacenter: str, timing: Timing, grafana_url: str) -> dict[str, str]:
+    return {
+        f"{RULES}/alerts.yaml": alerts_yaml(datacenter, timing, grafana_url),
+        f"{RULES}/recordings.yaml": recordings_yaml(datacenter, timing),
+    }
 
 
 def _written(file: Path, text: str) -> Path:

@@ -59,17 +59,17 @@ def prometheus_yml(datacenter: str, discovery_url: str, tls: ScrapeTls | None = 
     )
 
 
-def joined_yml(runs: Mapping[str, Path]) -> str:
-    """Return one configuration with the jobs and rules in the folders of ``runs``.
+def joined_yml(runs: Mapping[str, Path], sites: Path) -> str:
+    """Return one configuration with the jobs of ``runs``, which are folders by datacenter.
 
-    They are given by the names of their datacenters.
+    The rules of each are in the folder of its name in ``sites``.
     """
     joined: dict[str, Any] = {"rule_files": [], "scrape_configs": []}
     for datacenter, folder in runs.items():
         own = yaml.safe_load((folder / PROMETHEUS_YML).read_bytes())
         jobs = own["scrape_configs"]
         joined["global"] = own["global"]
-        joined["rule_files"].append(str(folder / RULES / "*.yaml"))
+        joined["rule_files"].append(str(sites / datacenter / RULES / "*.yaml"))
         joined["scrape_configs"] += [it for it in jobs if it["job_name"] == f"fusion-{datacenter}"]
     return _yaml(joined)
 

@@ -127,7 +127,8 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
         if shown or not data.exists():
             data.unlink()
     with _session(_key_of_data(data), terminal) as session:
-        sites = ScrapedSites(first, session.workspace.folder / PROMETHEUS_YML, data)
+        configuration = session.workspace.folder / PROMETHEUS_YML
+        sites = ScrapedSites(first, configuration, data, programs.grafana_url(session.ports))
         if session.own:
             present = observer_record.running_observers(run)
             if PROMETHEUS in present:
