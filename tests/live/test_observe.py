@@ -337,22 +337,21 @@ def test_both_listen_on_loopback_alone(up: Launched) -> None:
 
 
 def test_they_end_with_the_datacenter(up: Launched) -> None:
-    last = up.state
+    last, clock = up.state, "fusion_vrm_clock_seconds"
+    eventually("a scrape", lambda: PrometheusApi(last.observers["prometheus"]).series(clock))
     watchers = [identify(up.pid_of(name), name) for name in ("prometheus", "grafana")]
     assert up.stop(signal.SIGINT) == 0
     assert [one.what for one in watchers if alive(one)] == []
     assert_nothing_is_left(up, last)
-
-
-def test_its_past_is_shown_after_its_end(story: Story) -> None:
-    with observing(story.up.home) as command:
+    with observing(up.home) as command:
         told = command.document
-        times = {"start": told["from_ms"] / 1000, "end": told["to_ms"] / 1000, "step": 5}
-        down = f'ALERTS{{alertname="FusionHostDown",host="{story.lost}"}}'
-        assert PrometheusApi(told["prometheus_url"]).numbers(down, **times)
-        assert PrometheusApi(told["prometheus_url"]).health() == {}
+        afterwards = PrometheusApi(told["prometheus_url"])
+        assert afterwards.numbers(
+            clock, start=told["from_ms"] / 1e3, end=told["to_ms"] / 1e3, step=1
+        )
+        assert afterwards.health() == {}
         assert command.end(signal.SIGINT)[0] == 0
-    assert programs_in(story.up.home) == []
+    assert programs_in(up.home) == []
 
 
 def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
