@@ -13,8 +13,11 @@ from cluster.live.timing.keeper import WINDOW_SHARE
 from cluster.live.timing.shared_clock import SharedClock
 from fusion.chaos.experiment.spec import Experiment
 
-#: Windows within the shortest limit of an experiment, and the smallest window.
-WINDOWS_PER_LIMIT, LEAST_WINDOW_S = 32, 0.008
+#: Windows within the shortest limit of an experiment.
+WINDOWS_PER_LIMIT = 32
+
+#: Bounds of the window. Long procedures, such as the fail-over of a site, have many hops.
+LEAST_WINDOW_S, MOST_WINDOW_S = 0.01, 0.05
 
 #: Small windows cost processor time, so they begin once the machine reaches less than this share.
 _KEEPS_UP = 0.99
@@ -28,7 +31,8 @@ def window_for(experiment: Experiment) -> float:
         *experiment.aborts,
     )
     limits_s = [each.bound for each in conditions if each.figure.endswith("_s") and each.bound > 0]
-    return max(min(limits_s, default=math.inf) / WINDOWS_PER_LIMIT, LEAST_WINDOW_S)
+    window_s = min(limits_s, default=math.inf) / WINDOWS_PER_LIMIT
+    return min(max(window_s, LEAST_WINDOW_S), MOST_WINDOW_S)
 
 
 class Precision:
