@@ -6,7 +6,7 @@ import asyncio
 import sys
 import threading
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -81,6 +81,8 @@ def show(
         except KeyboardInterrupt:
             output.note("interrupted before there was anything to show")
             raise
+    if terminal.started:
+        output.note(f"ended {terminal.started}")
 
 
 @asynccontextmanager
@@ -114,6 +116,7 @@ class _Terminal:
         self.watch: Watch = watched
         self._stopped = stopped
         self._json = json
+        self.started = ""
 
     def check_stop(self) -> None:
         if self._stopped():
@@ -130,15 +133,20 @@ class _Terminal:
         if self._json:
             urls = {f"{name}_url": shown.urls.get(name) for name in programs.NAMES}
             times = {"from_ms": shown.times.from_ms, "to_ms": shown.times.to_ms}
-            facts = {"datacenter": shown.datacenter, "url": url, "started": shown.own}
+            facts = {"datacenter": shown.datacenter, "url": url, "started": bool(shown.started)}
             output.document({**facts, **urls, **times, "replay": of_replay})
         else:
             print(url, flush=True)
-        names = " and ".join(name.capitalize() for name in shown.urls)
-        if shown.own:
-            output.note(f"Ctrl-C ends {names}")
+        self.started = _titles(shown.started)
+        if self.started:
+            output.note(f"Ctrl-C ends {self.started}")
         else:
+            names = _titles(shown.urls)
             output.note(f"running already, for the launch or another 'fusion observe': {names}")
+
+
+def _titles(names: Iterable[str]) -> str:
+    return " and ".join(name.capitalize() for name in names)
 
 
 class _SideTerminal(_Terminal):

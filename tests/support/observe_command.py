@@ -50,10 +50,6 @@ class Observing:
                 return json.loads("".join(lines))
         raise AssertionError(self.end())
 
-    def wait_for_note(self, text: str) -> None:
-        assert self.process.stderr is not None
-        assert any(text in line for line in self.process.stderr), text
-
     def end(self, number: signal.Signals | None = None) -> tuple[int, str]:
         """Send a signal, if one is given; return the exit code and the rest of the messages."""
         if number is not None:

@@ -46,7 +46,7 @@ _LEFT_FREE = range(FIRST_CHOICE, 19090)
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """Programs that show a run. ``own`` is False if all belong to another command or the launch.
+    """Programs that show a run. Those that this command has not ``started`` belong to others.
 
     Simulated runs have their ``manifest`` and its ``replay``, which may have been ``kept``.
     """
@@ -54,7 +54,7 @@ class Shown:
     datacenter: str
     urls: Mapping[str, str]
     times: TimeRange
-    own: bool
+    started: tuple[str, ...]
     manifest: Manifest | None = None
     replay: Replay | None = None
     kept: bool = False
@@ -94,7 +94,7 @@ def observe_record(record: Path, terminal: Terminal) -> None:
             raise FusionError(f"the samples in {session.workspace.folder} were removed; try again")
         times = TimeRange(result.from_ms, result.to_ms, emulated=True)
         terminal.show(
-            Shown(datacenter.name, session.urls, times, session.own, manifest, result, kept)
+            Shown(datacenter.name, session.urls, times, session.started, manifest, result, kept)
         )
         session.keep()
 
@@ -116,7 +116,7 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
     times = TimeRange(int(run.launched_at * 1000))
     present = observer_record.running_observers(run)
     if PROMETHEUS in present and (GRAFANA in present or not programs.is_here(GRAFANA)):
-        terminal.show(Shown(run.datacenter, observer_record.observers_of(run), times, own=False))
+        terminal.show(Shown(run.datacenter, observer_record.observers_of(run), times, ()))
         return
     other = observer_record.other_running_site(run)
     first = other if other is not None and first_site(run.folder) else run
@@ -140,7 +140,7 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
                 session.start_prometheus(data)
             session.start_grafana()
             session.record_in(sites.runs)
-        terminal.show(Shown(run.datacenter, session.urls, times, session.own))
+        terminal.show(Shown(run.datacenter, session.urls, times, session.started))
 
         def follow() -> None:
             if not sites.update():
@@ -166,7 +166,7 @@ def _observe_ended(run: Run, terminal: Terminal) -> None:
     for other in running():  # the other site may go on, and its Prometheus has these samples
         urls, theirs = observer_record.observers_of(other), Path(other.folder) / PROMETHEUS_DATA
         if PROMETHEUS in urls and theirs.resolve() == data.resolve():
-            terminal.show(Shown(name, urls, _scraped_times(urls, name, unobserved), own=False))
+            terminal.show(Shown(name, urls, _scraped_times(urls, name, unobserved), ()))
             return
     with _session(_key_of_data(data), terminal) as session:
         if session.own:
@@ -177,7 +177,7 @@ def _observe_ended(run: Run, terminal: Terminal) -> None:
         times = _scraped_times(session.urls, datacenter.name, unobserved)
         if session.own:
             session.start_grafana()
-        terminal.show(Shown(datacenter.name, session.urls, times, session.own))
+        terminal.show(Shown(datacenter.name, session.urls, times, session.started))
         session.keep()
 
 
@@ -198,7 +198,7 @@ def _key_of_data(data: Path) -> str:
 
 
 class _Session:
-    """Programs in a workspace. Without its ``own``, they are those of another command."""
+    """Programs in a workspace. Unless that is its ``own``, they are another command's."""
 
     def __init__(self, workspace: Workspace, terminal: Terminal, stack: ExitStack) -> None:
         self.workspace = workspace
@@ -211,6 +211,10 @@ class _Session:
     @property
     def own(self) -> bool:
         return self.workspace.lock is not None
+
+    @property
+    def started(self) -> tuple[str, ...]:
+        return tuple(child.program.name for child in self._children)
 
     @property
     def urls(self) -> dict[str, str]:

@@ -12,6 +12,8 @@ from typing import Any
 import pytest
 
 from cluster.files.datacenter import load
+from cluster.live.run.observer_record import recorded_observers
+from cluster.live.run.process_table import send
 from cluster.simulated.runs import provenance
 from cluster.simulated.runs.changes import AddedFault
 from cluster.simulated.runs.record import record
@@ -135,7 +137,8 @@ def test_programs_listen_on_loopback_and_end_with_the_command(observed: Observed
     listening = {f"http://{address}" for address in ports_of(programs_in(home))}
     assert listening == {told["prometheus_url"], told["grafana_url"]}
     assert all(url.startswith("http://127.0.0.1:") for url in listening)
-    assert observed.owner.end(signal.SIGINT)[0] == 0
+    code, messages = observed.owner.end(signal.SIGINT)
+    assert (code, messages.splitlines()[-1]) == (0, "ended Prometheus and Grafana")
     assert programs_in(home) == []
     with observing(home, str(observed.record)) as again:
         assert again.document["replay"] == told["replay"] | {"cached": True}
@@ -173,6 +176,24 @@ def test_a_released_record_is_shown_without_grafana_and_promtool(tmp_path: Path)
     assert told["replay"]["samples"]
     assert messages.count("grafana is not installed") == 1
     assert ("is not the recorded one" in messages) != told["replay"]["the_same"]
+
+
+@needs_prometheus
+def test_a_grafana_that_fails_is_named_and_the_end_of_prometheus_is_an_error(
+    tmp_path: Path,
+) -> None:
+    run, home, path = tmp_path / "run", tmp_path / "home", path_with_grafana(tmp_path)
+    record(small_request(for_s=0.1), run, provenance.current_origin())
+    (tmp_path / "bin" / "grafana").write_text("#!/bin/sh\nexit 1\n")
+    with observing(home, str(run), PATH=path) as command:
+        assert command.document["grafana_url"] is None
+        (folder,) = (home / ".observe").iterdir()
+        send(recorded_observers(folder)["prometheus"].process, signal.SIGKILL)
+        code, messages = command.end()
+    assert code == 1
+    assert "warning: grafana has ended unexpectedly; see " in messages
+    assert "error: prometheus has ended unexpectedly; see " in messages
+    becomes(lambda: programs_in(home), [])
 
 
 @pytest.fixture
