@@ -10,7 +10,6 @@ from pathlib import Path
 
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version
-from cluster.live.run.saved_datacenter import file_of
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.page import TimePage
 from fusion.errors import NothingRuns, Refused
@@ -19,6 +18,7 @@ from fusion.errors import NothingRuns, Refused
 def check_savable(run: RunState) -> None:
     """Raise ``FusionError`` unless all stores of ``run`` are here, and its time can be paused."""
     from cluster.live.resume.saving import check_single_site
+    from cluster.live.run.saved_datacenter import file_of
 
     folder, lives = Path(run.folder), processes.alive(run.launcher)
     check_single_site(folder)

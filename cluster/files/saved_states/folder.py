@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from importlib import metadata
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from cluster.files import datacenter_json
 from cluster.files.output_files import Unwritten
 from cluster.files.saved_states.manifest import (
     FORMAT,
@@ -26,7 +26,9 @@ from cluster.files.saved_states.manifest import (
     format_of,
 )
 from fusion.errors import InvalidInput, Refused
-from fusion.spec import Datacenter
+
+if TYPE_CHECKING:  # like datacenter_json, it loads numpy, which most commands do without
+    from fusion.spec import Datacenter
 
 MANIFEST, DATACENTER = "state.json", "datacenter.json"
 _ENDING = ".sqlite"
@@ -70,6 +72,8 @@ def write_state(
 
     Raises ``Unwritten``. A former state remains whole until the new one is on the disk.
     """
+    from cluster.files import datacenter_json
+
     draft = folder.with_name(f".{folder.name}.new")
     try:
         finish_replacement(folder)
@@ -166,6 +170,8 @@ def read_manifest(folder: Path) -> Manifest:
 
 def read_state(folder: Path) -> SavedState:
     """Return the state in ``folder``. Raises ``Refused`` if it is damaged or newer."""
+    from cluster.files import datacenter_json
+
     manifest = read_manifest(folder)
     try:
         for store, saved in manifest.stores.items():
