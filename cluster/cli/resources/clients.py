@@ -66,6 +66,7 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
         "lost": client.lost if verified else None,
         "lost_durable": client.lost_durable if verified else None,
         "rolled_back": client.rolled_back if verified else None,
+        **({"memory_only": True} if client.memory_only else {}),
         **({"summed": client.summed} if client.summed else {}),
         **({"guest_cluster": client.vm} if client.guest_cluster else {}),
     }
@@ -73,6 +74,11 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
 
 def _warn_of_losses(row: Row) -> None:
     server = f"{'guest cluster' if 'guest_cluster' in row else 'VM'} {row['vm']}"
+    if "memory_only" in row:
+        output.warning(
+            f"the array of {server} did not answer, so the entries of client {row['name']} were "
+            "compared with the guest's memory only"
+        )
     if row["lost"] is None:
         output.warning(f"the ledger of client {row['name']} in {server} could not be read")
     elif row["lost_durable"]:

@@ -1,25 +1,20 @@
-"""Processes that a launch starts for a Ray of its own: which ones, and how long they may take.
+"""Choice of the processes that a launch starts for a Ray of its own.
 
-Ray has no settings for this, so private parts of it are replaced during the start.
+Ray has no setting for this, so methods of its private class ``Node`` are replaced during the start.
 """
 
 from __future__ import annotations
 
 import contextlib
-import os
-import time
 from collections.abc import Iterator
 from importlib.metadata import version
 from pathlib import Path
 
-from cluster.live.run.process_table import listed
 from fusion.errors import FusionError
 
 #: Without this file in the home folder, Ray's dashboard process sends requests to the metadata
 #: addresses of three clouds, whatever its settings are.
 BOOTSTRAP_FILE = "ray_bootstrap_config.yaml"
-
-_RAYLET_POLL_S = 0.2
 
 _DASHBOARD = "start_api_server"
 _UNUSED = ("start_monitor", "start_log_monitor", _DASHBOARD)
@@ -49,35 +44,6 @@ def only_needed_processes() -> Iterator[None]:
     finally:
         for name, method in usual.items():
             setattr(Node, name, method)
-
-
-@contextlib.contextmanager
-def patient_with_raylet() -> Iterator[None]:
-    """Have Ray wait for its raylet as long as that lives. Its own limit of 30 s cannot be set, and
-    is too short on a starved machine.
-    """
-    from ray._private import services
-
-    usual = getattr(services, "get_node", None)
-    if usual is None:
-        yield
-        return
-
-    def get_node(*args: object, **kwargs: object) -> object:
-        while True:
-            try:
-                return usual(*args, **kwargs)
-            except RuntimeError:
-                children = (each for each in listed() if each.parent == os.getpid())
-                if not any("/raylet " in each.command for each in children):
-                    raise
-            time.sleep(_RAYLET_POLL_S)
-
-    services.get_node = get_node  # type: ignore[assignment]
-    try:
-        yield
-    finally:
-        services.get_node = usual
 
 
 def _can_omit_dashboard(node: type) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 
@@ -43,13 +44,23 @@ async def reach_ray(
     wanted = prepared.ray
     if wanted is None:
         report(LaunchProgress(LaunchStep.RAY, 0, 1, "starting Ray"))
-        await ray.start(Path(prepared.state.ray_folder))
+        with _holding_other_site(prepared):
+            await ray.start(Path(prepared.state.ray_folder))
     else:
         report(LaunchProgress(LaunchStep.RAY, 0, 1, f"connecting to Ray at {wanted.address}"))
         await ray.join(wanted, namespace_of(prepared.state))
     nodes = await ray.nodes()
     report(LaunchProgress(LaunchStep.RAY, 1, 1, f"Ray is up on {len(nodes)} node(s)"))
     return nodes
+
+
+def _holding_other_site(prepared: PreparedLaunch) -> AbstractContextManager[object]:
+    """Have the other site's time wait for the start of Ray, which fails on a starved machine."""
+    page = page_of_other_site(prepared.datacenter, second=prepared.second_site)
+    if page is None:
+        return nullcontext()
+    name = member_name(prepared.datacenter.name, "Ray")
+    return SharedClock(page).wait_for_start(name, lambda: False)
 
 
 def needed_tls(prepared: PreparedLaunch, nodes: Sequence[Node]) -> tls.Tls | None:

@@ -181,7 +181,7 @@ class GatewayService(GatewayServicer):
             lost = sums.lost(attempts[row], first, last, restores)
         client.verified, client.rolled_back = True, lost.rolled_back
         client.lost, client.lost_durable = lost.entries, lost.durable
-        client.lost_reach_s = lost.reach_s
+        client.lost_reach_s, client.memory_only = lost.reach_s, ledger.memory_only
 
 
 def attempts_answer(

@@ -165,11 +165,11 @@ class GuestService(service_pb2_grpc.GuestServicer):
                 first, last = (await member.read_volume()).runs(request.client)
                 return pb.ReadLedgerReply(epoch=await member.answer_epoch(), first=first, last=last)
             memory = await self._ledgers.requests.read(vm, request.volume)
+            stored = None
             if request.stored:
-                first, last = (await self._ledgers.reader.stored_runs(memory, request.client)).runs
+                stored = await self._ledgers.reader.stored_runs(memory, request.client)
                 await self._ledgers.requests.check_may_answer(memory)
-            else:
-                first, last = memory.ledger.runs(request.client)
+            first, last = memory.ledger.runs(request.client) if stored is None else stored.runs
             if memory.copy.gate is not None:
                 await memory.copy.gate.pass_output(memory.copy.gate.next_checkpoint)
                 await self._ledgers.requests.check_may_answer(memory)
@@ -177,7 +177,10 @@ class GuestService(service_pb2_grpc.GuestServicer):
             self._counters.answers[CallOutcome.REFUSED] += 1
             raise
         self._counters.answers[CallOutcome.DONE] += 1
-        return pb.ReadLedgerReply(epoch=memory.copy.epoch, first=first, last=last)
+        memory_only = request.stored and stored is None
+        return pb.ReadLedgerReply(
+            epoch=memory.copy.epoch, first=first, last=last, memory_only=memory_only
+        )
 
     def _passes(self, vm: int, port: int) -> bool:
         """Return whether the distributed switch lets a request reach the guest of a VM."""

@@ -48,10 +48,10 @@ class LedgerReader:
             memory.check_no_error()
             raise GuestSilent(f"{memory.copy} cannot read its ledger back")
 
-    async def stored_runs(self, memory: LedgerMemory, client: str) -> Runs:
+    async def stored_runs(self, memory: LedgerMemory, client: str) -> Runs | None:
         """Return those entries of ``client`` in memory that are on the volume, or not written yet.
 
-        Returns all of them where the array does not answer in time.
+        Returns None where the array does not answer in time.
         """
         ledger = memory.ledger
         known = Runs.of(*ledger.runs(client))
@@ -61,7 +61,7 @@ class LedgerReader:
         try:
             await self._read_into(stored, memory, COMPARE_LIMIT_S)
         except grpc.aio.AioRpcError:
-            return known
+            return None
         there = Runs.of(*stored.runs(client))
         for entry in pending:
             there.add_run(1 if entry.overwrites else entry.number, entry.number)
