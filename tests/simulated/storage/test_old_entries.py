@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from cluster.roles.agent.vms.ledgers import reader
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.rpc.v1.snapshots_pb2 import SnapshotOrder
@@ -68,6 +69,14 @@ def test_the_loss_of_an_old_entry_is_found(clients: tuple[str, ...]) -> None:
         assert client.lost_reach_s == pytest.approx(0.5, abs=0.01)
         (violation,) = there.finish()
         assert f"of client {client.name}, acknowledged as durable" in violation.text
+
+
+def test_a_verification_without_the_array_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+    with site(datacenter("shop")) as there:
+        there.wait(30.0)
+        assert not verified(there)[0].memory_only
+        monkeypatch.setattr(reader, "COMPARE_LIMIT_S", 1e-6)
+        assert verified(there)[0].memory_only
 
 
 def test_a_return_to_an_old_snapshot_is_no_loss() -> None:
