@@ -60,15 +60,21 @@ class Query:
         A plain ``topk`` chooses anew at each step, and so has any number of series.
         """
         choose, extreme = ("bottomk", "min") if lowest else ("topk", "max")
-        ranks = f"{extreme}_over_time(({self.by_legend})[$__range:$__interval] @ end())"
-        return f"{self.by_legend}\nand {choose}({series}, {ranks})"
+        labels = ", ".join(self.labels)
+        ranks = f"{extreme}_over_time(({self.expression})[$__range:$__interval] @ end())"
+        chosen = f"{choose}({series}, {extreme} by ({labels}) ({ranks}))"
+        # Each operation on all series at every step costs time, so they are filtered first.
+        return f"max by ({labels}) (({self.expression})\nand on ({labels}) {chosen})"
 
 
 def numbered(metric: str, selector: str, label: str, values: Sequence[str]) -> str:
-    """Return an expression whose values are places in ``values``; ``metric`` is 1 for one."""
+    """Return an expression whose values are places in ``values``; ``metric`` is 1 for one.
+
+    The first value is the common one. It comes last, since each ``or`` copies all series before it.
+    """
     return "\nor ".join(
         f'{metric}{{{selector}, {label}="{value}"}} * {number}'
-        for number, value in enumerate(values)
+        for number, value in reversed(list(enumerate(values)))
     )
 
 

@@ -187,9 +187,9 @@ _CAPACITY = PanelRow(
             Unit.RATIO,
             most=1.0,
         ),
-        Lines(
+        Bars(
             "Utilisation by rack",
-            "Share of each rack's processors in use, over powered hosts.",
+            "Share of each rack's processors in use now, over powered hosts.",
             (
                 Query(
                     f"sum by (rack) (fusion_host_cpu_used_mhz{{{HERE}}}"
@@ -200,6 +200,8 @@ _CAPACITY = PanelRow(
                 ),
             ),
             Unit.RATIO,
+            thresholds=FULLNESS,
+            absent="No host answers",
             most=1.0,
         ),
     ),
@@ -231,6 +233,7 @@ _HEAT = PanelRow(
             Unit.RATIO,
             thresholds=FULLNESS,
             most=1.0,
+            absent="No host answers",
         ),
         Lines(
             "Hosts short of reservations",

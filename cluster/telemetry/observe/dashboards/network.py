@@ -21,9 +21,11 @@ from cluster.telemetry.observe.queries import (
     HERE,
     ON_HOSTS,
     Query,
+    counted,
     emulated_rate,
 )
 
+_REFUSED = f"fusion_port_refused_requests_total{{{ON_HOSTS}}}"
 _UPLINK = "{{host}} {{nic}}"
 
 
@@ -130,17 +132,18 @@ _UPLINKS = PanelRow(
 _PORTS = PanelRow(
     "Ports",
     (
+        # Bars, since a line for each of ten thousand ports takes Prometheus too long.
         *(
-            Lines(
+            Bars(
                 f"Ports that {verb} most",
-                f"What the VMs of ports {verb} per emulated second.",
+                f"What the VMs of ports {verb} in the selected time range.",
                 (
                     Query(
-                        "8 * " + _rate(f"fusion_port_{what}_bytes_total", "port"),
-                        "{{port}}",
+                        counted(f"fusion_port_{what}_bytes_total{{{ON_HOSTS}}}", "port"), "{{port}}"
                     ),
                 ),
-                Unit.BITS_PER_SECOND,
+                Unit.BYTES,
+                absent="No port has had traffic",
             )
             for verb, what in (("send", "sent"), ("receive", "received"))
         ),
@@ -168,17 +171,17 @@ _PORTS = PanelRow(
             ),
             Unit.PER_SECOND,
         ),
-        Lines(
+        Bars(
             "Refused requests",
-            "Requests a second that the switch did not let through, by reason, such as a security "
-            "rule or a closed port.",
+            "Requests that the switch did not let through in the selected time range, by reason, "
+            "such as a security rule or a closed port.",
             (
                 Query(
-                    f"{_rate('fusion_port_refused_requests_total', 'vm_name, port, reason')} > 0",
+                    f"{counted(_REFUSED, 'vm_name, port, reason')} > 0",
                     "{{vm_name}} ({{port}}): {{reason}}",
                 ),
             ),
-            Unit.PER_SECOND,
+            Unit.NUMBER,
             width=24,
             absent="None",
         ),

@@ -226,12 +226,13 @@ _LEASES = PanelRow(
 _VOLUMES = PanelRow(
     "Disk load of VMs",
     (
-        Lines(
+        Bars(
             "Busiest volumes",
-            "Operations per second that volumes get, within their limits.",
+            "Operations per second that volumes get within their limits, on average in the "
+            "selected time range.",
             (
                 Query(
-                    f"fusion_vm_volume_served_iops{{{HERE}}}",
+                    f"avg_over_time(fusion_vm_volume_served_iops{{{HERE}}}[$__range])",
                     "{{vm_name}} volume {{volume}}",
                 ),
             ),

@@ -103,7 +103,7 @@ def test_a_number_without_a_threshold_is_not_green() -> None:
 def test_lines_of_hosts_vms_ports_and_clients_are_at_most_twenty() -> None:
     for panel in panels("timeseries"):
         limits = [
-            int(re.findall(r"and (?:top|bottom)k\((\d+),", target["expr"])[0])
+            int(re.findall(r"and on \(.*\) (?:top|bottom)k\((\d+),", target["expr"])[0])
             for target in panel["targets"]
             if re.search(r"\{\{(host|vm_name|port|client|agent)\}\}", target["legendFormat"])
         ]
