@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
@@ -211,40 +210,6 @@ class Stat(Panel):
             "graphMode": "none",
             "justifyMode": "auto",
             "textMode": "value_and_name" if self.colours else "auto",
-        }
-
-
-@dataclass(frozen=True, slots=True)
-class Bars(Panel):
-    """Bar for the current value of every series, the longest first."""
-
-    instant = True
-    kind = "bargauge"
-
-    def _limit(self) -> int:
-        return self.height + 2
-
-    def _expression(self, query: Query) -> str:
-        return f"sort_desc(topk({self._limit()}, {query.by_legend}))"
-
-    def _field_defaults(self) -> dict[str, Any]:
-        # Grafana leaves out the name of a single bar, unless the panel sets it.
-        name = re.sub(r"\{\{(\w+)\}\}", r"${__field.labels.\1}", self.queries[0].legend)
-        return {
-            "color": {"mode": "thresholds"},
-            "thresholds": steps(self.thresholds, Colour.BUSY),
-            **({"displayName": name} if len(self.queries) == 1 else {}),
-        }
-
-    def _options(self) -> dict[str, Any]:
-        return {
-            "reduceOptions": _LAST,
-            "orientation": "horizontal",
-            "displayMode": "basic",
-            "valueMode": "color",
-            "showUnfilled": True,
-            "minVizHeight": 12,
-            "text": {"titleSize": 12, "valueSize": 14},
         }
 
 

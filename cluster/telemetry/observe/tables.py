@@ -8,6 +8,7 @@ from typing import Any
 
 from cluster.telemetry.observe.links import DETAILS, details_link
 from cluster.telemetry.observe.panels import (
+    Colour,
     Palette,
     Panel,
     Threshold,
@@ -30,7 +31,7 @@ class Column(Query):
     thresholds: tuple[Threshold, ...] = ()
     states: Palette = ()
     decimals: int | None = None
-    bar: bool = False  # for shares
+    bar: bool = False  # up to 100 % for shares, and otherwise up to the highest value
 
     def properties(self) -> dict[str, Any]:
         """Return its settings for Grafana."""
@@ -43,7 +44,12 @@ class Column(Query):
             found["thresholds"] = steps(self.thresholds)
         if self.bar:
             gauge = {"type": "gauge", "mode": "basic"}
-            found |= {"max": 1, "decimals": 0, "custom.cellOptions": gauge}
+            found |= {
+                "thresholds": steps(self.thresholds, Colour.BUSY),
+                "custom.cellOptions": gauge,
+            }
+            if self.unit is Unit.RATIO:
+                found |= {"max": 1, "decimals": 1}
         elif self.states or self.thresholds:
             found["custom.cellOptions"] = {"type": "color-text"}
         return found
@@ -119,3 +125,34 @@ class Table(Panel):
             {"id": "organize", "options": organized},
             *({"id": "sortBy", "options": {"sort": [each]}} for each in sorts),
         ]
+
+
+#: Most rows of a ranking.
+_RANKED = 20
+_VALUES = {Unit.NUMBER: "count", Unit.RATIO: "share", Unit.SECONDS: "time", Unit.BYTES: "data"}
+
+
+@dataclass(frozen=True, slots=True)
+class Bars(Panel):
+    """Bar for the current value of every series of its one query, the longest first.
+
+    It is a table, since Grafana's panel of bars leaves out the name of a single one.
+    """
+
+    instant = True
+
+    def document(self, number: int, x: int, y: int) -> dict[str, Any]:
+        (query,), title = self.queries, _VALUES.get(self.unit, "rate")
+        highest = f"topk({_RANKED}, {query.by_legend})"
+        note = "" if query.is_bounded else f" Of many, the {_RANKED} highest are shown."
+        table = Table(
+            self.title,
+            self.description + note,
+            (Column(highest, title, self.unit, self.thresholds, bar=True),),
+            width=self.width,
+            height=self.height,
+            absent=self.absent,
+            labels=tuple(query.labels),
+            order=(f"-{title}",),
+        )
+        return table.document(number, x, y)

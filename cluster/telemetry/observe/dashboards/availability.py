@@ -16,7 +16,6 @@ from cluster.telemetry.observe.host_states import (
 from cluster.telemetry.observe.marks import FAULTS, restarts
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
-    Bars,
     Colour,
     Lines,
     Palette,
@@ -31,6 +30,7 @@ from cluster.telemetry.observe.queries import (
     Query,
     counted,
 )
+from cluster.telemetry.observe.tables import Bars
 from cluster.telemetry.observe.vm_states import (
     OUTCOMES,
     restarted_vms,

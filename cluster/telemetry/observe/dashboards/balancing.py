@@ -10,7 +10,6 @@ from cluster.telemetry.observe.host_states import (
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
-    Bars,
     Colour,
     Heat,
     Lines,
@@ -22,6 +21,7 @@ from cluster.telemetry.observe.queries import (
     Query,
     counted,
 )
+from cluster.telemetry.observe.tables import Bars
 
 _READY = "fusion_vm_cpu_ready_seconds_total"
 
@@ -150,7 +150,7 @@ _MOVES = PanelRow(
             ),
             Unit.NUMBER,
         ),
-        Bars(
+        Stat(
             "Gain and cost",
             "Processor time that VMs gain by the moves of the selected time range until the next "
             "plan, and lose by the migrations, as forecast (emulated seconds).",
@@ -159,6 +159,7 @@ _MOVES = PanelRow(
                 for name in ("gain", "cost")
             ),
             Unit.SECONDS,
+            width=12,
             height=6,
         ),
         Bars(

@@ -22,7 +22,6 @@ from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
     ANY_IS_WORTH_A_LOOK,
     FULLNESS,
-    Bars,
     Colour,
     Heat,
     Lines,
@@ -35,9 +34,10 @@ from cluster.telemetry.observe.queries import (
     Query,
     relabelled,
 )
+from cluster.telemetry.observe.tables import Bars
 from cluster.telemetry.observe.vm_states import VM_COLOURS
 
-#: Replays have no launcher, and so no other speed than that of the VRM's clock.
+#: Without the launcher's metrics, the VRM's clock has the speed.
 _SPEED = f"(max(fusion_time_speed{{{HERE}}}) or {CLOCK_RATE})"
 _RUNNING_TIME = relabelled(_SPEED, "time", "runs")
 
@@ -202,7 +202,6 @@ _CAPACITY = PanelRow(
             Unit.RATIO,
             thresholds=FULLNESS,
             absent="No host answers",
-            most=1.0,
         ),
     ),
 )
@@ -232,7 +231,6 @@ _HEAT = PanelRow(
             (Query(f"host:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
             thresholds=FULLNESS,
-            most=1.0,
             absent="No host answers",
         ),
         Lines(

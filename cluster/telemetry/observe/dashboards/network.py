@@ -9,7 +9,6 @@ from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
     ANY_IS_WORTH_A_LOOK,
-    Bars,
     Colour,
     Lines,
     Stat,
@@ -24,6 +23,7 @@ from cluster.telemetry.observe.queries import (
     counted,
     emulated_rate,
 )
+from cluster.telemetry.observe.tables import Bars
 
 _REFUSED = f"fusion_port_refused_requests_total{{{ON_HOSTS}}}"
 _UPLINK = "{{host}} {{nic}}"
@@ -96,7 +96,6 @@ _UPLINKS = PanelRow(
             (Query(f"uplink:fusion_utilisation:ratio{{{ON_HOSTS}}}", _UPLINK),),
             Unit.RATIO,
             thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
-            most=1.0,
             absent="No uplink of the selected hosts works",
         ),
         Lines(
@@ -124,6 +123,7 @@ _UPLINKS = PanelRow(
             (Query(f"host:fusion_dom0_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
             Unit.RATIO,
             width=24,
+            absent="The selected hosts have no 'dom0'",
         ),
     ),
     features.NETWORKS,

@@ -7,7 +7,6 @@ from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     FULLNESS,
-    Bars,
     Colour,
     Lines,
     States,
@@ -20,6 +19,7 @@ from cluster.telemetry.observe.queries import (
     Query,
     counted,
 )
+from cluster.telemetry.observe.tables import Bars
 from fusion.storage.conditions import FULL, NEARLY_FULL
 
 _OF_DATASTORE = "{{array}} {{datastore}}"
@@ -41,7 +41,6 @@ _NOW = PanelRow(
             (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
             Unit.RATIO,
             thresholds=(Threshold(NEARLY_FULL, Colour.WARN), Threshold(FULL, Colour.BAD)),
-            most=1.0,
             height=6,
             absent="No array answers",
         ),
@@ -250,7 +249,6 @@ _VOLUMES = PanelRow(
             ),
             Unit.RATIO,
             thresholds=FULLNESS,
-            most=1.0,
             absent="No guest wants operations now",
         ),
     ),

@@ -95,7 +95,7 @@ def test_every_state_has_a_colour() -> None:
 
 
 def test_a_number_without_a_threshold_is_not_green() -> None:
-    for panel in panels("stat") + panels("bargauge"):
+    for panel in panels("stat"):
         first, *others = panel["fieldConfig"]["defaults"]["thresholds"]["steps"]
         assert (first["color"] == "green") == bool(others), panel["title"]
 
