@@ -28,13 +28,26 @@ def state_numbers(selector: str) -> str:
     return numbered("fusion_vrm_host_state", selector, "state", [name for name, _ in HOST_COLOURS])
 
 
+class _WorstHosts(Query):
+    """States of hosts, limited in a way that computes nothing for each normal host at each step."""
+
+    def limited(self, series: int, lowest: bool = False) -> str:
+        of = [f'fusion_vrm_host_state{{{HERE}, state="{name}"}}' for name, _ in HOST_COLOURS]
+        ranks = " or ".join(
+            f"max_over_time({each}[$__range] @ end()) * {number}" for number, each in enumerate(of)
+        )
+        chosen = f"and on (host) topk({series}, max by (host) ({ranks}))"
+        others = " or ".join(f"{each} * {number}" for number, each in enumerate(of) if number)
+        return f"max by (host) (0 * ({of[0]} {chosen})\nor ({others}) {chosen})"
+
+
 def host_states(width: int, height: int = 8) -> States:
     """Return the panel with the states of all hosts over time."""
     return States(
         "States of hosts",
         "State of hosts in the VRM's records, also while they are silent; the worst counts as "
         "highest.",
-        (Query(state_numbers(HERE), "{{host}}"),),
+        (_WorstHosts(state_numbers(HERE), "{{host}}"),),
         Unit.STATE,
         width=width,
         height=height,
