@@ -299,6 +299,7 @@ _CONTROL = PanelRow(
             ),
             Unit.PER_SECOND,
             width=24,
+            absent="The VRM has sent none",
         ),
     ),
 )
@@ -355,6 +356,7 @@ _EMULATOR = PanelRow(
                 ),
             ),
             Unit.SECONDS,
+            absent="No agent has answered two scrapes",
         ),
     ),
 )
