@@ -5,6 +5,8 @@ import { TableNG } from '@grafana/ui/unstable';
 
 import { Bands } from './bands.jsx';
 
+const MOST_OUTLINED = 200; // marks; the dashes of more take minutes without a GPU
+
 export const valuesOf = (panel, data, theme) => getFieldDisplayValues({
   data, theme, timeZone: 'utc', fieldConfig: panel.fieldConfig, reduceOptions: panel.options.reduceOptions,
   replaceVariables: (text) => text, sparkline: panel.options.graphMode === 'area',
@@ -52,6 +54,7 @@ function Lines({ panel, frames, width, height, range, regions }) {
       ctx.globalAlpha = 0.1;
       ctx.fillRect(from, bbox.top, to - from, bbox.height);
       ctx.globalAlpha = 0.8;
+      if (regions.length > MOST_OUTLINED) continue;
       for (let y = 0; y < bbox.height - 4; y += 10) for (const x of [from, to]) ctx.fillRect(x, bbox.top + y, 1, 5);
     }
     ctx.restore();
