@@ -100,7 +100,9 @@ class RoleProcesses:
             Surroundings.of(datacenter),
         )
         with self._starting(chassis.name):
-            actor = await self._ray.create(chassis.name, ChassisActor, args, node)
+            actor = await self._ray.create(
+                chassis.name, ChassisActor, args, node, only_watched=True
+            )
         self._record.add_actor(actor.start)
         self.watch_death(actor, died)
         return actor
@@ -201,7 +203,12 @@ class RoleProcesses:
             async with Patience(self._record.clock).timeout(_START_S):
                 with self._starting(wanted.name):
                     return await self._ray.create(
-                        wanted.name, wanted.actor_class, (setting, *wanted.args), node, restarts=-1
+                        wanted.name,
+                        wanted.actor_class,
+                        (setting, *wanted.args),
+                        node,
+                        restarts=-1,
+                        only_watched=True,
                     )
         except TimeoutError:
             raise FusionError(self._start_timeout_message(wanted.name)) from None
