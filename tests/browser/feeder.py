@@ -31,7 +31,11 @@ RACK = 40
 class Feeder:
     """Datacenter of ``hosts`` and ``vms``, an emulated second older with each update."""
 
-    def __init__(self, hosts: int, vms: int, event_every: int = 10) -> None:
+    def __init__(
+        self, hosts: int, vms: int, event_every: int = 10, first: Patch | None = None
+    ) -> None:
+        """``first`` has further tables and logs, which come with the first update."""
+        self._first = first or Patch()
         random = np.random.default_rng(7)
         self._host_loads = random.integers(0, 256, (SAMPLES, hosts), np.uint8)
         self._vm_loads = random.integers(0, 256, (SAMPLES, vms), np.uint8)
@@ -75,6 +79,8 @@ class Feeder:
         (host_look, vm_look), patch = self._none, Patch()
         if self._sent == 1:
             patch.tables["vms"] = self._names
+            patch.tables |= self._first.tables
+            patch.logs |= self._first.logs
         if self._sent % self._event_every == 0:
             event = [now_s, "info", "host.reconnected", f"host-{sample + 1:04d}", "is back"]
             patch.logs["events"] = [event]
@@ -101,9 +107,11 @@ class Feeder:
 
 
 @contextmanager
-def feeding(hosts: int, vms: int, event_every: int = 10) -> Iterator[Feeder]:
+def feeding(
+    hosts: int, vms: int, event_every: int = 10, first: Patch | None = None
+) -> Iterator[Feeder]:
     """Serve a synthetic datacenter."""
-    feeder = Feeder(hosts, vms, event_every)
+    feeder = Feeder(hosts, vms, event_every, first)
     try:
         yield feeder
     finally:

@@ -22,6 +22,7 @@ from cluster.tools.chaos.injector import Health
 from cluster.tools.chaos.live.fault_service import StartedFault, running_vms
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
+from cluster.tools.console.party_requests import PartyRequests
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import ENDS, FaultKind
@@ -161,4 +162,20 @@ def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultReques
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
     faults = FaultRequests(SimulatedFaults(world), clock)  # type: ignore[arg-type]
-    return RequestDispatcher(WorldChannel(world), faults), faults
+    return RequestDispatcher(WorldChannel(world), faults, _party_requests(world)), faults
+
+
+def _party_requests(world: SimulatedWorld) -> Any:
+    """Return the orders for pairs and sites. Time passes in the world until one has ended."""
+    others = {
+        site.datacenter.name: site.network("operator").channel(VRM) for site in world.sites[1:]
+    }
+    requests = PartyRequests(world.datacenter, world.network("operator"), world.clock, others.get)
+
+    def within(question: Any) -> Any:
+        async def ask(document: Any) -> Any:
+            return outside(lambda: world.run(question(document)))
+
+        return ask
+
+    return SimpleNamespace(questions={do: within(ask) for do, ask in requests.questions.items()})

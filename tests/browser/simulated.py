@@ -13,6 +13,7 @@ from typing import TypeVar
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
+from cluster.simulated.runs.present_parties import PresentParties
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.recorder import Recorder, about
@@ -38,7 +39,8 @@ class LiveDatacenter:
         self.datacenter = datacenter
         self.world = SimulatedWorld(datacenter, seed)
         self._vrm = PresentVrm()
-        recorder = Recorder(self._vrm, datacenter)
+        self._parties = PresentParties()
+        recorder = Recorder(self._vrm, datacenter, parties=self._parties)
         dispatcher, faults = dispatcher_of(self.world)
         facts = {**about(datacenter, "live"), "orders": True}
         self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)
@@ -80,6 +82,7 @@ class LiveDatacenter:
     def look(self) -> None:
         """Take a picture, and send it to all pages."""
         self._vrm.follow(self.world)
+        self._parties.follow(self.world)
         self.server.run(self.picture.look())
 
     def fail(

@@ -100,6 +100,6 @@ def test_a_viewer_can_look_and_change_nothing(page: Page, live: LiveDatacenter) 
     page.shows("cna-01", "aside")
     page.shows("You can look at everything and change nothing.", ".note")
     page.settle()
-    assert "Try a failure" not in page.text()
+    assert "faults…" not in page.text()
     assert page.driver.execute_async_script(SEND, "orders", STOP, "cors") == 403
     assert running_vms(live) == 17

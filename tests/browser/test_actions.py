@@ -72,18 +72,18 @@ def operator(page: Page, site: LiveDatacenter) -> Iterator[Operator]:
 
 LIVES = {
     "stop": ["Shut down", "Start"],
-    "pause": ["Pause", "Continue"],
+    "pause": ["Pause", "Resume"],
     "hibernate": ["Hibernate", "Wake up"],
-    "reboot": ["Restart"],
+    "reboot": ["Reboot"],
     "reset": ["Reset…/Reset"],
-    "delete": ["Switch off…/Switch off", "Delete…/Delete"],
-    "snapshot": ["Take a snapshot…/Take it", "Shut down", "Return/Return", "Delete"],
+    "delete": ["Power off…/Power off", "Delete…/Delete"],
+    "snapshot": ["Take a snapshot…/Take it", "Shut down", "Restore/Restore", "Delete"],
     "protect": [
         "Protect…/Protect",
-        "Let its standby take over",
-        "End its protection…/End its protection",
+        "Switch over",
+        "Unprotect…/Unprotect",
     ],
-    "migrate": ["Move to another host…/Move"],
+    "migrate": ["Migrate…/Migrate"],
 }
 
 
@@ -96,11 +96,11 @@ def test_actions_of_a_vm(operator: Operator, vm: int, name: str) -> None:
 
 def test_actions_of_a_host(operator: Operator) -> None:
     for clicks in (
-        "Move VMs away…/Move VMs away",
-        "Put in use again",
-        "Restart…/Restart",
-        "Switch off…/Switch off",
-        "Switch on",
+        "Enter maintenance…/Enter maintenance",
+        "Exit maintenance",
+        "Reboot…/Reboot",
+        "Power off…/Power off",
+        "Power on",
     ):
         assert operator.does("host:cna-05", *clicks.split("/")).endswith("Done"), clicks
 

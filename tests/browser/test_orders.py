@@ -24,21 +24,21 @@ def choose(page: Page, label: str) -> None:
 
 def test_a_vm_moves_to_the_chosen_host(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:web-02&form=vm.migrate")
-    page.shows("moves to", ".menu")
+    page.shows("migrates to", ".menu")
     page.run(
         """const list = document.querySelector(".menu select");
         list.value = "cna-06";
         list.dispatchEvent(new Event("change"));"""
     )
-    page.shows("web-02 moves to cna-06", ".menu")
-    page.click("Move")
+    page.shows("web-02 migrates to cna-06", ".menu")
+    page.click("Migrate")
     live.wait(10)
-    page.shows("Move web-02 to cna-06 Done", ".orders")
+    page.shows("Migrate web-02 to cna-06 Done", ".orders")
 
 
 def test_a_vm_is_deleted_after_a_question(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:web-03&form=vm.force-stop")
-    page.click("Switch off")
+    page.click("Power off")
     live.wait(5)
     page.show("map")
     page.show("map?menu=vm:web-03")
@@ -54,26 +54,26 @@ def test_a_vm_is_deleted_after_a_question(page: Page, live: LiveDatacenter) -> N
 
 def test_a_refusal_has_its_reason(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:web-04&form=vm.force-stop")
-    page.shows("Switch off", ".menu")
+    page.shows("Power off", ".menu")
     page.expected.append("/orders")
     live.simulate(live.world.vrm_process.kill)  # no picture is taken, so the page does not know
-    page.click("Switch off")
+    page.click("Power off")
     page.shows("does not answer", ".orders")
     live.simulate(lambda: live.world.run(live.world.start_vrm()))
     live.wait(15)
     page.click("Try again")
     live.wait(5)
-    page.shows("Switch off: web-04 Done", ".orders")
+    page.shows("Power off: web-04 Done", ".orders")
 
 
 def test_a_failure_is_started_at_its_host_and_ended_everywhere(
     page: Page, live: LiveDatacenter
 ) -> None:
     page.open(live.url, "map?host=cna-03")
-    page.click("Try a failure…")
+    page.click("Host faults…")
     page.shows("cna-03 loses its power. That hits", ".menu")
     page.click("until I end it")
-    page.click("Start the failure")
+    page.click("Inject the fault")
     live.wait(8)
     page.shows("cna-03 without power until it is ended", ".active")
     page.shows("5 of 6 hosts", "header")
@@ -96,7 +96,7 @@ def test_every_failure_of_a_link_has_its_parameters(page: Page, live: LiveDatace
     )
     page.expected.append("/orders")
     page.shows("Latency: 'long'", ".menu")
-    page.lacks("Start the failure", ".menu")
+    page.lacks("Inject the fault", ".menu")
     page.press(Keys.ESCAPE)
     page.until("the menu is closed", '!document.querySelector(".menu")')
 
@@ -107,9 +107,9 @@ def test_failures_can_be_started_and_ended_without_the_manager(
     live.fail(FaultKind.VRM_CRASH, VRM, lasts_s=600.0)
     live.wait(2)
     page.open(live.url, "map?host=cna-02")
-    page.shows("the manager (VRM) down", ".active")
-    page.lacks("Actions…", "aside")
-    page.click("Try a failure…")
-    page.click("Start the failure")
+    page.shows("the VRM down", ".active")
+    page.lacks("Host actions…", "aside")
+    page.click("Host faults…")
+    page.click("Inject the fault")
     live.wait(2)
     page.shows("cna-02 without power", ".active")

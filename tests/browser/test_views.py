@@ -15,7 +15,7 @@ from tests.browser.datacenters import halle
 
 pytestmark = needs_chromium
 
-VIEWS = ("map", "failures", "moves", "balance", "network", "storage", "alarms", "runs")
+VIEWS = ("map", "inventory", "failures", "moves", "balance", "network", "storage", "alarms", "runs")
 
 #: In the middle of a failover, and while the VRM is away.
 FAILOVER_S, GAP_S = recorded.CRASHED_S + 8, recorded.VRM_AWAY_S + 4

@@ -10,8 +10,9 @@ from itertools import count
 import grpc
 
 from cluster.roles.active_standby.node import PairTimes
-from cluster.roles.active_standby.switchover import PairClient, PairState
+from cluster.roles.active_standby.switchover import PairClient
 from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.pair_state import PairState
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Plane

@@ -16,8 +16,8 @@ from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.exits import Unreachable
 from cluster.cli.terminal.options import DatacenterName, Json, duration
 from cluster.cli.terminal.rows import ENDED, Row, task_status
-from cluster.cli.terminal.site_client import GroupAt, Sites, site_status, sites_call
-from cluster.cli.terminal.site_rows import group_row, recovery_lines, recovery_row
+from cluster.cli.terminal.site_client import Sites, site_status, sites_call
+from cluster.cli.terminal.site_rows import recovery_lines, recovery_row
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -28,6 +28,7 @@ from cluster.cli.terminal.submission import (
 from cluster.cli.terminal.task_lines import task_lines
 from cluster.live.run.run_state import find
 from cluster.live.run.site_gateway import gateway_address, start_gateway
+from cluster.rpc.site_groups import GroupAt, group_row
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import ListRecoveriesRequest
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub

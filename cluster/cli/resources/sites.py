@@ -16,17 +16,17 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.options import DatacenterName, Json, duration
 from cluster.cli.terminal.rows import Row
-from cluster.cli.terminal.site_client import GroupAt, Sites, pair_sites, site_status, sites_call
+from cluster.cli.terminal.site_client import Sites, pair_sites, site_status, sites_call
 from cluster.cli.terminal.site_rows import (
     group_columns,
     group_remarks,
-    group_row,
     pair_lines,
     site_row,
 )
 from cluster.live.network.addresses import is_loopback
 from cluster.live.run.run_state import find
 from cluster.live.run.site_record import update_site_record
+from cluster.rpc.site_groups import GroupAt, group_row
 from cluster.rpc.v1 import sites_pb2 as pb
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.site_groups import check_interval

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
@@ -12,9 +12,8 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
-from cluster.roles.active_standby.switchover import PairClient, PairState
-from cluster.rpc.v1 import replicas_pb2 as pb
-from fusion.policy.active_standby import ACTIVE, PairRole
+from cluster.roles.active_standby.switchover import PairClient
+from cluster.rpc.pair_state import PairState, document, switchover_row
 from fusion.units import format_count
 
 T = TypeVar("T")
@@ -29,7 +28,7 @@ def switch_over(run: RunState, nodes: Sequence[str], title: str, *, json: bool) 
     """Let the standby of ``nodes`` take over. ``title`` names the pair: ``the VRM``."""
     done = _ask(run, nodes, title, PairClient.switch)
     if json:
-        output.document({"active": done.target, "last_switchover": _switchover_row(done)})
+        output.document({"active": done.target, "last_switchover": switchover_row(done)})
     else:
         print(f"{done.target} is active")
 
@@ -61,57 +60,12 @@ def show_state(state: PairState, *, json: bool) -> None:
     tables.show_facts(console, facts)
 
 
-def document(state: PairState) -> dict[str, Any]:
-    """Return ``state`` for JSON. There is a lag only while the active node has a standby."""
-    active, last = state.roles.get(state.active or ""), state.last_switchover
-    paired = active if active is not None and active.role == PairRole.PAIRED else None
-    return {
-        "active": state.active,
-        "standby": state.standby,
-        "lag_records": None if paired is None else paired.missing,
-        "lag_s": None if paired is None else paired.lag_s,
-        "witness_answers": state.witness_answers,
-        "switchovers": 0 if last is None else last.total,
-        "last_switchover": None if last is None else _switchover_row(last),
-        "nodes": [
-            {
-                "node": name,
-                "role": _word(state, name),
-                "term": None if role is None else role.term,
-                "since_s": None if role is None else role.since_s,
-                "missing_records": None if role is None else role.missing,
-                "disk_error": None if role is None else role.disk_error or None,
-            }
-            for name, role in state.roles.items()
-        ],
-    }
-
-
-def _switchover_row(it: pb.Switchover) -> dict[str, Any]:
-    return {"at_s": it.at_s, "from": it.source, "to": it.target, "planned": it.planned}
-
-
 def _switchover_text(state: PairState) -> str:
     last = state.last_switchover
     if last is None:
         return "none" if any(role is not None for role in state.roles.values()) else "unknown"
     kind = "planned" if last.planned else "not planned"
     return f"at {tables.clock(last.at_s)} from {last.source} to {last.target}, {kind}"
-
-
-def _word(state: PairState, name: str) -> str:
-    role = state.roles[name]
-    if role is None:
-        return "down"
-    if role.role == PairRole.STANDBY and name != state.standby:
-        return PairRole.JOINING.value
-    if role.role not in ACTIVE:
-        return role.role
-    if name != state.active:
-        return "replaced"
-    if role.waits:
-        return "active, waiting"
-    return "active" if role.role == PairRole.PAIRED else "active, alone"
 
 
 def _ask(

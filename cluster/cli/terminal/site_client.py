@@ -11,11 +11,11 @@ from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.exits import Unreachable
 from cluster.live.run.run_state import RunState, find, running
 from cluster.live.run.site_record import other_site, update_site_record
+from cluster.rpc.site_groups import GroupAt, groups_of
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.base.names import suggestion
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.policy.sites import SiteRole
 
 
 async def sites_call(datacenter: str, method: str, request: Any) -> Any:
@@ -48,23 +48,6 @@ async def pair_sites(one: RunState, other: RunState, bandwidth_bps: float = 0.0)
         request = pb.PairSiteRequest(site=there.datacenter, bandwidth_bps=bandwidth_bps)
         await sites_call(here.datacenter, "PairSite", request)
         update_site_record(here.folder, other=there.datacenter, bandwidth_bps=bandwidth_bps)
-
-
-@dataclass(frozen=True, slots=True)
-class GroupAt:
-    """A group as one site has it."""
-
-    site: pb.SitesStatus
-    group: pb.SiteGroup
-
-    @property
-    def name(self) -> str:
-        """Name of the site."""
-        return self.site.site
-
-    @property
-    def serves(self) -> bool:
-        return self.group.seat.role == SiteRole.SERVING
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,14 +84,8 @@ class Sites:
         return next((site for site in self.answers if site.site == name), None)
 
     def groups(self) -> Iterator[list[GroupAt]]:
-        """Yield each group at those of its sites that have answered; the first knows most."""
-        found: dict[tuple[str, frozenset[str]], list[GroupAt]] = {}
-        for site in self.answers:
-            for group in site.groups:
-                key = group.name, frozenset((site.site, site.other))
-                found.setdefault(key, []).append(GroupAt(site, group))
-        for places in found.values():
-            yield sorted(places, key=lambda at: (-at.group.seat.number, not at.serves))
+        """Yield each group at those of its sites that have answered."""
+        return groups_of(self.answers)
 
     def group(self, name: str) -> list[GroupAt]:
         """Return the group ``name`` at its sites. Raises ``FusionError`` unless there is one."""

@@ -6,18 +6,14 @@ from collections.abc import Iterator, Sequence
 
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.rows import Row
-from cluster.cli.terminal.site_client import GroupAt, Sites
+from cluster.cli.terminal.site_client import Sites
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.base.names import some_of
-from fusion.policy.sites import SiteRole, owns
 from fusion.units import format_duration, format_size
 
 #: VMs of one step that a line names; the rest are counted.
 VMS_NAMED = 6
-
-#: State of a group whose copies are as they should be.
-PROTECTED = "protected"
 
 
 def site_row(site: pb.SitesStatus) -> Row:
@@ -28,51 +24,6 @@ def site_row(site: pb.SitesStatus) -> Row:
         "other_answers": site.answers,
         "other_silent_s": site.silent_s if site.silent_s >= 0 else None,
     }
-
-
-def group_row(places: Sequence[GroupAt]) -> Row:
-    """Return a group as ``--json`` prints it; the first of its ``places`` knows most."""
-    known = places[0]
-    group, seat = known.group, known.group.seat
-    roles = {known.site.other: group.other.role or None}
-    roles |= {at.name: at.group.seat.role for at in places}
-    here = owns(seat.number, first=seat.first)
-    # The number of a change belongs to the site that asks, before that serves.
-    changes = seat.role in (SiteRole.ASKING, SiteRole.RELEASING)
-    serving, following = known.name, known.site.other
-    if not (known.serves or (changes and not here)):
-        serving, following = following, serving
-    late = any(at.group.late for at in places if at is known or not known.serves)
-    return {
-        "name": group.name,
-        "state": _state(group, set(roles.values()), late=late),
-        "served_by": serving,
-        "copied_to": following,
-        "number": seat.number,
-        "roles": dict(sorted(roles.items())),
-        "vms": list(group.vms),
-        "uncopied": list(group.uncopied),
-        "order": list(group.order),
-        "port_groups": [{"here": pair.here, "there": pair.there} for pair in group.port_groups],
-        "interval_s": group.interval_s,
-        "age_s": group.age_s if group.age_s >= 0 else None,
-        "next_s": group.next_s if group.next_s >= 0 else None,
-        "size_bytes": max(at.group.bytes for at in places),
-        "copied_bytes": group.copied_bytes,
-        "late": late,
-        "ended": any(at.group.other_ended for at in places),
-        "reason": next((at.group.reason for at in places if at.group.reason), None),
-    }
-
-
-def _state(group: pb.SiteGroup, roles: set[str | None], *, late: bool) -> str:
-    if roles & {SiteRole.ASKING, SiteRole.RELEASING}:
-        return "moving"
-    if SiteRole.OVERTAKEN in roles:
-        return "overtaken"
-    if late:
-        return "late"
-    return PROTECTED if group.age_s >= 0 and not group.uncopied else "first copy"
 
 
 def group_columns(rows: Sequence[Row]) -> list[Column]:

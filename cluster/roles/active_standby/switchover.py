@@ -1,15 +1,15 @@
-"""State of a pair as an operator finds it, and the procedure of a planned switchover."""
+"""Client of a pair for operators, with the procedure of a planned switchover."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 
 import grpc
 
 from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.pair_state import PairState
 from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import Clock
@@ -20,58 +20,6 @@ from fusion.policy.active_standby import ACTIVE, PairRole
 #: Time limits for an answer of a node, for a node that is about to join, and for a switchover.
 ANSWER_S, JOIN_S, SWITCH_S = 2.0, 15.0, 30.0
 POLL_S = 0.1
-
-
-@dataclass(frozen=True, slots=True)
-class PairState:
-    """Answers of both nodes; ``None`` for one that gave none.
-
-    No single party has the state of a pair: a node may have been replaced without detecting it. So
-    the properties first find the latest ``term`` in all answers, and derive ``active`` and
-    ``standby`` from that.
-    """
-
-    roles: Mapping[str, pb.NodeRole | None]
-
-    @property
-    def _answers(self) -> dict[str, pb.NodeRole]:
-        return {name: role for name, role in self.roles.items() if role is not None}
-
-    @property
-    def term(self) -> int:
-        """Latest term that any party has. That of a standby may not have been granted yet."""
-        answers = self._answers.values()
-        own = (role.term - (role.role == PairRole.STANDBY) for role in answers)
-        return max((*own, *(role.witness.number for role in answers)), default=0)
-
-    @property
-    def active(self) -> str | None:
-        """Node that is active, and has not been replaced without noticing it."""
-        for name, role in self._answers.items():
-            granted = role.witness.holder == name  # it may lack the answer so far
-            if role.role in ACTIVE and (role.term >= self.term or granted):
-                return name
-        return None
-
-    @property
-    def standby(self) -> str | None:
-        """Node that could take over."""
-        active = self._answers.get(self.active or "")
-        for name, role in self._answers.items():
-            follows = active is None or (active.role, active.term) == (PairRole.PAIRED, role.term)
-            if role.role == PairRole.STANDBY and role.term >= self.term and follows:
-                return name
-        return None
-
-    @property
-    def witness_answers(self) -> bool:
-        """Whether the witness has answered any node."""
-        return any(role.HasField("witness") for role in self._answers.values())
-
-    @property
-    def last_switchover(self) -> pb.Switchover | None:
-        found = (role.last_switchover for role in self._answers.values())
-        return max((each for each in found if each.total), key=lambda it: it.at_s, default=None)
 
 
 class PairClient:

@@ -16,6 +16,7 @@ from cluster.roles.gateway.service import attempts_answer
 from cluster.rpc.v1 import service_pb2
 from cluster.simulated.network.direct import DirectChannel, at_once, failure
 from cluster.simulated.network.serving import Handlers
+from cluster.simulated.runs.present_parties import PresentParties
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.world.world import SimulatedWorld
@@ -55,7 +56,9 @@ class HistoryObserver:
         self.history_file = HistoryFileWriter(folder, facts)
         self._channel, self._gateway = PresentVrm(), _Gateway()
         clients = [lambda _: Clients(self._gateway)] if request.datacenter.clients else []
-        self._recorder = Recorder(self._channel, request.datacenter, (*SECTIONS, *clients))
+        self._parties = PresentParties()
+        sections = (*SECTIONS, *clients)
+        self._recorder = Recorder(self._channel, request.datacenter, sections, self._parties)
         self._faults = Faults()
 
     def __enter__(self) -> HistoryObserver:
@@ -83,6 +86,7 @@ class HistoryObserver:
             return
         self._due_s = now_s + self._period_s * 0.999
         self._channel.follow(world)
+        self._parties.follow(world)
         self._gateway.world = world
         sample = at_once(self._recorder.look(now_s))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)

@@ -22,8 +22,10 @@ from cluster.telemetry.state_history.sections.alarms import Alarms
 from cluster.telemetry.state_history.sections.balance import Balance
 from cluster.telemetry.state_history.sections.events import Events
 from cluster.telemetry.state_history.sections.failovers import Failovers
+from cluster.telemetry.state_history.sections.inventory import HostSpecs, Rules, VmSpecs
 from cluster.telemetry.state_history.sections.moves import Moves
 from cluster.telemetry.state_history.sections.networks import Networks
+from cluster.telemetry.state_history.sections.parties import Parties, PartySource
 from cluster.telemetry.state_history.sections.section import MakeSection, Patch
 from cluster.telemetry.state_history.sections.services import Services
 from cluster.telemetry.state_history.sections.snapshots import Snapshots
@@ -49,6 +51,9 @@ SECTIONS: Sequence[MakeSection] = (
     Networks,
     Storage,
     Snapshots,
+    VmSpecs,
+    HostSpecs,
+    Rules,
 )
 
 
@@ -68,9 +73,11 @@ class Recorder:
         channel: grpc.aio.Channel,
         datacenter: Datacenter,
         sections: Sequence[MakeSection] = SECTIONS,
+        parties: PartySource | None = None,
     ) -> None:
         self._vrm = VrmStub(channel)
         self._sections = [make(channel) for make in sections]
+        self._parties = Parties(channel, datacenter, parties) if parties else None
         self._hosts = [host.name for host in datacenter.hosts]
         self.sampler = FrameSampler(self._hosts, datacenter.heartbeat_interval_s)
         self._last = Frame.empty(len(self._hosts))
@@ -97,6 +104,8 @@ class Recorder:
         except grpc.aio.AioRpcError:
             frame = replace(self._last, time_s=max(now_s, self._last.time_s), gap=True)
         self._last = frame
+        if self._parties:
+            await self._parties.read(frame.time_s, patch)
         return StateSample(frame, patch)
 
     async def _read_sections(self, states: vrm_pb2.States, patch: Patch) -> None:

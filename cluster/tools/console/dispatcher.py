@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
+from typing import Protocol
 
 import grpc
 import structlog
@@ -13,15 +14,20 @@ from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.bodies import read_body
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
-from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.offers import look_at_host, look_at_vm
 from cluster.tools.console.orders import ORDERS, Away, Caller, Json
-from cluster.tools.console.time_requests import TimeRequests
 from fusion.errors import InvalidInput
 
 log = structlog.get_logger()
 
 Question = Callable[[Json], Awaitable[Json]]
+
+
+class Control(Protocol):
+    """Questions and orders beside those to the VRM; all need the right to manage hosts."""
+
+    @property
+    def questions(self) -> Mapping[str, Question]: ...
 
 
 class RequestDispatcher:
@@ -31,7 +37,7 @@ class RequestDispatcher:
     called.
     """
 
-    def __init__(self, channel: grpc.aio.Channel, *controls: FaultRequests | TimeRequests) -> None:
+    def __init__(self, channel: grpc.aio.Channel, *controls: Control) -> None:
         self._caller = Caller(channel)
         self._questions: Mapping[str, tuple[Right, Question]] = {
             "vm.look": (Right.VIEW, self._describe_vm),

@@ -303,11 +303,10 @@ class Caller:
                     raise type(error)(_COMMAND.sub("", str(error))) from failure
                 if not repeatable:
                     raise Away(
-                        "the manager (VRM) gave no answer; see whether it was done before you "
-                        "try again"
+                        "the VRM gave no answer; see whether it was done before you try again"
                     ) from failure
                 if loop.time() + PAUSE_S >= until_s:
                     raise Away(
-                        "the manager (VRM) does not answer; nothing is done twice if you try again"
+                        "the VRM does not answer; nothing is done twice if you try again"
                     ) from failure
             await asyncio.sleep(PAUSE_S)

@@ -30,6 +30,7 @@ from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.servers import login
 from cluster.live.servers.http_server import SETTINGS
 from cluster.live.time_control import TimeControl
+from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY, VRM
@@ -44,6 +45,8 @@ from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.listener import listener
 from cluster.tools.console.live import LiveState
+from cluster.tools.console.live_parties import LiveParties
+from cluster.tools.console.party_requests import PartyRequests
 from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.time_requests import TimeRequests, time_facts
@@ -67,9 +70,14 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     clock, everybody = clock_of(run), network_beside(run)
     vrm = everybody.channel(VRM)
     faults = FaultRequests(FaultService(run, everybody), clock)
+    parties = LiveParties(run, everybody)
+    switchovers = PartyRequests(
+        datacenter, everybody, Patience(clock), parties.site, parties.continue_clients
+    )
+    dispatcher = RequestDispatcher(vrm, faults, TimeRequests(control), switchovers)
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
-        Recorder(vrm, datacenter, _sections(run, everybody)),
+        Recorder(vrm, datacenter, _sections(run, everybody), parties),
         clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
@@ -97,7 +105,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
             access,
             {"/run.html": saved(live_state)},
             users=users,
-            orders={"/orders": RequestDispatcher(vrm, faults, TimeRequests(control)).handle},
+            orders={"/orders": dispatcher.handle},
         ),
         proxy_headers=False,  # clients could claim to be others, and guess more passwords
         **SETTINGS,

@@ -8,7 +8,8 @@ from collections.abc import Callable
 
 import pytest
 
-from cluster.cli.terminal.pair_nodes import document, show_state
+from cluster.cli.terminal.pair_nodes import show_state
+from cluster.rpc.pair_state import document
 from cluster.runtime.parties import ARBITER, VRM_NODES
 from cluster.simulated.network.wires import Quality
 from fusion.errors import Refused

@@ -60,7 +60,7 @@ function Snapshots({ run, go }, vm, close) {
       h("div", { key: one.name },
         h("span", h("b", one.name), h("small", `${clock(one.taken, run.about.starts)}${one.memory ? " · with memory" : ""}`)),
         one.returns && may("snapshot.restore")
-          && h("button.button", { onclick: () => go({ form: `snapshot.restore ${one.name}` }) }, "Return"),
+          && h("button.button", { onclick: () => go({ form: `snapshot.restore ${one.name}` }) }, "Restore"),
         one.ready && may("snapshot.delete") && h("button.button.harm", { onclick: () => {
           order({ do: "snapshot.delete", vm: vm.id, name: one.name }, `Delete snapshot ${one.name} of ${vm.name}`);
           close();
@@ -77,7 +77,7 @@ export function ActionForm(page, thing, close) {
   const { found, refusal } = look(page, thing), action = ACTIONS[name];
   if (draft.of !== of) draft = { of };
   if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Asks for its state …")];
-  const title = name === "snapshot.restore" ? "Return to a snapshot" : action?.name ?? name;
+  const title = name === "snapshot.restore" ? "Restore a snapshot" : action?.name ?? name;
   const send = (/** @type {object} */ more, /** @type {string} */ said = `${title}: ${found.name}`) => () => {
     order({ do: name, [thing.role]: found.id ?? thing.name, ...more }, said);
     close();
@@ -105,7 +105,7 @@ const Question = ({ head, back, send },
 /** @param {Form} form @param {string} name */
 const Restore = ({ head, back, send, found },
   name) => [head, h("p", `${found.name} will be as it was in “${name}”. What it has done since then is lost.`),
-  h("div.acts", back, h("button.button.harm", { onclick: send({ name }, `Return ${found.name} to ${name}`) }, "Return"))];
+  h("div.acts", back, h("button.button.harm", { onclick: send({ name }, `Restore ${found.name} to ${name}`) }, "Restore"))];
 
 /** Other hosts of the cluster, with their load. @param {Form} form @param {string} label */
 function Hosts({ page: { run, frame }, found, set }, label) {
@@ -136,16 +136,16 @@ function Move(form) {
       ? h("p", refusal ?? "Checks whether that works …")
       : well
       ? h("p",
-        `${found.name} moves to ${plan.destination}${
+        `${found.name} migrates to ${plan.destination}${
           cast
-            ? ` in about ${seconds(cast.duration_s)}, with ${bytes(cast.wire_bytes)} over the network. It stands still for ${
+            ? ` in about ${seconds(cast.duration_s)}, with ${bytes(cast.wire_bytes)} over the network. Its downtime is about ${
               seconds(cast.downtime_s)
             }.`
             : "."
         }`, cast && !cast.converges && " It writes faster than it can be copied, so this may take longer.")
       : Problems(plan),
     h("div.acts", back,
-      well && h("button.button.main", { onclick: send({ host }, `Move ${found.name} to ${plan.destination}`) }, "Move"))];
+      well && h("button.button.main", { onclick: send({ host }, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];
 }
 
 /** @param {Form} form */

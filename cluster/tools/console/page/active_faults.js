@@ -1,6 +1,6 @@
-/** Faults that somebody started and that go on. Every view shows them. @import { Page } from "./types.js" */
+/** Injected faults that go on. Every view shows them; phones fold several into one line. @import { Page } from "./types.js" */
 import { whom, wordsOf } from "./fault_words.js";
-import { seconds } from "./format.js";
+import { plural, seconds } from "./format.js";
 import { isPresent, may, order } from "./orders.js";
 import { h } from "./ui.js";
 
@@ -15,13 +15,15 @@ export function ActiveFaults(page) {
   if (!active.length) return null;
   const shown = state.faults ? active : active.slice(0, MOST), more = active.length - shown.length;
   const ends = isPresent(page) && may("fault.end");
-  return h("div.active", { role: "status", "aria-label": "Failures that were started" },
-    h("span.quiet", active.length === 1 ? "Started failure" : "Started failures"),
+  return h("div.active", { role: "status", "aria-label": "Injected faults", class: active.length > 1 && (state.faults ? "several" : "several folded") },
+    h("span.quiet", active.length === 1 ? "Injected fault" : "Injected faults"),
+    active.length > 1 && h("button.link.fold", { "aria-expanded": String(Boolean(state.faults)), onclick: () => go({ faults: state.faults ? null : "all" }) },
+      plural(active.length, "injected fault")),
     shown.map(([fault, row]) => {
       const name = whom(row.targets, run.about), left = row.ends == null ? 0 : row.ends - time;
       const details = [row.with, left > 0 ? `${seconds(left)} left` : row.ends == null ? "until it is ended" : "ends"];
       return h("div.fault", { key: fault, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row)[2]} `, h("small", details.filter(Boolean).join(" · "))),
-        ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `End the failure of ${name}`) }, "End"));
+        ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `End the fault of ${name}`) }, "End"));
     }), more > 0 && h("button.button", { onclick: () => go({ faults: "all" }) }, `${more} more`));
 }

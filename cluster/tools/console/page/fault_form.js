@@ -15,7 +15,7 @@ import { byHost } from "./run.js";
 import { h } from "./ui.js";
 
 const DURATIONS = [["10s", "10 s"], ["1m", "1 min"], ["10m", "10 min"], ["", "until I end it"]];
-const PLANES = { management: "reports and orders", storage: "disks", migration: "moves of VMs", service: "clients" };
+const PLANES = { management: "reports and orders", storage: "disks", migration: "migrations", service: "clients" };
 const WAYS = { both: "both ways", out: "what it sends", in: "what it gets" };
 /** Kinds that are in sight at first. */
 const FIRST = 5;
@@ -73,10 +73,10 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
             name.replace(/^(the|rack) /, (/** @type {string} */ word) => word[0].toUpperCase() + word.slice(1))
           } ${does.toLowerCase()}.`)),
     h("div.acts", h("button.button", { onclick: close }, "Cancel"),
-      !wrong && h("button.button.harm", { onclick: start }, "Start the failure"))];
+      !wrong && h("button.button.harm", { onclick: start }, "Inject the fault"))];
 }
 
-/** The first thing of its kind. Without any, the manager, which is everywhere. @param {{ [role: string]: string[] }} names @param {string} role */
+/** The first thing of its kind. Without any, the VRM, which is everywhere. @param {{ [role: string]: string[] }} names @param {string} role */
 const firstOf = (names, role) => names[role]?.length ? { role, name: names[role][0] } : { role: "vrm", name: names.vrm[0] };
 
 /** @param {any} about @param {string} rack @returns {string[]} */
@@ -86,7 +86,7 @@ const hostsOf = (about, rack) =>
 /** Whom it hits, in a sentence. @param {any} reach @param {string} does */
 function said(reach, does) {
   if (!reach) return does;
-  if (reach.vms === undefined) return `${does} Whom that hits is unknown while the manager is away.`;
+  if (reach.vms === undefined) return `${does} Whom that hits is unknown while the VRM is away.`;
   const hit = [reach.hosts > 1 && plural(reach.hosts, "host"), reach.vms > 0 && plural(reach.vms, "VM")].filter(Boolean).join(
     " and ",
   );
@@ -151,7 +151,7 @@ function Kinds({ go, state }, kinds, chosen) {
     const [does, then] = wordsOf(kind);
     return h("button", { key: kind.kind, class: kind === chosen && "on", "aria-pressed": String(kind === chosen),
       title: kind.effect, onclick: () => go({ fault: kind.kind }) }, h("b", does), h("small", then));
-  }), !all && h("button.more", { onclick: () => go({ all: "yes" }) }, `${kinds.length - FIRST} other failures`));
+  }), !all && h("button.more", { onclick: () => go({ all: "yes" }) }, `${kinds.length - FIRST} other faults`));
 }
 
 /** Parameters; those that say the most come first. @param {Kind} kind @param {(values: object) => void} set */

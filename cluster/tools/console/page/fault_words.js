@@ -1,7 +1,7 @@
 /** Faults in words: as a choice, what follows, and as a state. Kinds without any are shown as the server describes them. @type {{ [kind: string]: string[] }} */
 const WORDS = {
   host_crash: ["Loses its power", "VMs start on other hosts", "without power"],
-  host_hang: ["Stands still", "goes on later, as if nothing had happened", "stands still"],
+  host_hang: ["Hangs", "goes on later, as if nothing had happened", "hangs"],
   power_off: ["Is switched off", "by power control; VMs start on other hosts", "switched off"],
   reboot: ["Restarts", "power off and on", "restarts"],
   partition: ["Is cut off", "runs, but nobody reaches it", "cut off"],
@@ -13,24 +13,24 @@ const WORDS = {
   lossy_link: ["Loses messages", "or gets them twice", "loses messages"],
   bandwidth: ["Has narrow links", "messages share what is left", "has narrow links"],
   flapping: ["Is cut off again and again", "links fail and return in turns", "cut off in turns"],
-  vrm_crash: ["Crashes", "VMs go on; nothing starts or moves until it is back", "down"],
-  vrm_hang: ["Stands still", "VMs go on; nothing starts or moves until it is back", "stands still"],
+  vrm_crash: ["Crashes", "VMs go on; nothing starts or migrates until it is back", "down"],
+  vrm_hang: ["Hangs", "VMs go on; nothing starts or migrates until it is back", "hangs"],
   vrm_node_crash: ["Crashes", "the other node of the VRM goes on", "down"],
-  vrm_node_hang: ["Stands still", "the other node of the VRM goes on", "stands still"],
+  vrm_node_hang: ["Hangs", "the other node of the VRM goes on", "hangs"],
   vrm_node_loss: ["Loses its machine", "the other node of the VRM goes on", "lost its machine"],
   site_loss: ["Loses its power", "with all hosts, arrays and the VRM", "without power"],
   site_partition: ["Is cut off from the other site", "copies wait", "cut off"],
   array_crash: ["Crashes", "its VMs cannot write", "down"],
-  array_hang: ["Stands still", "its VMs cannot write for that time", "stands still"],
+  array_hang: ["Hangs", "its VMs cannot write for that time", "hangs"],
   array_node_crash: ["Crashes", "the other node of the array goes on", "down"],
-  array_node_hang: ["Stands still", "the other node of the array goes on", "stands still"],
+  array_node_hang: ["Hangs", "the other node of the array goes on", "hangs"],
   array_node_loss: ["Loses its machine", "the other node of the array goes on", "lost its machine"],
   gateway_crash: ["Crashes", "clients get no answers", "down"],
-  gateway_hang: ["Stands still", "clients get no answers", "stands still"],
+  gateway_hang: ["Hangs", "clients get no answers", "hangs"],
   guest_crash: ["Crashes", "its host starts it again", "crashed"],
   guest_hang: ["Hangs", "its host notices that after 30 s", "hangs"],
   load_burst: ["Needs more processor time", "up to all that it has", "under load"],
-  guest_memory_hog: ["Writes much memory", "moves take longer", "writes much memory"],
+  guest_memory_hog: ["Writes much memory", "migrations take longer", "writes much memory"],
   guest_network_hog: ["Sends much", "others share what is left of the link", "sends much"],
   closed_port: ["Is not reachable", "somebody closed its port", "port closed"],
   wrong_vlan: ["Has a wrong VLAN", "somebody mistyped it", "in a wrong VLAN"],
@@ -51,11 +51,11 @@ export function wordsOf({ kind, effect = "" }) {
 
 /** What can fail, in words. @type {{ [role: string]: string }} */
 export const ROLES = { host: "Host", vm: "VM", rack: "Rack", uplink: "Uplink", physical_switch: "Switch",
-  datastore: "Datastore", array: "Storage array", vrm: "Manager", gateway: "Gateway", arbiter: "Arbiter",
-  vrm_node: "Node of the manager", array_node: "Node of an array", site: "Site" };
+  datastore: "Datastore", array: "Storage array", vrm: "VRM", gateway: "Gateway", arbiter: "Arbiter",
+  vrm_node: "Node of the VRM", array_node: "Node of an array", site: "Site" };
 
 /** @type {{ [name: string]: string }} */
-const OWN = { vrm: "the manager (VRM)", gateway: "the gateway of clients", arbiter: "the arbiter" };
+const OWN = { vrm: "the VRM", gateway: "the gateway of clients", arbiter: "the arbiter" };
 
 /** @param {string} name */
 export const called = (name) => (Object.hasOwn(OWN, name) ? OWN[name] : name);

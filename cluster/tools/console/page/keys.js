@@ -21,7 +21,7 @@ export function listen(state, go, playback, chooseHost) {
     End: () => playback.seek(Infinity),
     " ": () => playback.toggle(),
     "/": () => document.getElementById("find")?.focus(),
-    Escape: () => go(state.menu ? { menu: null } : { host: null, vm: null }),
+    Escape: () => go(state.menu ? { menu: null } : { host: null, vm: null, party: null }),
   };
   addEventListener("keydown", (event) => {
     const { key } = event, target = /** @type {Element} */ (event.target);

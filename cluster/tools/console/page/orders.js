@@ -24,7 +24,7 @@ let allowed = new Set();
 /** When to ask for that (`Date.now()`). */
 let asks = 0;
 
-/** The reason of a refusal. `away` if the manager did not answer, so that a second attempt may succeed. */
+/** The reason of a refusal. `away` if the VRM did not answer, so that a second attempt may succeed. */
 export class Refusal extends Error {
   /** @param {string} reason @param {boolean} away */
   constructor(reason, away = false) {
@@ -100,7 +100,7 @@ export const mayNothing = () => told && !CHANGES.some(may);
 /** An order for each right to change something. */
 const CHANGES = ["vm.start", "vm.delete", "host.power-on", "alarm.acknowledge"];
 
-/** Whether the page shows the present, which can be changed, also while the manager is away. @param {Page} page */
+/** Whether the page shows the present, which can be changed, also while the VRM is away. @param {Page} page */
 export const isPresent = ({ run, state, trouble }) => run.live && state.at == null && !trouble;
 
 /** Asks what the present user may do; again once the page had no access. @param {Page} page */

@@ -34,6 +34,23 @@
  * @typedef {{ vm: string, volume: string, name: string, state: string, taken: number, memory: boolean, size: number | null,
  *   ended: number | null }} Snapshot
  *
+ * `priority` is empty for a VM without HA.
+ * @typedef {{ began: number, ended: number | null, name: string, id: string, cluster: string, vcpus: number, mhz: number, memory: number,
+ *   priority: string, pinned: string, cards: [group: string, mac: string, addresses: string[], security: string[]][] }} VmSpec
+ * @typedef {{ name: string, sockets: number, cores: number, mhz: number, generation: string, memory: number, usable: number,
+ *   address: string, nics: [name: string, link: number][] }} HostSpec
+ * @typedef {{ began: number, ended: number | null, name: string, used: number }} HostMemory
+ * @typedef {{ began: number, ended: number | null, name: string, cluster: string, kind: string, strength: string, vms: string[],
+ *   hosts: string[], across: string, enabled: boolean, broken: string }} PlacementRule
+ *
+ * `no_witness` are nodes that the witness does not answer. `answering` are sites, and `connected` whether they reach each other.
+ * @typedef {{ began: number, ended: number | null, name: string, active: string | null, standby: string | null,
+ *   nodes: [node: string, role: string, diskError: string | null][], no_witness: string[],
+ *   switchover: { at_s: number, from: string, to: string, planned: boolean } | null }} Pair
+ * @typedef {{ began: number, ended: number | null, name: string, answering: string[], connected: boolean }} Site
+ * @typedef {{ began: number, ended: number | null, name: string, state: string, served_by: string, copied_to: string, vms: string[],
+ *   reason: string | null, every: number, copied: number | null }} SiteGroup
+ *
  * @typedef {{ direction: string, protocol: string, ports: string, peer: string, refuse: boolean }} Rule
  * @typedef {{ name: string, switch: string, vlans: string, subnet: string, down: boolean, ports: number }} PortGroup
  * @typedef {{ began: number, ended: number | null, switches: { name: string, bonding: string, vlans: string }[],

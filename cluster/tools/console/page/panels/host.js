@@ -3,9 +3,10 @@ import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
 import { gapOf, takeovers } from "../outages.js";
-import { byHost, HOST_STATES, MOVES, PROTECTED, reports, RUNS, STATES } from "../run.js";
+import { byHost, GONE, HOST_STATES, MOVES, PROTECTED, reports, RUNS, STATES } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
+import { HostDetails, VmDetails } from "./details.js";
 
 const SHOWN = 8;
 
@@ -22,6 +23,8 @@ export function Host(page) {
   return h("section",
     h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look], reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
+    HostActions(page, name),
+    HostDetails(page, host),
     h("div.list.vms", shown.map((vm) => {
       const s = frame.vmState[vm], share = frame.vmLoad[vm] / 255, title = about.vms[vm];
       return h("button.vm", { key: vm, class: title === state.vm && "on", title, onclick: () => go({ vm: title === state.vm ? null : title }) }, h("span", title),
@@ -29,22 +32,28 @@ export function Host(page) {
         h("em", s === RUNS ? percent(share) : STATES[s]));
     })),
     vms.length > SHOWN && h("button.button", { onclick: () => go({ vms: shown === vms ? null : name }) }, shown === vms ? "Show fewer" : `Show all ${number(vms.length)}`),
-    Dashboard(page, "host", name),
-    HostActions(page, name));
+    Dashboard(page, "host", name));
 }
 
 /** @param {Page} page */
 export function Vm(page) {
-  const { run, frame, state } = page, row = run.about.vms.indexOf(state.vm ?? "");
+  const { run, frame, state } = page, row = rowOf(page, state.vm ?? "");
   if (row < 0) return null;
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section",
     h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
+    VmActions(page, state.vm ?? ""),
+    VmDetails(page, row),
     ways.length > 0 && h("ol.events", ways.map(({ at, from, to, why, level }) =>
       h("li", { key: `${at} ${to}`, class: level }, h("time", clock(at, run.about.starts)), h("i"), h("p", `${from} → ${to} `, h("span.quiet", why))))),
-    Dashboard(page, "vm", state.vm ?? ""),
-    VmActions(page, state.vm ?? ""));
+    Dashboard(page, "vm", state.vm ?? ""));
+}
+
+/** Row of a VM. A deleted one keeps its row for a while, also if a new one has its name. @param {Page} page @param {string} name */
+export function rowOf({ run: { about: { vms } }, frame }, name) {
+  const row = vms.findIndex((each, at) => each === name && (frame.vmState[at] ?? GONE) !== GONE);
+  return row < 0 ? vms.indexOf(name) : row;
 }
 
 /** Link to Grafana, while that runs. @param {Page} page @param {"host" | "vm"} kind @param {string} name */
@@ -67,6 +76,6 @@ function waysOf({ run, time }, vm) {
     if (who === vm && at <= time) found.push({ at, from, to, level: "warn", why: "went on from its standby" });
   for (const move of movesUntil(run, time))
     if (move.vm_name === vm && stateAt(move, time) === "moved")
-      found.push({ at: move.ended ?? 0, from: move.source, to: move.destination, level: "info", why: move.pause ? `moved; stood still for ${seconds(move.pause)}` : "moved" });
+      found.push({ at: move.ended ?? 0, from: move.source, to: move.destination, level: "info", why: move.pause ? `migrated; downtime ${seconds(move.pause)}` : "migrated" });
   return found.sort((a, b) => b.at - a.at).slice(0, 12);
 }

@@ -14,6 +14,6 @@ export function Nav(page) {
       h("button", { class: view === state.view && "on", "aria-current": view === state.view && "page",
         onclick: () => go({ view, menu: null }) },
         h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: path })), name,
-        view === "alarms" && open > 0 && h("em", { title: "alarms that need somebody" }, open))
+        view === "alarms" && open > 0 && h("em", { title: "active alarms" }, open))
     ));
 }

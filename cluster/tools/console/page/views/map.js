@@ -1,5 +1,5 @@
 /**
- * Racks, hosts, and a light for each VM. The panel says what does not work, and has the chosen host and VM.
+ * Racks, hosts, a light for each VM, and the other parties below. The panel says what does not work, and has what is chosen.
  * @import { Frame, Run } from "../run.js"
  * @import { Page } from "../types.js"
  */
@@ -7,9 +7,11 @@ import { percent, plural } from "../format.js";
 import { drawMap, hostAt, vmAt } from "../map.js";
 import { nothing } from "../notes.js";
 import { Events } from "../panels/events.js";
-import { Host, Vm } from "../panels/host.js";
+import { Host, rowOf, Vm } from "../panels/host.js";
 import { Trouble } from "../panels/outage.js";
+import { Party } from "../panels/party.js";
 import { Services } from "../panels/services.js";
+import { Parties } from "../parties.js";
 import { boxesOf } from "../plan.js";
 import { byHost, HOST_STATES, isDown, STATES } from "../run.js";
 import { h } from "../ui.js";
@@ -18,8 +20,8 @@ import { h } from "../ui.js";
 const MANY = 12;
 
 /** @param {Page} page */
-export function main({ run, index, frame, host, state, go }) {
-  const { about } = run, vm = about.vms.indexOf(state.vm ?? ""), [over, x, y, below] = state.tip?.split(",").map(Number) ?? [-1];
+export function main(page) {
+  const { run, index, frame, host, state, go } = page, { about } = run, vm = state.vm ? rowOf(page, state.vm) : -1, [over, x, y, below] = state.tip?.split(",").map(Number) ?? [-1];
   if (!about.hosts.length)
     return nothing("No hosts yet", "A datacenter begins with a file that names its hosts and VMs.", "fusion up my-datacenter.yaml");
   /** @param {PointerEvent} event */
@@ -31,14 +33,15 @@ export function main({ run, index, frame, host, state, go }) {
   const choose = ({ target, offsetX, offsetY }) => {
     const at = hostAt(target, offsetX, offsetY), row = vmAt(target, offsetX, offsetY), name = about.vms[row];
     const again = name ? name === state.vm : at === host && !state.vm;
-    go({ host: at < 0 || again ? null : about.hosts[at], vm: again ? null : name ?? null, menu: null, tip: null });
+    go({ host: at < 0 || again ? null : about.hosts[at], vm: again ? null : name ?? null, party: null, menu: null, tip: null });
   };
-  return [
+  return [h("div.racks",
     h("canvas.whole", { role: "img", "aria-label": `${plural(about.hosts.length, "host")} in ${plural(about.racks.length, "rack")}`,
       paint: (/** @type {HTMLCanvasElement} */ canvas) => drawMap(canvas, run, index, { host, vm }), onpointermove: about.hosts.length > MANY && tip,
       onpointerleave: () => state.tip && go({ tip: null }), onclick: choose }),
     over >= 0 && about.hosts[over] && h("div.tip", { style: `left:${x + 14}px;top:${y + 14}px` }, about.vms[below] ?? about.hosts[over],
-      h("small", [about.vms[below] && STATES[frame.vmState[below]], about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · "))),
+      h("small", [about.vms[below] && STATES[frame.vmState[below]], about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
+    Parties(page),
     h("div.unseen", about.hosts.length > 100 ? RackTable(run, frame) : HostTable(run, frame)),
   ];
 }
@@ -68,4 +71,4 @@ function RackTable({ about }, frame) {
 }
 
 /** @param {Page} page */
-export const side = (page) => page.run.about.hosts.length > 0 && [Trouble(page), Services(page), page.state.vm && Vm(page), page.host >= 0 && Host(page), Events(page)];
+export const side = (page) => page.run.about.hosts.length > 0 && [Trouble(page), Services(page), page.state.party && Party(page), page.state.vm && Vm(page), page.host >= 0 && Host(page), Events(page)];
