@@ -50,6 +50,8 @@ class Console:
         return {row["name"]: row for row in rows if row.get("ended") is None}
 
     def order(self, do: str, **document: Any) -> str:
+        document["request"] = f"{do} {document}"
+
         async def ask() -> str:
             return str((await self._requests.questions[do](document))["detail"])
 
@@ -77,7 +79,10 @@ def test_vms_hosts_and_rules_are_followed(monkeypatch: pytest.MonkeyPatch) -> No
         sizes = {name: (row["vcpus"], row["memory"]) for name, row in vms.items()}
         specs = [vm.spec for vm in datacenter.vms]
         assert sizes == {spec.name: (spec.vcpus, spec.memory_bytes) for spec in specs}
-        assert len({row["cards"][0][2][0] for row in vms.values()}) == len(specs)
+        (group, _, addresses, security), *_ = vms["web-1"]["cards"]
+        assert (group, security) == ("web", ["web"])
+        assert addresses[0].startswith("10.0.10.")
+        assert vms["plain"]["cards"] == []
         assert list(console.present("host_specs")) == [host.name for host in datacenter.hosts]
         used = sum(row["used"] for row in console.present("host_memory").values())
         assert used > 0

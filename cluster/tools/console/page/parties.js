@@ -41,7 +41,7 @@ export function partiesAt(page) {
   const single = (answers) => answers === undefined ? { state: "unknown", level: "unknown" } : answers ? { state: "answers", level: "good" } : { state: "does not answer", level: "error" };
 
   const vrm = pairs.find(({ name }) => name === "vrm");
-  add({ id: "vrm", kind: "VRM", title: "VRM", role: "vrm", target: "vrm", pair: vrm, ...(vrm ? pairState(vrm) : single(!frame.gap)) });
+  add({ id: "vrm", kind: "Virtual resource manager", title: "VRM", role: "vrm", target: "vrm", pair: vrm, ...(vrm ? pairState(vrm) : single(!frame.gap)) });
 
   const stores = Map.groupBy(/** @type {Datastore[]} */ (about.datastores ?? []), ({ array }) => array);
   for (const array of new Set([...stores.keys(), ...pairs.map(({ name }) => name).filter((name) => name !== "vrm")])) {

@@ -22,6 +22,12 @@ export const Facts = (...facts) =>
 /** A line of a value, with a quiet one below. @param {Child} first @param {Child[]} more */
 export const Line = (first, ...more) => h("div", first, more.some(Boolean) && h("small", more.filter(Boolean).join(" · ")));
 
+/** On phones, the panel is out of sight. Scrolls to a section when it gets another subject. @param {string} subject */
+export const reveal = (subject) => (/** @type {HTMLElement} */ section) => {
+  if (section.dataset.subject !== subject && matchMedia("(max-width: 760px)").matches) section.scrollIntoView();
+  section.dataset.subject = subject;
+};
+
 /** @param {number} mhz */
 const gigahertz = (mhz) => `${(mhz / 1000).toFixed(1)}\u00a0GHz`;
 

@@ -6,7 +6,7 @@ import { gapOf, takeovers } from "../outages.js";
 import { byHost, GONE, HOST_STATES, MOVES, PROTECTED, reports, RUNS, STATES } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
-import { HostDetails, VmDetails } from "./details.js";
+import { HostDetails, reveal, VmDetails } from "./details.js";
 
 const SHOWN = 8;
 
@@ -20,7 +20,7 @@ export function Host(page) {
   const vms = [...rows.slice(start[host], start[host + 1])].sort((a, b) =>
     Number(frame.vmState[a] === RUNS) - Number(frame.vmState[b] === RUNS) || frame.vmLoad[b] - frame.vmLoad[a]);
   const shown = state.vms === name ? vms : vms.slice(0, SHOWN);
-  return h("section",
+  return h("section", { key: "host", paint: !state.vm && reveal(name) },
     h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look], reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
     HostActions(page, name),
@@ -40,7 +40,7 @@ export function Vm(page) {
   const { run, frame, state } = page, row = rowOf(page, state.vm ?? "");
   if (row < 0) return null;
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
-  return h("section",
+  return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
     h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     VmActions(page, state.vm ?? ""),

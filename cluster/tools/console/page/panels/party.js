@@ -6,12 +6,13 @@
  * @import { Page } from "../types.js"
  * @typedef {{ label: string, title: string, question: string, wanted: Wanted, harm?: boolean }} Offer
  */
+import { called } from "../fault_words.js";
 import { clock, plural, seconds } from "../format.js";
 import { FailureButton } from "../menu.js";
 import { isPresent, may, order } from "../orders.js";
 import { groupState, partiesAt } from "../parties.js";
 import { h } from "../ui.js";
-import { Facts, Line } from "./details.js";
+import { Facts, Line, reveal } from "./details.js";
 
 /** The order that waits for a confirmation. It is no part of the address, so that no link prepares one. */
 let asked = "";
@@ -22,7 +23,7 @@ export function Party(page) {
   if (!party) return null;
   const { pair, site } = party, last = pair?.switchover;
   return [
-    h("section", h("h2", party.title, h("small", { class: party.level === "error" && "bad" }, `${party.kind} · ${party.state}`)),
+    h("section", { paint: reveal(party.id) }, h("h2", party.title, h("small", { class: party.level === "error" && "bad" }, pair && party.state !== "without power" ? party.kind : `${party.kind} · ${party.state}`)),
       Facts(
         ["Nodes", pair?.nodes.map(([node, role, disk]) => Line(`${node} ${role}`, disk && `disk: ${disk}`))],
         ["Standby", !pair && (party.role === "vrm" || party.role === "array") && run.about.host_specs && "none"],
@@ -42,7 +43,7 @@ export function Party(page) {
 
 /** @param {Page} page @param {Chosen} party */
 function Faults(page, { role, target, pair, site }) {
-  const here = page.run.about.datacenter, buttons = [FailureButton(page, role, target, site ? `Faults of ${target}…` : undefined),
+  const here = page.run.about.datacenter, buttons = [FailureButton(page, role, target, site || pair ? `Faults of ${called(target)}…` : undefined),
     site && FailureButton(page, role, here, `Faults of ${here}…`), pair?.nodes.map(([node]) => FailureButton(page, `${role}_node`, node, `Faults of ${node}…`))];
   return buttons[0] && h("div.acts.wrap", buttons);
 }
@@ -62,7 +63,7 @@ function groupOffers({ name: group, state, served_by: from, copied_to: site, cop
   if (copied == null && state !== "overtaken") return [];
   return [
     reached ? offer(label, `${from} stops the VMs and sends the last changes, so that nothing is lost. Then they start at ${site}.`, { do: "site.fail-over" })
-      : offer(`Force a fail-over to ${site}`, `${from} does not answer. All changes that ${site} has no copy of are lost.`, { do: "site.fail-over", force: true }, true),
+      : offer(`Force a fail-over to ${site}`, `${from} does not answer ${site}. All changes that ${site} has no copy of are lost.`, { do: "site.fail-over", force: true }, true),
     ...(state === "overtaken" ? [] : [offer("Test", `The copies start at ${site} in a network of their own, and are removed. Production goes on.`, { do: "site.test" })]),
   ];
 }

@@ -61,7 +61,7 @@ function others(page) {
   for (const name of clusters) add(name, "cluster", list("hosts", name));
   for (const { id, title, kind, pair, groups } of partiesAt(page)) {
     const changes = { view: "map", party: id, host: null, vm: null };
-    add(title, kind === "VRM" ? kind : kind.toLowerCase(), changes);
+    add(title, kind.toLowerCase(), changes);
     for (const [node] of pair?.nodes ?? []) add(node, `node of ${title}`, changes);
     for (const { name } of groups ?? []) add(name, "site group", changes);
   }

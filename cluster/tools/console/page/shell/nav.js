@@ -12,7 +12,10 @@ export function Nav(page) {
       h("path", { d: "M8 9h14v3H8zM8 14h10v3H8zM8 19h14v3H8z", fill: "var(--card)" })),
     Object.entries(VIEWS).map(([view, [name, path]]) =>
       h("button", { class: view === state.view && "on", "aria-current": view === state.view && "page",
-        onclick: () => go({ view, menu: null }) },
+        onclick: () => {
+          go({ view, menu: null });
+          document.getElementById("page")?.scrollTo(0, 0); // on phones, all views share it
+        } },
         h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: path })), name,
         view === "alarms" && open > 0 && h("em", { title: "active alarms" }, open))
     ));
