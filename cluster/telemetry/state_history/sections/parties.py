@@ -6,6 +6,7 @@ of this site does not answer.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, Generic, Protocol, TypeVar
@@ -84,6 +85,7 @@ class Parties:
 
     async def read(self, now_s: float, patch: Patch) -> None:
         """Add what has changed to ``patch``."""
+        now_s = math.floor(now_s * 10) / 10  # rounded up, a row would begin after its frame
         for name, nodes in self._pairs.items():
             roles = {node: await answer.get() for node, answer in nodes.items()}
             self._nodes.put(name, _pair_row(name, roles), now_s, patch)
