@@ -82,7 +82,7 @@ def test_vms_hosts_and_rules_are_followed(monkeypatch: pytest.MonkeyPatch) -> No
         (group, _, addresses, security), *_ = vms["web-1"]["cards"]
         assert (group, security) == ("web", ["web"])
         assert addresses[0].startswith("10.0.10.")
-        assert vms["plain"]["cards"] == []
+        assert [card[0] for card in vms["plain"]["cards"]] == ["default"]
         assert list(console.present("host_specs")) == [host.name for host in datacenter.hosts]
         used = sum(row["used"] for row in console.present("host_memory").values())
         assert used > 0

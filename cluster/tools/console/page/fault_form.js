@@ -32,8 +32,10 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const thing = chosen === "*" ? firstOf(offer.names, kindOfThing) : { role: kindOfThing, name: chosen };
   const rack = thing.role === "rack", role = rack ? "host" : thing.role;
   const targets = rack ? hostsOf(run.about, thing.name) : [thing.name];
-  const kinds = offer.kinds.filter((/** @type {Kind} */ kind) => kind.targets.includes(role)),
-    kind = kinds.find((/** @type {Kind} */ one) => one.kind === state.fault) ?? kinds[0];
+  const kinds = offer.kinds.filter((/** @type {Kind} */ kind) => kind.targets.includes(role));
+  // Faults of links strike every party; those of a node or an array itself come first.
+  if (role !== "host") kinds.sort((/** @type {Kind} */ a, /** @type {Kind} */ b) => Number(a.links) - Number(b.links));
+  const kind = kinds.find((/** @type {Kind} */ one) => one.kind === state.fault) ?? kinds[0];
   const near = Near(page, thing, offer.names);
   if (!kind)
     return [near, h("p", "Nothing of that kind can fail here."),
