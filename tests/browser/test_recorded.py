@@ -90,3 +90,7 @@ def test_a_run_of_a_released_version_says_what_it_lacks(page: Page, tmp_path: Pa
     page.show("moves")
     page.shows("This run has no record of the course of migrations")
     page.shows("fusion sim FILE --for 10m --out DIR")
+    page.show("inventory")
+    page.shows("This run was recorded without sizes and addresses.", "main")
+    page.click_on("tbody tr")
+    page.shows("runs · CPU", "aside")
