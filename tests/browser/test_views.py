@@ -22,7 +22,8 @@ FAILOVER_S, GAP_S = recorded.CRASHED_S + 8, recorded.VRM_AWAY_S + 4
 
 #: Texts that lie outside of the window, or of the part of the page that has them.
 OVERFLOWING = """
-const beyond = document.documentElement.scrollWidth - innerWidth, found = [];
+const scrolling = [document.documentElement, document.getElementById("page")];
+const beyond = Math.max(...scrolling.map((it) => it.scrollWidth)) - innerWidth, found = [];
 if (beyond > 0) found.push(`the page is ${beyond} px wider than the window`);
 for (const part of document.querySelectorAll("main, aside, header, .time, .note")) {
   const over = part.scrollWidth - part.clientWidth;
