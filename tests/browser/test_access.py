@@ -96,7 +96,7 @@ def test_a_viewer_can_look_and_change_nothing(page: Page, live: LiveDatacenter) 
     page.expected += ["403"]
     page.driver.execute_cdp_cmd("Network.setCookie", {**VIEWER, **live.server.cookie})
     page.open(live.url.partition("?")[0], "map?host=cna-01")
-    page.shows("17 VMs run", "header")
+    page.shows("VMs 17/17", "header")
     page.shows("cna-01", "aside")
     page.shows("You can look at everything and change nothing.", ".note")
     page.settle()

@@ -109,9 +109,9 @@ def test_somebody_takes_care_of_an_alarm(operator: Operator) -> None:
     operator.site.fail(FaultKind.UPLINK_DOWN, "cna-06.eth0")
     operator.passes(5)
     operator.page.show("alarms")
-    operator.page.click("I take care")
+    operator.page.click("Acknowledge")
     operator.passes(1)
-    operator.page.shows("admin takes care", "main")
+    operator.page.shows("acknowledged by admin", "main")
 
 
 def test_proposed_moves_are_made(page: Page, live: LiveDatacenter) -> None:

@@ -12,14 +12,14 @@ pytestmark = needs_chromium
 
 def test_the_page_follows_a_failover(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url)
-    page.shows("6 hosts 17 VMs run", "header")
+    page.shows("Hosts 6/6 VMs 17/17", "header")
     live.fail(FaultKind.HOST_CRASH, "cna-03")
     live.wait(3)
-    page.shows("5 of 6 hosts", "header")
-    page.shows("2 do not", "header")
+    page.shows("Hosts 5/6", "header")
+    page.shows("2 down", "header")
     page.shows("cna-03 lost its power", "aside")
     live.wait(20)
-    page.shows("5 of 6 hosts 17 VMs run", "header")
+    page.shows("Hosts 5/6 1 down VMs 17/17", "header")
     page.shows("2 VMs run again", "aside")
 
 
@@ -28,12 +28,12 @@ def test_a_restart_of_the_vrm_needs_no_new_page(page: Page, live: LiveDatacenter
     page.run("window.same = true")
     live.fail(FaultKind.VRM_CRASH, VRM, lasts_s=5.0)
     live.wait(3)
-    page.shows("The manager (VRM) does not answer.")
-    page.shows("6 hosts 17 VMs run", "header")
+    page.shows("The VRM does not answer.")
+    page.shows("Hosts 6/6 VMs 17/17", "header")
     live.wait(10)
     page.lacks("does not answer")
     page.shows_time("09:00:28")
-    page.shows("6 hosts 17 VMs run", "header")
+    page.shows("Hosts 6/6 VMs 17/17", "header")
     assert page.value("window.same")
 
 
@@ -43,7 +43,7 @@ def test_a_page_waits_for_a_server_that_is_away(page: Page, live: LiveDatacenter
     live.server.stop()
     page.shows("No connection to the server.")
     page.shows("You see the datacenter as it was at 09:00:15")
-    page.shows("17 VMs run", "header")
+    page.shows("VMs 17/17", "header")
     live.server.start()
     page.lacks("No connection to the server.")
     live.wait(1)
@@ -60,4 +60,4 @@ def test_a_page_can_go_back_in_a_running_datacenter(page: Page, live: LiveDatace
     page.shows_time("09:00:18")
     page.click("Now")
     page.shows_time("09:01:01")
-    page.shows("6 hosts 17 VMs run", "header")
+    page.shows("Hosts 6/6 VMs 17/17", "header")

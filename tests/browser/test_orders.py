@@ -76,13 +76,13 @@ def test_a_failure_is_started_at_its_host_and_ended_everywhere(
     page.click("Inject the fault")
     live.wait(8)
     page.shows("cna-03 without power until it is ended", ".active")
-    page.shows("5 of 6 hosts", "header")
+    page.shows("Hosts 5/6", "header")
     for view in ("failures", "network", "alarms"):
         page.show(view)
         page.shows("cna-03 without power", ".active")
     page.click("End")
     live.wait(15)
-    page.shows("6 hosts", "header")
+    page.shows("Hosts 6/6", "header")
     assert page.value('document.querySelector(".active")') is None
 
 

@@ -48,21 +48,21 @@ def test_a_run_is_compared_with_another_of_its_folder(page: Page, served: Server
     page.open(served.url, "runs?at=25")
     page.shows("Choose a run to compare with this one")
     page.click(NAME, "button b")
-    page.shows("No VM has lost its host in either run.")
+    page.shows("Neither run has had an outage.")
     page.shows("Both have the same settings and the same seed.")
     page.shows(f"{NAME} ended at", "main")  # it is shorter
     page.click("Change sides")
-    page.shows(f"{NAME} all VMs run", "main")
+    page.shows(f"{NAME} healthy", "main")
 
 
 def test_one_file_opens_without_a_server(page: Page, runs: Path, tmp_path: Path) -> None:
     file = tmp_path / "run.html"
     file.write_text(page_of(RunCatalog([runs / "long", runs / NAME]).open_runs()), encoding="utf-8")
     page.open(file.as_uri(), "runs?at=15")
-    page.shows("No VM has lost its host in either run.")
+    page.shows("Neither run has had an outage.")
     page.shows(NAME, "main")
     page.show("map?at=15")
-    page.shows("17 VMs run", "header")
+    page.shows("VMs 17/17", "header")
     page.lacks("Save this page")
 
 
@@ -86,7 +86,7 @@ def test_a_run_of_a_released_version_says_what_it_lacks(page: Page, tmp_path: Pa
     file = tmp_path / "run.html"
     file.write_text(page_of(RunCatalog([RELEASED]).open_runs()), encoding="utf-8")
     page.open(file.as_uri(), "map")
-    page.shows("3 VMs run", "header")
+    page.shows("VMs 3/3", "header")
     page.show("moves")
     page.shows("This run has no record of the course of migrations")
     page.shows("fusion sim FILE --for 10m --out DIR")

@@ -40,11 +40,11 @@ def shop(page: Page, tmp_path: Path) -> Iterator[LiveDatacenter]:
 
 def test_a_service_that_is_down_is_named_with_its_cause(page: Page, shop: LiveDatacenter) -> None:
     page.open(shop.url)
-    page.shows("50 services", "header")
+    page.shows("Services 50/50", "header")
     page.shows("All 50 services answer", "aside")
     shop.fail(FaultKind.HOST_CRASH, "cna-03", lasts_s=60.0)
     shop.wait(4)
-    page.shows("49 of 50 services", "header")
+    page.shows("Services 49/50", "header")
     page.shows("1 of 50 services is down", "aside")
     page.shows("needs all web-*; no answer from web-", "aside")
     page.shows("on cna-03", "aside")
@@ -64,7 +64,7 @@ def test_a_recorded_run_has_the_services_of_each_second(page: Page, tmp_path: Pa
     folder = recorded.record(tmp_path / "run", with_services(tmp_path, 2))
     with recorded.served(folder) as url:
         page.open(url, f"map?at={recorded.CRASHED_S - 2}")
-        page.shows("2 services", "header")
+        page.shows("Services 2/2", "header")
         page.show(f"map?at={recorded.CRASHED_S + 5}")
-        page.shows("1 of 2 services", "header")
+        page.shows("Services 1/2", "header")
         page.shows("1 of 2 services is down", "aside")

@@ -80,13 +80,13 @@ def test_storage_tells_what_is_nearly_full_and_what_is_silent(
 
 def test_somebody_takes_care_of_an_alarm(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "alarms")
-    page.shows("No alarms: nothing needs you.")
+    page.shows("No active alarms.")
     live.fail(FaultKind.HOST_CRASH, "cna-03", "cna-04", lasts_s=30.0)
     live.wait(12)
     page.shows("2 hosts failed; their VMs start elsewhere")
-    page.click("I take care")
+    page.click("Acknowledge")
     page.shows("Done", ".orders")
     live.wait(2)
-    page.shows("Somebody takes care of every alarm.")
+    page.shows("All active alarms are acknowledged.")
     live.wait(40)
     page.shows("Ended")

@@ -12,11 +12,11 @@ pytestmark = needs_chromium
 def test_a_link_shows_its_second(page: Page, run_url: str) -> None:
     page.open(run_url, "map?at=45&host=cna-03")
     page.shows_time("09:00:45")
-    page.shows("4 of 6 hosts", "header")
+    page.shows("Hosts 4/6", "header")
     page.shows("cna-03 rack r2", "aside")
     page.show("map?at=30")
     page.shows_time("09:00:30")
-    page.shows("6 hosts 17 VMs run", "header")
+    page.shows("Hosts 6/6 VMs 17/17", "header")
 
 
 def test_the_address_follows_the_page(page: Page, run_url: str) -> None:

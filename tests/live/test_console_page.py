@@ -43,13 +43,13 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
 
 def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page) -> None:
     page.open(up.state.console_url)
-    page.shows("3 hosts 6 VMs run", "header")
+    page.shows("Hosts 3/3 VMs 6/6", "header")
     assert up.fusion("host", "crash", "cna-02").returncode == 0
-    page.shows("2 of 3 hosts", "header")
-    page.shows("2 do not", "header")
-    page.shows("6 VMs run", "header")
+    page.shows("Hosts 2/3", "header")
+    page.shows("2 down", "header")
+    page.shows("VMs 6/6", "header")
     page.show("failures")
-    page.shows("Both VMs ran again after", "main")
+    page.shows("Both VMs ran again, the slowest after", "main")
     rows = re.findall(r"(web-\d+) ([\d.]+) s (\S+) → (\S+)", page.text("main"))
     failovers = up.told("failover", "list")["failovers"]
     assert {(vm, old, new) for vm, _, old, new in rows} == {

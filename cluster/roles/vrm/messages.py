@@ -58,6 +58,13 @@ def states_answer(
             row for row, vm in enumerate(records) if vm.pair is not None and vm.protected
         ],
         abandoned_vm=[row for row in _rows(states, VmState.STOPPED) if records[row].abandoned],
+        frozen_vm=[row for row in _rows(states, VmState.PAUSED) if records[row].held],
+        elsewhere_vm=[
+            row
+            for state in (VmState.STOPPED, VmState.CREATING)
+            for row in _rows(states, state)
+            if records[row].holds.barred
+        ],
     )
     if known_names != names:
         answer.host.extend(host.name for host in inventory.hosts)

@@ -25,6 +25,7 @@ from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
 from cluster.telemetry.state_history.sections.clients import Clients
 from cluster.telemetry.state_history.sections.faults import Faults
 from cluster.telemetry.state_history.settings import settings
+from cluster.telemetry.state_history.struck import SitePower
 
 #: Most frames of a run. Longer runs have fewer in a second.
 MOST_FRAMES = 3600
@@ -60,6 +61,7 @@ class HistoryObserver:
         sections = (*SECTIONS, *clients)
         self._recorder = Recorder(self._channel, request.datacenter, sections, self._parties)
         self._faults = Faults()
+        self._power = SitePower(request.datacenter.name)
 
     def __enter__(self) -> HistoryObserver:
         self.history_file.__enter__()
@@ -90,6 +92,7 @@ class HistoryObserver:
         self._gateway.world = world
         sample = at_once(self._recorder.look(now_s))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
+        sample.frame = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))
         self.history_file.add(sample)
 
 

@@ -17,9 +17,11 @@ import structlog
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
+from cluster.telemetry.state_history.health.downtimes import service_facts
 from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.sections.alarms import Alarms
 from cluster.telemetry.state_history.sections.balance import Balance
+from cluster.telemetry.state_history.sections.clients import Clients
 from cluster.telemetry.state_history.sections.events import Events
 from cluster.telemetry.state_history.sections.failovers import Failovers
 from cluster.telemetry.state_history.sections.inventory import HostSpecs, Rules, VmSpecs
@@ -31,7 +33,7 @@ from cluster.telemetry.state_history.sections.services import Services
 from cluster.telemetry.state_history.sections.snapshots import Snapshots
 from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
-from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
+from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
 from fusion.spec import Datacenter
 
 log = structlog.get_logger()
@@ -76,7 +78,10 @@ class Recorder:
         parties: PartySource | None = None,
     ) -> None:
         self._vrm = VrmStub(channel)
-        self._sections = [make(channel) for make in sections]
+        made = [make(channel) for make in sections]
+        # The gateway answers also while the VRM is away, when its clients matter most.
+        self._of_gateway = [each for each in made if isinstance(each, Clients)]
+        self._sections = [each for each in made if each not in self._of_gateway]
         self._parties = Parties(channel, datacenter, parties) if parties else None
         self._hosts = [host.name for host in datacenter.hosts]
         self.sampler = FrameSampler(self._hosts, datacenter.heartbeat_interval_s)
@@ -98,11 +103,13 @@ class Recorder:
                 patch.tables["vms"] = {str(row): list(vms[row]) for row in renamed}
             if self._began_anew(states, frame):
                 frame = replace(self._last, time_s=states.now_s, gap=True)
-            else:
-                self._note_hosts(frame, patch)
+            elif changes := host_changes(frame, self._last):
+                patch.logs["host_looks"] = changes
             await self._read_sections(states, patch)
         except grpc.aio.AioRpcError:
             frame = replace(self._last, time_s=max(now_s, self._last.time_s), gap=True)
+        for section in self._of_gateway:
+            await section.read(vrm_pb2.States(now_s=frame.time_s), patch)
         self._last = frame
         if self._parties:
             await self._parties.read(frame.time_s, patch)
@@ -118,18 +125,6 @@ class Recorder:
                 if error.code() is grpc.StatusCode.UNAVAILABLE:
                     return
 
-    def _note_hosts(self, frame: Frame, patch: Patch) -> None:
-        """Add hosts whose display state has changed, with the number of VMs that are on there."""
-        changed = np.flatnonzero(frame.host_look != self._last.host_look)
-        if len(changed):
-            off = (VmDisplayState.GONE, VmDisplayState.OFF, VmDisplayState.HIBERNATED)
-            here = frame.vm_host[~np.isin(frame.vm_look, off)]
-            vms = np.bincount(here, minlength=NO_HOST + 1)
-            patch.logs["host_looks"] = [
-                [round(frame.time_s, 2), int(row), int(frame.host_look[row]), int(vms[row])]
-                for row in changed
-            ]
-
     def _began_anew(self, states: vrm_pb2.States, frame: Frame) -> bool:
         """Return whether the VRM has started again, and still lacks reports of hosts in use."""
         if states.generation != self._generation:
@@ -139,6 +134,19 @@ class Recorder:
             return False
         unheard = frame.host_look == HostDisplayState.SILENT
         return bool((unheard & (self._last.host_look == HostDisplayState.IN_USE)).any())
+
+
+def host_changes(frame: Frame, before: Frame) -> list[list[float]]:
+    """Return hosts whose display state has changed, with the number of VMs that are on there."""
+    changed = np.flatnonzero(frame.host_look != before.host_look)
+    if not len(changed):
+        return []
+    here = frame.vm_host[~np.isin(frame.vm_look, NOT_ON_HOST)]
+    vms = np.bincount(here, minlength=NO_HOST + 1)
+    return [
+        [round(frame.time_s, 2), int(row), int(frame.host_look[row]), int(vms[row])]
+        for row in changed
+    ]
 
 
 def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
@@ -156,4 +164,6 @@ def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
         "hosts": [host.name for host in datacenter.hosts],
         "clusters": [cluster.name for cluster in datacenter.clusters],
         "cluster": [host.cluster for host in datacenter.hosts],
+        "other_site": datacenter.second_site.datacenter.name if datacenter.second_site else "",
+        **service_facts(datacenter),
     }

@@ -121,6 +121,8 @@ class FrameSampler:
         shown[~placed & (shown == VmDisplayState.BOOTS)] = VmDisplayState.WAITS
         protected = np.array(states.protected_vm, np.int64)
         shown[protected[shown[protected] == VmDisplayState.RUNS]] = VmDisplayState.PROTECTED
+        shown[np.array(states.frozen_vm, np.int64)] = VmDisplayState.FROZEN
+        shown[np.array(states.elsewhere_vm, np.int64)] = VmDisplayState.ELSEWHERE
         self._mark_abandoned(states, shown)
         load = as_load(np.fromiter(states.vm_cpu_used_mhz, np.float64, count) / self._cpu_mhz)
         load[~_WORK[shown]] = 0

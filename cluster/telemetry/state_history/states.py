@@ -24,6 +24,8 @@ class VmDisplayState(IntEnum):
     HIBERNATED = 8
     PROTECTED = 9  # runs, and a standby can continue it at once
     ABANDONED = 10  # stopped by a failure, and not restarted
+    FROZEN = 11  # paused by its host, for example without storage
+    ELSEWHERE = 12  # off here, since another site serves it
 
 
 class HostDisplayState(IntEnum):
@@ -42,6 +44,15 @@ class HostDisplayState(IntEnum):
 
 #: Display states of hosts whose reports arrive, so that their loads are known.
 REPORTING = (HostDisplayState.IN_USE, HostDisplayState.MAINTENANCE, HostDisplayState.STORAGE_LESS)
+
+#: Display states of hosts that a failure keeps from their work.
+DOWN = frozenset({HostDisplayState.SILENT, HostDisplayState.FAILED, HostDisplayState.ISOLATED})
+
+#: Display states of VMs that lose nothing with a host.
+NOT_ON_HOST = (
+    *(VmDisplayState.GONE, VmDisplayState.OFF),
+    *(VmDisplayState.HIBERNATED, VmDisplayState.ELSEWHERE),
+)
 
 
 def _table(display_states: dict[int, int], size: int, other: int) -> NDArray[np.uint8]:

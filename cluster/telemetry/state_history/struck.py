@@ -1,4 +1,4 @@
-"""Hosts that stopped just now: they are silent before the VRM can miss their reports."""
+"""Hosts that a fault has stopped: they are shown so before the VRM can report it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,12 @@ from typing import Any
 import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame
-from cluster.telemetry.state_history.states import REPORTING, HostDisplayState, VmDisplayState
+from cluster.telemetry.state_history.states import (
+    NOT_ON_HOST,
+    REPORTING,
+    HostDisplayState,
+    VmDisplayState,
+)
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 
 #: Kinds of faults that stop a host at once.
@@ -43,3 +48,32 @@ def silenced(frame: Frame, row_of: Mapping[str, int], stopped: Iterable[str]) ->
     return replace(
         frame, host_look=host_states, host_load=host_load, vm_look=vm_states, vm_load=vm_load
     )
+
+
+class SitePower:
+    """Shows the loss of a whole site, which its VRM cannot report: it has no power either."""
+
+    def __init__(self, site: str) -> None:
+        self._site = site
+        self._losses: set[str] = set()  # keys of the faults that last
+        self._was_lost = False
+
+    def shown(self, frame: Frame, faults: Mapping[str, Mapping[str, Any]]) -> Frame:
+        """Return ``frame`` as the site is. ``faults`` are the rows that have changed."""
+        for key, fault in faults.items():
+            if fault["kind"] == FaultKind.SITE_LOSS and self._site in fault["targets"]:
+                (self._losses.add if fault["ended"] is None else self._losses.discard)(key)
+        # Until the VRM answers again, the frame is still the one from before the loss.
+        self._was_lost = frame.gap and (self._was_lost or bool(self._losses))
+        if not self._was_lost:
+            return frame
+        hosts = HostDisplayState.FAILED if self._losses else HostDisplayState.BOOTS
+        stays = np.isin(frame.vm_look, (*NOT_ON_HOST, VmDisplayState.ABANDONED))
+        return replace(
+            frame,
+            host_look=np.full_like(frame.host_look, hosts),
+            host_load=np.zeros_like(frame.host_load),
+            host_demand=np.zeros_like(frame.host_demand),
+            vm_look=np.where(stays, frame.vm_look, np.uint8(VmDisplayState.SILENT)),
+            vm_load=np.zeros_like(frame.vm_load),
+        )

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Protocol
 
+from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
 from cluster.tools.console.older_runs import TableRun, has_tables
 from fusion.errors import InvalidInput
@@ -32,6 +33,15 @@ def read(folder: Path) -> Recording:
     Without a history file, its tables are shown: of runs of released versions, and of those that go
     on.
     """
+    run = _as_recorded(folder)
+    try:
+        run.document = with_health(run.document)
+    except (AttributeError, LookupError, TypeError, ValueError):
+        raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
+    return run
+
+
+def _as_recorded(folder: Path) -> Recording:
     if (folder / TABLES).exists():
         return HistoryFile(folder)
     if has_tables(folder):

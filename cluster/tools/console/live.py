@@ -10,10 +10,12 @@ from typing import Any
 
 import structlog
 
+from cluster.telemetry.state_history.health.source import Source
+from cluster.telemetry.state_history.health.tables import HealthTables
 from cluster.telemetry.state_history.history import CurrentTables, History
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.telemetry.state_history.sections.section import Patch
-from cluster.telemetry.state_history.struck import silenced, stopped_by
+from cluster.telemetry.state_history.struck import SitePower, silenced, stopped_by
 from cluster.tools.console.broadcast import (
     CHANGES,
     FRAME,
@@ -62,6 +64,8 @@ class LiveState:
         self._facts = {"time": time_facts, "dashboards": dashboards}
         self._sampled_s = -math.inf
         self._tables = CurrentTables()
+        self._health = HealthTables(about)
+        self._power = SitePower(about.get("datacenter", ""))
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
         self.pages = Broadcast()
         self._row_of = {name: row for row, name in enumerate(about["hosts"])}
@@ -96,10 +100,11 @@ class LiveState:
             self.pages.send(json_record(CHANGES, sample.patch.document()))
             return
         self._sampled_s = now_s
-        seen = sample.frame
+        seen = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))
         if not seen.gap:
             seen = silenced(seen, self._row_of, await self._stopped())
         frame = record(FRAME, self.history.add(seen))
+        self._add_health(sample.patch)
         changes, chunks = sample.patch.document(), self.history.index()
         if chunks[-1][0] != self._chunk:  # about once a minute
             self._chunk = chunks[-1][0]
@@ -107,6 +112,15 @@ class LiveState:
             changes["chunks"] = chunks
         self.pages.send((json_record(CHANGES, changes) if changes else b"") + frame)
         self._recorder.sampler.forget_before(self.history.first_s)
+
+    def _add_health(self, patch: Patch) -> None:
+        """Add what the last sample has changed of health to its ``patch``, and to the tables."""
+        known = self._tables
+        source = Source(self._about, known.tables, known.logs, known.facts, self.history.counts)
+        health = self._health.follow(source, patch)
+        known.apply(health)
+        patch.tables |= health.tables
+        patch.facts |= health.facts
 
     async def _stopped(self) -> set[str]:
         """Return hosts that have stopped, whether or not the VRM has detected that."""

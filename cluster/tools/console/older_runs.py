@@ -22,6 +22,7 @@ from cluster.rpc.v1 import common_pb2 as pb
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.history import History
 from cluster.telemetry.state_history.history_file import FRAMES
+from cluster.telemetry.state_history.recorder import host_changes
 from cluster.telemetry.state_history.settings import settings
 from cluster.telemetry.state_history.states import (
     HOST_DISPLAY_STATES,
@@ -75,8 +76,11 @@ class TableRun:
         self._until_s = {row["vm"]: time_s for time_s, rows in vms.items() for row in rows}
         self._history = History(len(self._hosts))
         self._last = Frame.empty(len(self._hosts))
+        self._host_changes: list[list[float]] = []
         for time_s in sorted(hosts):
-            self._last = self._frame(time_s, hosts[time_s], vms.get(time_s, []))
+            frame = self._frame(time_s, hosts[time_s], vms.get(time_s, []))
+            self._host_changes += host_changes(frame, self._last)
+            self._last = frame
             self._history.add(self._last)
         self.document = self._document(configuration)
 
@@ -150,7 +154,7 @@ class TableRun:
                 "vms": {str(row): [name, row] for row, name in numbers},
                 "tasks": dict(self._tasks()),
             },
-            "logs": {"events": list(self._events())},
+            "logs": {"events": list(self._events()), "host_looks": self._host_changes},
             "facts": {},
             "counts": list(self._history.counts),
             "chunks": [[*each, 0] for each in index],

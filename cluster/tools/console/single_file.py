@@ -19,6 +19,7 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 
+from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import summary
 from cluster.tools.console.app import PAGE
 from cluster.tools.console.catalog import Recording
@@ -64,7 +65,7 @@ class _Copy:
     """A running datacenter up to this second."""
 
     def __init__(self, live_state: LiveState) -> None:
-        document = live_state.document
+        document = with_health(live_state.document)  # each outage from its true beginning
         self.document = {
             **document,
             "about": {**document["about"], "source": "recorded run", "orders": False},

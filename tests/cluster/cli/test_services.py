@@ -35,6 +35,8 @@ def test_those_that_are_not_up_are_listed_with_their_cause(
     ]
     said = fusion("status")
     assert "services: 1 down, 1 unknown, 1 up" in said.out
+    assert "health: outage · data is down; " in said.out
+    assert fusion("status", "--json").document["health"]["summary"] == "data is down"
     lines = [line.split() for line in said.out.splitlines()[-3:]]
     assert lines[0] == ["SERVICE", "STATE", "FOR", "WITHOUT", "NO", "ANSWER", "FROM"]
     assert " ".join(lines[1]) == (

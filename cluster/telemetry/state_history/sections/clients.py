@@ -19,6 +19,8 @@ PATIENCE_S = 1.0
 PAUSE = 10
 #: Requests before the first sample that are read at most.
 MOST_ATTEMPTS = 200_000
+#: Periods without the gateway that are kept.
+MOST_PERIODS = 200
 
 
 class Clients:
@@ -26,6 +28,9 @@ class Clients:
 
     A gap lasts from an answer to the next one, if that is later than the interval and the time
     limit of the client allow. Its row comes once it is that long, and again when it ends.
+
+    The fact ``first_answers`` has an instant for each client, before which a gap is no outage.
+    The fact ``gateway_away`` has the last periods in which the gateway gave no answer.
     """
 
     def __init__(self, gateway: Channel) -> None:
@@ -35,10 +40,12 @@ class Clients:
         self._since_s = np.zeros(0)  # last answer, or the first request; not a number: none yet
         self._tried_s = np.zeros(0)  # end of the last request
         self._gap = np.zeros(0, np.int64)  # number of the gap that lasts; 0: there is none
+        self._first_s = np.zeros(0)  # first answer; infinite: none yet
+        self._away: list[tuple[float, float | None]] = []
         self._gaps = 0
         self._pause = 0
 
-    async def read(self, _: vrm_pb2.States, patch: Patch) -> None:
+    async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
         if self._pause:
             self._pause -= 1
             return
@@ -51,14 +58,18 @@ class Clients:
             answer = await self._gateway.ReadAttempts(request, timeout=PATIENCE_S)
         except grpc.aio.AioRpcError as failure:
             self._pause = PAUSE
+            if len(self._patience_s):  # at the launch, it starts after the VRM
+                self._note_gateway(states.now_s, patch, answers=False)
             if failure.code() is grpc.StatusCode.UNAVAILABLE:  # without it, nobody sends requests
                 self._since_s[self._gap == 0] = np.nan
             return
+        self._note_gateway(states.now_s, patch, answers=True)
         self._position = answer.position
         if answer.new_clients:
             self._learn(answer, patch)
         if answer.summed:  # the last answers are unknown, which is no gap
             self._since_s[self._gap == 0] = np.nan
+        self._note_first_answers(answer, patch)
         gaps: dict[str, Any] = {}
         self._end_gaps(answer, gaps)
         self._begin_gaps(answer.now_s, gaps)
@@ -74,8 +85,28 @@ class Clients:
         patience_s = [client.every_s + client.time_limit_s for client in answer.new_clients]
         self._patience_s = np.append(self._patience_s, patience_s)
         self._since_s = np.append(self._since_s, np.full(len(patience_s), np.nan))
+        self._first_s = np.append(self._first_s, np.full(len(patience_s), np.inf))
         self._tried_s = grown(self._tried_s, len(self._patience_s))
         self._gap = grown(self._gap, len(self._patience_s))
+
+    def _note_gateway(self, now_s: float, patch: Patch, *, answers: bool) -> None:
+        was_away = bool(self._away) and self._away[-1][1] is None
+        if answers == was_away:
+            period = (self._away.pop()[0], now_s) if answers else (now_s, None)
+            self._away = [*self._away[-MOST_PERIODS:], period]
+            patch.facts["gateway_away"] = list(self._away)
+
+    def _note_first_answers(self, answer: pb.ReadAttemptsReply, patch: Patch) -> None:
+        waiting = np.isinf(self._first_s)
+        if waiting.any():
+            answered = np.array(answer.answered, np.bool_)
+            who = np.array(answer.client, np.int64)[answered]
+            np.minimum.at(self._first_s, who, np.array(answer.ended_s)[answered])
+        if answer.new_clients or np.isfinite(self._first_s[waiting]).any():
+            instants_s = self._first_s.tolist()
+            patch.facts["first_answers"] = [
+                round(at_s, 3) if at_s < np.inf else None for at_s in instants_s
+            ]
 
     def _end_gaps(self, answer: pb.ReadAttemptsReply, gaps: dict[str, Any]) -> None:
         """Follow the requests that have ended."""
@@ -117,6 +148,6 @@ class Clients:
             self._gap[client] = 0
         gaps[str(number)] = {
             "client": client,
-            "began": round(from_s, 2),
-            "ended": None if to_s is None else round(to_s, 2),
+            "began": round(from_s, 3),
+            "ended": None if to_s is None else round(to_s, 3),
         }

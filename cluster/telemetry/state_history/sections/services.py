@@ -30,7 +30,7 @@ class Services:
             before = self._states.state(service.name) or {}
             if state.items() <= before.items():
                 continue  # only its instants differ, by the time that messages take
-            since = {"since": round(service.since_s, 1)}
+            since = {"since": round(service.since_s, 3)}
             self._states.put(service.name, {**state, **since}, states.now_s, patch)
 
 
@@ -38,6 +38,7 @@ def _state(service: pb.Service) -> dict[str, Any]:
     return {
         "name": service.name,
         "state": word(pb.ServiceState, service.state, "SERVICE_STATE_").replace("-", " "),
+        "share": round(service.answered_share, 4),
         "reason": service.reason,
         "silent": [[each.vm, each.host] for each in service.silent],
     }

@@ -15,8 +15,9 @@ class StateTimeline:
     hour can drop the rows that ended before it, and still has older states that last.
     """
 
-    def __init__(self, table: str) -> None:
+    def __init__(self, table: str, digits: int = 1) -> None:
         self._table = table
+        self._digits = digits
         self._rows: dict[Hashable, tuple[str, float, dict[str, Any]]] = {}
         self._number = 0
 
@@ -30,14 +31,14 @@ class StateTimeline:
             return
         self.end(of, now_s, patch)
         self._number += 1
-        self._rows[of] = str(self._number), round(now_s, 1), state
+        self._rows[of] = str(self._number), round(now_s, self._digits), state
         self._write(*self._rows[of], None, patch)
 
     def end(self, of: Hashable, now_s: float, patch: Patch) -> None:
         """End the present state of an object, if there is one."""
         if of not in self._rows:
             return
-        self._write(*self._rows.pop(of), round(now_s, 1), patch)
+        self._write(*self._rows.pop(of), round(now_s, self._digits), patch)
 
     def _write(
         self, key: str, began_s: float, state: dict[str, Any], ended_s: float | None, patch: Patch

@@ -10,6 +10,7 @@ from cluster.tools.chaos.report.phases import stacked
 from cluster.tools.chaos.report.site_recoveries import site_recoveries
 from cluster.tools.chaos.report.tables import tables
 from cluster.tools.chaos.report.timeline import axis_of, timeline
+from cluster.tools.chaos.report.user_outages import outage_table, outages_of
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.formatting import JUDGEMENTS, format_count, format_seconds
 
@@ -22,6 +23,7 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
     experiment, run = evidence.experiment, evidence.run
     title = f"{JUDGEMENTS[evidence.verdict.judgement]}: {experiment.question}"
     recovered = format_count(len(run.recoveries), "VM")
+    outages = outages_of(run)
     return document(
         title,
         verdict(evidence),
@@ -30,6 +32,9 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
         if evidence.verdict.findings
+        else None,
+        section("Outages", outage_table(run, outages, shown), format_count(len(outages), "outage"))
+        if outages
         else None,
         section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
         section("Recovery of each VM", stacked(run.recoveries), recovered)

@@ -4,11 +4,15 @@
  *
  * `now` VMs do not run, `most` did not at once, and `lost` is their time together. `back` is the time until all of the
  * first outage ran again, `null` if they do not yet. `fullest` is what VMs want of the host with the highest demand.
+ * `loss` is the longest outage in words, `longest` its duration; `level` and `summary` are those of health.
  * @typedef {{ now: number, most: number, lost: number, began: number | null, back: number | null, outages: number,
- *   launched: boolean, used: number, fullest: number, moves: number | null, faults: number, alarms: number }} Figures
+ *   launched: boolean, used: number, fullest: number, moves: number | null, faults: number, alarms: number,
+ *   loss: string, longest: number, level: string, summary: string }} Figures
  */
 import { clock, number, percent, plural, seconds } from "./format.js";
-import { ABANDONED, IN_USE, indexAt, LOST, struck, WAITS, working } from "./run.js";
+import { healthAt } from "./health.js";
+import { exact, lasted, lossOf, outages } from "./outages.js";
+import { ABANDONED, FROZEN, IN_USE, indexAt, LOST, struck, WAITS, working } from "./run.js";
 
 /** Numbers of VMs in a row of `counts`, which begins with its instant. @param {number[]} row */
 const vms = (row) => row.slice(1);
@@ -29,20 +33,24 @@ const countOf = (rows, name, until) => (rows ?? []).filter((row) => row[name] !=
  * @returns {Figures}
  */
 export function figures(run, time) {
-  const until = Math.min(time, run.last);
+  const until = Math.min(time, run.last), { level, summary } = healthAt(run, until);
+  const begun = outages(run).filter(({ at }) => at <= until), ofServices = begun.filter(({ worst }) => worst.kind === "service"),
+    [worst] = (ofServices.length ? ofServices : begun).sort((a, b) => lasted(b.worst, until) - lasted(a.worst, until)),
+    early = level === "ok" && begun.some(({ end }) => end == null || end > until);
   /** @type {Figures} */
-  const found = { now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
+  const found = { loss: worst ? lossOf(worst, until) : "", longest: worst ? lasted(worst.worst, until) : 0,
+    level: early ? "outage" : level, summary: early ? "An outage begins" : summary, now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
     moves: null, faults: countOf(run.about.faults, "began", until), alarms: countOf(run.about.alarms, "raised", until) };
   let out = false, before = 0, down = 0, unsure = 0;
   for (const row of run.counts) {
     if (row[0] > until) break;
     const count = vms(row);
-    // A manager that starts again has yet to hear from its hosts: they only look silent.
-    if (row.at(-1)) unsure = row[0] + 3 * run.about.interval;
+    // A VRM that starts again has yet to hear from its hosts: they only look silent.
+    if (row.at(-1) && !healthAt(run, row[0]).lost_site) unsure = row[0] + 3 * run.about.interval;
     if (out) found.lost += down * (row[0] - before);
     [before, down] = [row[0], struck(count)];
     found.launched ||= down === 0 && working(count) > 0;
-    if (found.launched && !out && row[0] > unsure && count[LOST] + count[WAITS] + count[ABANDONED] > 0) {
+    if (found.launched && !out && row[0] > unsure && count[LOST] + count[WAITS] + count[ABANDONED] + count[FROZEN] > 0) {
       out = true;
       found.outages++;
       found.began ??= row[0];
@@ -80,14 +88,14 @@ const doNot = (n) => `${number(n)} still ${n === 1 ? "does" : "do"} not`;
  */
 export function outcome(a, b, one, two) {
   if (!a.launched || !b.launched) return `${a.launched ? two : one} is still starting its VMs.`;
-  if (!a.outages && !b.outages)
+  if (!a.loss && !b.loss && !a.outages && !b.outages)
     return Math.abs(a.fullest - b.fullest) < .05
-      ? "No VM has lost its host in either run."
-      : `On the fullest host, VMs want ${wanted(a.fullest)} of the processors in ${one}, and ${wanted(b.fullest)} in ${two}.`;
-  if (!a.outages || !b.outages) {
-    const [calm, hit, f] = a.outages ? [two, one, a] : [one, two, b];
-    return `No VM has lost its host in ${calm}. In ${hit}, ${plural(f.most, "VM")} did not run`
-      + (f.now ? `, and ${doNot(f.now)}.` : f.back === null ? "." : `, and all were back after ${seconds(f.back)}.`);
+      ? "Neither run has had an outage."
+      : `Peak host demand is ${wanted(a.fullest)} in ${one}, and ${wanted(b.fullest)} in ${two}.`;
+  if (!a.outages || !b.outages || !a.loss !== !b.loss) {
+    const said = (/** @type {Figures} */ f) => f.loss || (f.outages ? `${plural(f.most, "VM")} did not run` : "no outage");
+    if (a.loss && b.loss) return `The longest outage took ${exact(a.longest)} in ${one}, and ${exact(b.longest)} in ${two}.`;
+    return `In ${one}: ${said(a)}. In ${two}: ${said(b)}.`;
   }
   if (a.back !== null && b.back !== null) {
     const less = b.back - a.back, lost = b.lost - a.lost;

@@ -1,21 +1,29 @@
 /**
- * Failures, and the way of each VM to a new host. Everything comes from tables, so that a failure of an hour ago looks as it
- * did then. Figures are those of `fusion failover list`.
+ * Outages, as `fusion/health/outages.py` finds them, and the way of each VM to a new host. Everything comes from tables, so
+ * that an outage of an hour ago looks as it did then. Figures are those of `fusion failover list`, and of `report.json`.
  * @import { Run } from "./run.js"
  *
  * @typedef {{ vm: string, from: string, to: string, cause: string, outcome: string, attempts: number, last_seen: number | null,
  *   detected: number, fenced: number | null, queued: number | null, placed: number | null, started: number | null,
  *   running: number | null, ended: number | null }} Failover
  * @typedef {{ client: number, began: number, ended: number | null }} Gap time in which a client had no answer
+ * @typedef {{ name: string, began: number, ended: number | null }} Period
  *
- * A host that was silent, and whose VMs went on when it returned, or wait for that.
- * @typedef {{ host: string, from: number, to: number | null, vms: number }} Silence
- *
- * @typedef {{ key: string, at: number, end: number | null, hosts: string[], rows: Failover[], silences: Silence[], vms: number }} Outage
- * `end` is `null` while something is still to come, `vms` the number of all that were hit.
+ * `end` is `null` while something is still to come, `vms` the number of all that were hit. `silences` are hosts whose VMs
+ * stayed there. `worst` is the loss that is closest to users, and has the duration of the outage.
+ * @typedef {{ key: string, at: number, end: number | null, hosts: string[], rows: Failover[], vms: number,
+ *   silences: (Period & { vms: number })[], freezes: (Period & { vms: number })[], services: Period[], gaps: [vm: string, gap: Gap][],
+ *   worst: Period & { kind: string }, faults: { kind: string, targets: string[] }[] }} Outage
  */
-import { short } from "./format.js";
-import { isDown } from "./run.js";
+import { whom } from "./fault_words.js";
+import { plural, seconds, short } from "./format.js";
+import { isOver } from "./past.js";
+
+/** With a decimal, as reports and the command line have it. @param {number} s */
+export const exact = (s) => s < 9.95 ? seconds(s) : s < 599.95 ? `${s.toFixed(1)}\u00a0s` : `${Math.floor(Math.round(s) / 60)}\u00a0min ${Math.round(s) % 60}\u00a0s`;
+
+/** Duration of a period until `time`. @param {{ began: number, ended: number | null }} period @param {number} time */
+export const lasted = ({ began, ended }, time) => Math.max(0, Math.min(time, ended ?? time) - began);
 
 /**
  * What was read from tables, and from which. Most seconds change other tables only.
@@ -37,7 +45,7 @@ function once(read, from) {
 }
 
 /** All failures that are known, oldest first. */
-export const outages = once(collect, ({ failovers, host_looks, events }) => [failovers, host_looks?.length, events?.length]);
+export const outages = once(collect, ({ outages, failovers, gaps }) => [outages, failovers, gaps]);
 
 /** The largest failure that is not over, or else the last one. @param {Outage[]} begun @param {number} time */
 export const foremost = (begun, time) => begun.filter(({ end }) => end == null || end > time).sort((a, b) => b.vms - a.vms)[0] ?? begun.at(-1) ?? null;
@@ -49,61 +57,20 @@ export function outageAt(run, time, key) {
 }
 
 /** @param {Run} run @returns {Outage[]} */
-function collect({ about }) {
-  const together = 2 * (about.interval ?? 1) + 1, lost = silences(about);
-  /** @type {{ at: number, end: number | null, host: string, row?: Failover, silence?: Silence }[]} */
-  const events = (about.failovers ?? []).map((/** @type {Failover} */ row) => (
-    { at: row.last_seen ?? row.detected, end: row.ended, host: row.from, row }));
-  const moved = Map.groupBy(events, ({ host }) => host),
-    disconnected = Map.groupBy((about.events ?? []).filter((/** @type {any[]} */ [, , kind]) => kind === "host.disconnected"), (/** @type {any[]} */ [, , , host]) => host);
-  for (const silence of lost) {
-    const { host, from, to, vms } = silence, left = moved.get(host) ?? [];
-    const gone = disconnected.get(host) ?? [];
-    if (left.some(({ at }) => at > from - 5 * together && at <= (to ?? Infinity)) || !vms) continue;
-    // One late report is no failure; the manager says from when on a host counts as silent.
-    if (to == null || gone.some(([time]) => time >= from - 1 && time <= to)) events.push({ at: from, end: to, host, silence });
-  }
-  events.sort((a, b) => a.at - b.at);
+function collect({ about, tables }) {
+  /** @param {string} table @param {string[]} keys */
+  const rowsOf = (table, keys) => keys.map((key) => tables[table]?.get(key)).filter(Boolean);
   /** @type {Outage[]} */
-  const found = [];
-  let before = -Infinity, hosts = new Set();
-  for (const { at, end, host, row, silence } of events) {
-    if (at > before + together) {
-      hosts = new Set();
-      found.push({ key: String(Math.round(at)), at, end: at, hosts: [], rows: [], silences: [], vms: 0 });
-    }
-    before = at;
-    const outage = found[found.length - 1];
-    if (!hosts.has(host)) outage.hosts.push(host);
-    hosts.add(host);
-    if (row) outage.rows.push(row);
-    if (silence) outage.silences.push(silence);
-    outage.end = end == null || outage.end == null ? null : Math.max(outage.end, end);
-  }
-  for (const outage of found)
-    outage.vms = new Set(outage.rows.map(({ vm }) => vm)).size + outage.silences.reduce((all, { vms }) => all + vms, 0);
-  return found;
-}
-
-/** Times in which hosts were silent. @param {Run["about"]} about @returns {Silence[]} */
-function silences({ host_looks: looks = [], hosts }) {
-  /** @type {Map<number, Silence>} */
-  const open = new Map();
-  /** @type {Silence[]} */
-  const found = [];
-  for (const [time, row, look, vms] of looks) {
-    const silence = open.get(row);
-    if (isDown(look)) {
-      if (silence) continue;
-      const begun = { host: hosts[row], from: time, to: null, vms };
-      open.set(row, begun);
-      found.push(begun);
-    } else if (silence) {
-      silence.to = time;
-      open.delete(row);
-    }
-  }
-  return found;
+  const found = (about.outages ?? []).map((/** @type {any} */ row) => {
+    const rows = rowsOf("failovers", row.failovers), gaps = rowsOf("gaps", row.gaps).map((gap) => [tables.clients?.get(String(gap.client))?.[0] ?? "", gap]);
+    /** @type {Outage["silences"][]} */
+    const [silences, freezes] = [row.hosts, row.freezes];
+    const lost = new Set(rows.map(({ vm }) => vm)).size + silences.reduce((all, { vms }) => all + vms, 0);
+    return { ...row, key: String(Math.round(row.began)), at: row.began, end: row.ended, rows, silences, gaps,
+      hosts: [...new Set([...rows.map(({ from }) => from), ...silences.map(({ name }) => name)])],
+      vms: Math.max(lost, new Set(gaps.map(([vm]) => vm)).size, ...freezes.map(({ vms }) => vms)) };
+  });
+  return found.sort((a, b) => a.at - b.at);
 }
 
 const gapsByVm = once(collectGaps, ({ gaps, clients }) => [gaps, clients]);
@@ -123,14 +90,6 @@ export function gapOf(run, { vm, detected, running }) {
   const during = (gapsByVm(run).get(vm) ?? []).filter(({ began, ended }) => began <= (running ?? Infinity) && (ended ?? Infinity) >= detected),
     length = (/** @type {Gap} */ { began, ended }) => (ended ?? Infinity) - began;
   return during.reduce((/** @type {Gap | null} */ longest, gap) => (longest && length(longest) >= length(gap) ? longest : gap), null);
-}
-
-/** Gaps of all clients that overlap a failure, by VM. @param {Run} run @param {Outage} outage @returns {[vm: string, gap: Gap][]} */
-export function gapsOf(run, { at, end }) {
-  const found = [];
-  for (const [vm, gaps] of gapsByVm(run))
-    for (const gap of gaps) if (gap.began >= at - 5 && gap.began <= (end ?? Infinity) && (gap.ended ?? Infinity) > at) found.push(/** @type {[string, Gap]} */ ([vm, gap]));
-  return found;
 }
 
 /** Protected VMs that went on from their standbys. @param {Run["about"]} about @returns {{ at: number, vm: string, from: string, to: string }[]} */
@@ -173,20 +132,38 @@ export function phaseAt({ detected, started, running, ended }, time) {
 const VERBS = { isolated: ["was cut off", "were cut off"], "storage-less": ["lost its storage", "lost their storage"],
   "powered-off": ["was switched off", "were switched off"], halted: ["lost a VM", "lost VMs"] };
 /** Faults that were started on purpose, in words. */
-const FAULTS = { host_crash: ["lost its power", "lost their power"], host_hang: ["stood still", "stood still"],
-  power_off: ["was switched off", "were switched off"], partition: ["was cut off", "were cut off"], reboot: ["was restarted", "were restarted"] };
+const FAULTS = { host_crash: ["lost its power", "lost their power"], host_hang: ["hung", "hung"],
+  power_off: ["was switched off", "were switched off"], partition: ["was cut off", "were cut off"], reboot: ["was rebooted", "were rebooted"] };
+
+/** A fault with its targets: any kind has words. @param {Run} run @param {Outage["faults"][number]} fault */
+export function faultOf({ about }, { kind, targets }) {
+  const words = kind.replaceAll("_", " ").replace(/\b(vrm|vlan)\b/, (word) => word.toUpperCase());
+  return `${words[0].toUpperCase()}${words.slice(1)}${targets.length ? `: ${whom(targets, about)}` : ""}`;
+}
+
+/** What users lost in an outage until `time`, with its duration, as a sentence without an end. @param {Outage} outage @param {number} time */
+export function lossOf({ worst, services, gaps, vms }, time) {
+  const over = isOver(worst.ended, time), span = exact(lasted(worst, time)), names = new Set(services.map(({ name }) => name));
+  /** @param {string} who @param {number} count @param {string} state */
+  const said = (who, count, state) => `${who} ${over ? count > 1 ? "were" : "was" : count > 1 ? "have been" : "has been"} ${state} for ${count > 1 ? "up to " : ""}${span}`;
+  if (worst.kind === "service") return said(names.size > 2 ? plural(names.size, "service") : [...names].map((name) => short(name, 30)).join(" and "), names.size, "down");
+  if (worst.kind === "site") return said(worst.name, 1, "without power");
+  const clients = new Set(gaps.map(([, { client }]) => client)).size;
+  if (worst.kind === "client") return said(clients > 1 ? plural(clients, "client") : `The client of ${short(worst.name, 30)}`, clients, "without an answer");
+  return said(plural(vms, "VM"), vms, worst.kind === "freeze" ? "frozen" : worst.kind === "host" ? "silent" : "down");
+}
 
 /** What failed, as a sentence without an end. @param {Run} run @param {Outage} outage */
-export function causeOf({ about }, { hosts, rows, at, silences }) {
-  const cause = rows[0]?.cause;
+export function causeOf(run, { hosts, rows, silences, freezes, faults: [fault] }) {
+  const { about } = run, cause = rows[0]?.cause, ofHosts = fault && Object.hasOwn(FAULTS, fault.kind) && fault.targets.some((target) => hosts.includes(target));
+  if (fault && !ofHosts) return faultOf(run, fault);
+  if (!hosts.length) return freezes.length ? "Hosts froze VMs" : "Clients lost their answers";
   if (cause === "guest-fault" && rows.every((row) => row.cause === cause))
     return rows.length === 1 ? `${short(rows[0].vm, 30)} crashed` : `${rows.length} VMs crashed`;
   const many = Number(hosts.length > 1), racks = new Set(hosts.map((host) => about.rack[about.hosts.indexOf(host)])), [rack] = racks,
     whole = racks.size === 1 && many && about.racks.length > 1 && about.rack.filter((/** @type {number} */ r) => r === rack).length === hosts.length;
-  const fault = (about.faults ?? []).find((/** @type {any} */ { kind, began, targets }) =>
-    kind in FAULTS && began <= at + 2 && began > at - 10 && targets.some((/** @type {string} */ target) => hosts.includes(target)));
   const words = (fault && FAULTS[/** @type {keyof typeof FAULTS} */ (fault.kind)]) ?? VERBS[/** @type {keyof typeof VERBS} */ (cause)]
-    ?? (rows.length ? ["failed", "failed"] : silences.some(({ to }) => to == null) ? ["is silent", "are silent"] : ["was silent", "were silent"]);
+    ?? (rows.length ? ["failed", "failed"] : silences.some(({ ended }) => ended == null) ? ["is silent", "are silent"] : ["was silent", "were silent"]);
   const who = whole ? `Rack ${about.racks[rack]}` : hosts.length > 2 ? `${hosts.length} hosts` : hosts.map((host) => short(host, 30)).join(" and ");
   return `${who} ${words[whole ? 0 : many]}`;
 }

@@ -18,8 +18,8 @@
  * @typedef {{ bytes: Uint8Array, columns: number[][] }} Columns of a frame, each with its place and size
  */
 export const STATES = ["runs", "silent", "waits", "boots", "moves", "off", "gone", "paused", "hibernated", "protected",
-  "stays off"];
-export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED] = STATES.keys();
+  "stays off", "frozen", "at other site"];
+export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE] = STATES.keys();
 export const HOST_STATES = ["in use", "silent", "failed", "boots", "off", "in maintenance", "on standby", "cut off",
   "without storage"];
 export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS] = HOST_STATES.keys();
@@ -27,7 +27,7 @@ export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY
 /** VMs that work, also those that move or have a standby. @param {ArrayLike<number>} count */
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
 /** VMs that should work and do not. Those that an operator stopped are none. @param {ArrayLike<number>} count */
-export const struck = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED];
+export const struck = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
 /** Whether a failure keeps a host from its work. @param {number} look */
 export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED;
 /** Whether a host says how much it has to do. @param {number} look */

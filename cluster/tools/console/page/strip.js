@@ -4,11 +4,14 @@
  * @import { Run } from "./run.js"
  */
 import { colours, prepare } from "./canvas.js";
-import { clock, number } from "./format.js";
-import { ABANDONED, BOOTS, LOST, WAITS } from "./run.js";
+import { clock, number, short } from "./format.js";
+import { againstObjective, downtimes, lostUntil } from "./health.js";
+import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
 import { news } from "./words.js";
 
 const LEFT = 6, RIGHT = 58;
+/** Most lanes of services, and the height of one. */
+const LANES = 3, LANE = 14;
 
 /** @param {Run} run @param {number} width @param {number} time */
 const x = (run, width, time) =>
@@ -23,7 +26,7 @@ export function timeAt(run, canvas, px) {
 const NONE = new Array(20).fill(0);
 
 /** VMs without service, of a row with an instant and numbers of VMs by state. @param {number[]} row */
-const stopped = (row) => row[LOST + 1] + row[WAITS + 1] + row[BOOTS + 1] + row[ABANDONED + 1];
+const stopped = (row) => row[LOST + 1] + row[WAITS + 1] + row[BOOTS + 1] + row[ABANDONED + 1] + (row[FROZEN + 1] ?? 0);
 
 /** For each pixel the second in which most VMs stood still: short outages stay visible in long runs. @param {Run} run @param {number} width */
 function worst({ counts, first, last }, width) {
@@ -47,14 +50,16 @@ function worst({ counts, first, last }, width) {
  * @param {number} now
  */
 export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched = run.about.changes?.[0]?.[0] } = {}) {
-  const { c, width, height } = prepare(canvas), look = colours(), top = height > 45 ? 24 : 14,
-    bottom = height - (height > 45 ? 18 : 5), columns = worst(run, width), present = x(run, width, now),
-    most = nice(columns.reduce((sum, row) => Math.max(sum, stopped(row ?? NONE)), Math.max(4, ceiling))),
+  const { c, width, height } = prepare(canvas), look = colours(), bottom = height - (height > 45 ? 18 : 5), head = height > 45 ? 20 : 14,
+    top = head + 4 + drawServices(c, look, run, width, head, Math.min(LANES, (bottom - head - 12) / LANE | 0), now),
+    columns = worst(run, width), present = x(run, width, now), launched = run.about.launch_end ?? Infinity,
+    // The boots of the launch are no failure, and must not decide the scale.
+    most = nice(columns.reduce((sum, row) => row && row[0] >= launched ? Math.max(sum, stopped(row)) : sum, Math.max(4, ceiling))),
     y = (/** @type {number} */ n) => bottom - n / most * (bottom - top);
   c.font = `11px ${look.font}`;
   c.textBaseline = "middle";
   c.lineWidth = 1;
-  for (const n of height > 70 ? [0, most / 2, most] : [0, most]) {
+  for (const n of bottom - top > 40 ? [0, most / 2, most] : bottom - top > 11 ? [0, most] : [0]) {
     c.strokeStyle = look.rule;
     c.beginPath();
     c.moveTo(LEFT, Math.round(y(n)) + .5);
@@ -68,9 +73,9 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
     const row = columns[at];
     if (!row) continue;
     let base = bottom;
-    c.globalAlpha = at > present ? .3 : 1;
-    for (const [state, colour] of /** @type {const} */ ([[ABANDONED, look.lost], [BOOTS, look.boots], [WAITS, look.waits], [LOST, look.lost]])) {
-      const part = row[state + 1] / most * (bottom - top);
+    c.globalAlpha = at > present || row[0] < launched ? .3 : 1;
+    for (const [state, colour] of /** @type {const} */ ([[ABANDONED, look.lost], [BOOTS, look.boots], [WAITS, look.waits], [LOST, look.lost], [FROZEN, look.lost]])) {
+      const part = Math.min(base - top, row[state + 1] / most * (bottom - top));
       c.fillStyle = colour;
       if (part && (state !== ABANDONED || at % 3)) c.fillRect(at, base - part, 1, part);
       base -= part;
@@ -108,6 +113,39 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
   c.beginPath();
   c.arc(at, 6, 4.5, 0, 7);
   c.fill();
+}
+
+/**
+ * A lane for each service, those first that lose most; the last lane has all others. Returns the height of all.
+ * @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run
+ * @param {number} width @param {number} top @param {number} room lanes that fit @param {number} now
+ */
+function drawServices(c, look, run, width, top, room, now) {
+  const down = downtimes(run), names = [...new Set(/** @type {{ name: string }[]} */ (run.about.services ?? []).map(({ name }) => name))];
+  const all = names.map((name) => ({ name, own: down.get(name) ?? [], lost: lostUntil(run, down.get(name) ?? [], run.last) })).sort((a, b) => b.lost - a.lost),
+    lanes = Math.max(0, Math.min(room, all.length)), end = width - RIGHT;
+  c.font = `11px ${look.font}`;
+  c.textBaseline = "middle";
+  c.textAlign = "left";
+  for (let lane = 0; lane < lanes; lane++) {
+    const ours = lane === lanes - 1 ? all.slice(lane) : [all[lane]], [{ name, own }] = ours, y = top + lane * LANE, lost = lostUntil(run, own, now);
+    c.fillStyle = look.raised;
+    c.fillRect(LEFT, y, end - LEFT, LANE - 1);
+    for (const { began, ended, share } of ours.flatMap((each) => each.own)) {
+      const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
+      if (from > end) continue;
+      c.fillStyle = share ? look.waits : look.lost;
+      c.globalAlpha = began > now ? .15 : .35;
+      c.fillRect(from, y, Math.max(2, to - from), LANE - 1);
+      c.globalAlpha = began > now ? .3 : 1;
+      c.fillRect(from, y + LANE - 3, Math.max(2, to - from), 2);
+    }
+    c.globalAlpha = 1;
+    c.fillStyle = lost ? look.ink : look.quiet;
+    const others = ours.length > 1 ? ` (and ${number(ours.length - 1)} more)` : "";
+    c.fillText(`${short(name, 20)}${others}${lost ? `: ${againstObjective(run, name, lost, now)}` : ""}`, LEFT + 4, y + LANE / 2 - 1, width - LEFT - 8);
+  }
+  return lanes * LANE;
 }
 
 /** @param {CanvasRenderingContext2D} c @param {Look} look @param {number} at @param {number} bottom */

@@ -3,7 +3,7 @@
  * @import { Look } from "./canvas.js"
  */
 import { box, LEVELS, LOOK_COLOURS, write } from "./canvas.js";
-import { ABANDONED, BOOTS, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, STATES } from "./run.js";
+import { ABANDONED, BOOTS, FROZEN, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, STATES } from "./run.js";
 
 /**
  * @param {CanvasRenderingContext2D} c
@@ -26,6 +26,7 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
     c.fillRect(x + w - 3, y, 3, h);
   } else if (state === OFF) c.fillRect(x, y + h - 2, w, 2);
   else if (state === PROTECTED) box(c, x + 2.5, y + 2.5, w - 5, h - 5, 2.5, null, load > .5 === look.light ? "#ffffffb0" : look.accent);
+  else if (state === FROZEN) for (let at = x + 4; at < x + w - 6; at += 8) c.fillRect(at, y + h - 4, 6, 3);
   else if (state === ABANDONED) c.fillRect(x, y, 6, h);
   else if (state === PAUSED || state === HIBERNATED) for (let at = x + 4; at < x + w - 6; at += 8) c.fillRect(at, y + h - 3, state === PAUSED ? 6 : 2, 2);
   const bright = works && (look.light ? load > .76 : load > .56),

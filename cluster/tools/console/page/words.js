@@ -1,5 +1,5 @@
 /**
- * Events that the timeline and the panel show, in the words of operators. Others are left to `fusion events`.
+ * Events for the timeline and the panel. Frequent kinds have short words; all others keep their own message.
  * @import { Run } from "./run.js"
  * @typedef {[time: number, level: "info" | "warn" | "error", who: string, text: string]} Line
  */
@@ -19,10 +19,10 @@ const WORDS = {
   "host.storage-less": { what: "host", one: "lost its storage", many: "lost their storage", level: "error" },
   "host.storage-back": { what: "host", one: "reaches its storage again", many: "reach their storage again" },
   "host.uplink": { what: "host", one: "lost an uplink", many: "lost uplinks", good: "has all uplinks again", level: "warn" },
-  "host.power-off": { what: "host", one: "was switched off", many: "were switched off", bad: "could not be switched off" },
-  "host.power-on": { what: "host", one: "was switched on", many: "were switched on", bad: "could not be switched on" },
-  "host.enter-maintenance": { what: "host", one: "went into maintenance", many: "went into maintenance", bad: "could not go into maintenance" },
-  "host.exit-maintenance": { what: "host", one: "is in use again", many: "are in use again" },
+  "host.power-off": { what: "host", one: "was powered off", many: "were powered off", bad: "could not be powered off" },
+  "host.power-on": { what: "host", one: "was powered on", many: "were powered on", bad: "could not be powered on" },
+  "host.enter-maintenance": { what: "host", one: "entered maintenance", many: "entered maintenance", bad: "could not enter maintenance" },
+  "host.exit-maintenance": { what: "host", one: "exited maintenance", many: "exited maintenance", bad: "could not exit maintenance" },
   "vm.failover.placed": { what: "VM", one: "got a new host", many: "got new hosts" },
   "vm.failover.running": { what: "VM", one: "runs again", many: "run again" },
   "vm.failover.waits": { what: "VM", one: "finds no new host yet", many: "find no new host yet", level: "warn" },
@@ -32,11 +32,11 @@ const WORDS = {
   "vm.taken-over": { what: "VM", one: "goes on from its standby", many: "go on from their standbys", level: "warn" },
   "vm.unprotected": { what: "VM", one: "lost its standby", many: "lost their standbys", level: "warn" },
   "vm.protected": { what: "VM", one: "has a standby", many: "have standbys" },
-  "vm.migrate": { what: "VM", one: "moved", many: "moved", bad: "could not move" },
+  "vm.migrate": { what: "VM", one: "was migrated", many: "were migrated", bad: "could not be migrated" },
   "vm.start": { what: "VM", one: "was started", many: "were started", bad: "could not be started" },
   "vm.stop": { what: "VM", one: "was stopped", many: "were stopped", bad: "could not be stopped" },
   "vm.pause": { what: "VM", one: "was paused", many: "were paused", bad: "could not be paused" },
-  "vm.resume": { what: "VM", one: "goes on", many: "go on", bad: "could not go on" },
+  "vm.resume": { what: "VM", one: "was resumed", many: "were resumed", bad: "could not be resumed" },
   "vm.hibernate": { what: "VM", one: "hibernates", many: "hibernate", bad: "could not hibernate" },
   "vm.create": { what: "VM", one: "was created", many: "were created", bad: "could not be created" },
   "vm.delete": { what: "VM", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
@@ -46,15 +46,21 @@ const WORDS = {
   "datastore.create": { what: "datastore", one: "was created", many: "were created", bad: "could not be created" },
   "datastore.expand": { what: "datastore", one: "has grown", many: "have grown", bad: "could not grow" },
   "datastore.delete": { what: "datastore", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
-  "vrm.restarted": { what: "manager", one: "started again", many: "started again", level: "warn" },
+  "vm.held": { what: "VM", one: "was frozen by its host", many: "were frozen by their hosts", level: "error" },
+  "host.connected": { what: "host", one: "reports to the VRM", many: "report to the VRM" },
+  "host.registered": { what: "host", one: "registered", many: "registered" },
+  "vrm.restarted": { what: "VRM", one: "was restarted", many: "was restarted", level: "warn" },
 };
 
-/** Lines of each run, with the number of its events. @type {WeakMap<Run, { events: number, lines: Line[] }>} */
+/** A standby VRM starts when it takes over: within these seconds, that is no restart. */
+export const TAKEOVER_S = 5;
+
+/** Lines of each run, with its last event. @type {WeakMap<Run, { events: unknown, lines: Line[] }>} */
 const known = new WeakMap();
 
 /** Events of one kind that came together are one line. @param {Run} run @returns {Line[]} */
 export function news(run) {
-  const before = known.get(run), events = run.about.events?.length ?? 0;
+  const before = known.get(run), events = run.about.events?.at(-1);
   if (before && before.events === events) return before.lines;
   const lines = inWords(run);
   known.set(run, { events, lines });
@@ -65,16 +71,27 @@ export function news(run) {
 function inWords({ about }) {
   /** @type {Map<string, any[][]>} */
   const groups = new Map();
-  for (const event of about.events ?? []) {
-    const [time, severity, kind] = event;
-    if (!Object.hasOwn(WORDS, kind)) continue;
-    const key = `${Math.round(time / 2)} ${kind} ${severity === "info"}`, group = groups.get(key);
+  /** @type {any[][]} */
+  const events = about.events ?? [];
+  const takeovers = events.filter(([, , kind]) => kind === "vrm.takeover" || kind === "vrm.switchover"), missed = new Set();
+  for (const [time, severity, given, who, message] of events) {
+    if (given === "vrm.restarted" && takeovers.some(([at]) => Math.abs(at - time) <= TAKEOVER_S)) continue;
+    if (given.startsWith("host.") && severity !== "info") missed.add(who);
+    // A VRM that has just started counts all hosts as disconnected. They have never left.
+    const kind = given === "host.reconnected" && !missed.delete(who) ? "host.connected" : given;
+    const key = `${Math.round(time / 2)} ${kind} ${severity === "info"}`, group = groups.get(key), event = [time, severity, kind, who, message];
     group ? group.push(event) : groups.set(key, [event]);
   }
   return [...groups.values()].map((all) => {
+    if (!Object.hasOwn(WORDS, all[0][2])) return asWritten(all);
     const [time, severity, kind, who] = all[0], { what, one = "", many = "", good, bad, level = "info" } = WORDS[kind], over = severity === "info",
       names = new Set(all.map(([, , , name]) => name)), several = names.size > 1;
     const text = over && good ? good : !over && bad ? bad : several ? many : one;
     return [time, over && good ? "info" : !over && bad ? "warn" : level, several ? `${names.size.toLocaleString("en")} ${what}s` : who || `The ${what}`, text];
   });
+}
+
+/** Events without words of the page: the message of the first. @param {any[][]} all @returns {Line} */
+function asWritten([[time, severity, kind, , message], ...others]) {
+  return [time, severity === "info" || severity === "error" ? severity : "warn", message || kind, others.length ? `and ${others.length.toLocaleString("en")} more like it` : ""];
 }

@@ -4,9 +4,10 @@
  * @import { Page } from "../types.js"
  */
 import { clock, number, plural, seconds } from "../format.js";
-import { stateOf } from "../notes.js";
-import { causeOf, foremost, outages, phaseAt } from "../outages.js";
-import { BOOTS, HIBERNATED, isDown, ISOLATED, LOST, MAINTENANCE, OFF, PAUSED, STANDBY, STATES, struck, WAITS } from "../run.js";
+import { healthAt } from "../health.js";
+import { causeOf, exact, foremost, lasted, lossOf, outages, phaseAt } from "../outages.js";
+import { isOver } from "../past.js";
+import { ELSEWHERE, HIBERNATED, ISOLATED, MAINTENANCE, OFF, PAUSED, STANDBY } from "../run.js";
 import { h } from "../ui.js";
 
 /** Seconds after its end in which a failure is still the news. */
@@ -18,12 +19,14 @@ const PHASES = [["silent", "Silent", "last_seen"], ["waits", "Wait for a host", 
 /** @param {Page} page */
 export function Trouble(page) {
   const { run, time, go } = page, begun = outages(run).filter(({ at }) => at <= time), now = foremost(begun, time);
-  if (!now || now.end != null && now.end + NEWS_S <= time) return Calm(page, now);
+  if (!now || now.end != null && now.end + NEWS_S <= time) return Health(page, now, true);
+  // An outage begins with the last sign of life, which is before any sample shows it.
+  const early = healthAt(run, time).level === "ok" && !isOver(now.end, time);
   const others = begun.filter((each) => each !== now && (each.end == null || each.end > time));
-  return [now.rows.length ? Failure(page, now) : Silence(page, now),
+  return [!early && Health(page, null, false), now.rows.length && now.faults[0]?.kind !== "site_loss" ? Failure(page, now) : Loss(page, now),
     others.length > 0 && h("section", h("h2", "Other failures"), h("div.list", others.slice(-5).reverse().map((each) =>
       h("button.item", { key: each.key, onclick: () => go({ view: "failures", failure: each.key }) }, h("b", causeOf(run, each)),
-        h("span.push", clock(each.at, run.about.starts)), h("small", `${plural(each.vms, "VM")}, not over`)))))];
+        h("span.push", clock(each.at, run.about.starts)), h("small", lossOf(each, time))))))];
 }
 
 /** @param {Page} page @param {Outage} outage */
@@ -45,38 +48,32 @@ function Failure({ run, time, go }, outage) {
     h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: key }) }, "See it second by second")));
 }
 
-/** Hosts were silent, and no VM has left them. @param {Page} page @param {Outage} outage */
-function Silence({ run, frame, time, go }, { at, end, vms, key, silences }) {
-  const over = end != null && end <= time, alive = silences.every(({ host }) => frame.hostState[run.about.hosts.indexOf(host)] === ISOLATED);
-  return h("section", h("h2", causeOf(run, { at, end, vms, key, silences, rows: [], hosts: silences.map(({ host }) => host) }),
-    h("small", over ? `${plural(vms, "VM")} went on after ${seconds(end - at)}` : alive
-      ? `Storage still hears from ${silences.length === 1 ? "it" : "them"}, so ${plural(vms, "VM")} stay there.`
-      : `${plural(vms, "VM")} may still run there. If not, they start elsewhere in a few seconds.`)),
+/** An outage in which no VM has left its host. @param {Page} page @param {Outage} outage */
+function Loss({ run, frame, time, go }, outage) {
+  const { key, silences, vms } = outage, waits = silences.some(({ ended }) => !isOver(ended, time)),
+    alive = silences.every(({ name }) => frame.hostState[run.about.hosts.indexOf(name)] === ISOLATED);
+  return h("section", h("h2", causeOf(run, outage), h("small", `${lossOf(outage, time)}.`), waits && h("small", alive
+    ? `Storage still gets heartbeats from ${silences.length === 1 ? "it" : "them"}, so ${plural(vms, "VM")} ${vms === 1 ? "stays" : "stay"} there.`
+    : `${plural(vms, "VM")} may still run there. If not, they start elsewhere in a few seconds.`)),
     h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: key }) }, "See it second by second")));
 }
 
-/** @param {Page} page @param {Outage | null} last */
-function Calm(page, last) {
-  const { run, frame, time, can, go } = page, { count, vmState, hostState } = frame, well = stateOf(page) === "stale" ? "All was well" : "All is well",
-    down = run.about.hosts.filter((/** @type {string} */ _, /** @type {number} */ host) => isDown(hostState[host])), missing = struck(count);
-  const looks = [LOST, WAITS, BOOTS].filter((look) => count[look]), only = looks.length === 1 && missing === count[looks[0]] ? looks[0] : -1,
-    verb = missing === 1 ? STATES[only] : { [LOST]: "are silent", [WAITS]: "wait for a host", [BOOTS]: "boot" }[only];
-  const names = [];
-  for (let vm = 0; vm < vmState.length && missing <= 2; vm++) if (looks.includes(vmState[vm]) || STATES[vmState[vm]] === "stays off") names.push(run.about.vms[vm]);
-  const title = missing
-    ? `${names.length ? names.join(" and ") : plural(missing, "VM")} ${verb ?? (missing === 1 ? "does not run" : "do not run")}`
-    : down.length ? `${down.length > 2 ? `${number(down.length)} hosts do` : `${down.join(" and ")} ${down.length > 1 ? "do" : "does"}`} not work` : well;
-  const more = !missing && down.length ? "No VM is missing. " : "";
-  return h("section", h("h2", title, h("small", last
-    ? `${more}The last failure was ${seconds(time - last.at)} ago${last.end == null ? "" : `, and took ${seconds(last.end - last.at)}`}.`
-    : `${more}Choose a host to see its VMs${can ? ", or to try a failure" : ""}.`)), Rest(page),
-    last && h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: last.key }) }, "See the last failure")));
+/** @param {Page} page @param {Outage | null} last @param {boolean} alone whether no outage is shown below it */
+function Health(page, last, alone) {
+  const { run, time, can, go, trouble, state } = page, { level, summary, problems } = healthAt(run, time),
+    injected = (run.about.faults ?? []).some((/** @type {any} */ { began, ended }) => began <= time && !isOver(ended, time));
+  const title = level !== "ok" ? summary : trouble && state.at == null ? "No problem when last connected" : injected ? "No effect of the fault is measured" : summary;
+  return h("section.health", { class: level }, h("h2", title, alone && h("small", last
+    ? `The last outage was ${seconds(time - last.at)} ago, and took ${exact(lasted(last.worst, time))}.`
+    : `Choose a host to see its VMs${can ? ", or to inject a fault" : ""}.`)),
+    problems.length > 1 && h("ol.events", problems.slice(1).map(([its, text]) => h("li", { class: its === "outage" ? "error" : "warn" }, h("i"), h("p", text)))),
+    Rest(page), last && h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: last.key }) }, "See the last outage")));
 }
 
 /** What somebody switched off or stopped, which is no trouble. @param {Page} page */
-function Rest({ frame: { count, hostState } }) {
+function Rest({ run, frame: { count, hostState } }) {
   const hosts = (/** @type {number} */ look) => hostState.reduce((n, each) => n + Number(each === look), 0);
   const rows = /** @type {[string, string, number][]} */ ([["off", "Stopped VMs", count[OFF]], ["paused", "Paused VMs", count[PAUSED]], ["hibernated", "Hibernated VMs", count[HIBERNATED]],
-    ["", "Hosts in maintenance", hosts(MAINTENANCE)], ["", "Hosts on standby", hosts(STANDBY)]]).filter(([, , n]) => n);
+    ["site", `VMs at ${run.about.other_site || "the other site"}`, count[ELSEWHERE]], ["", "Hosts in maintenance", hosts(MAINTENANCE)], ["", "Hosts on standby", hosts(STANDBY)]]).filter(([, , n]) => n);
   return rows.length > 0 && h("div.rows.phases", rows.map(([sign, name, n]) => [sign ? h("i.sign", { class: sign }) : h("i"), h("span", name), h("b", number(n)), h("em")]));
 }

@@ -2,14 +2,14 @@
 /** @import { Playback } from "../playback.js" */
 /** @import { Run } from "../run.js" */
 import { clock, plural } from "../format.js";
-import { BOOTS, GONE, LOST, MOVES, STATES, WAITS } from "../run.js";
+import { BOOTS, FROZEN, GONE, LOST, MOVES, STATES, WAITS } from "../run.js";
 import { drawStrip, timeAt } from "../strip.js";
 import { h } from "../ui.js";
 import { strips } from "../views/runs.js";
 
 const SPEEDS = [1, 5, 20];
 /** States that the timeline shows; the map needs a key for all of them. */
-const OUT = [LOST, WAITS, BOOTS];
+const OUT = [LOST, WAITS, BOOTS, FROZEN];
 
 /**
  * @param {Page} page
@@ -24,7 +24,7 @@ export function Time({ run, other, frame, time, state, go }, playback) {
     playback.seek(timeAt(run, strip, event.offsetX));
   };
   /** @param {string} name */
-  const sign = (name) => h("span", h(`i.sign.${name}`), name);
+  const sign = (name) => h("span", h("i.sign", { class: name }), name);
   const map = state.view === "map" || (state.view === "runs" && other != null), runs = playback.runs, now = clock(time, run.about.starts);
   /** @type {[Run, { title?: string, ceiling?: number, branched?: number }][]} */
   const [above, below] = other && state.view === "runs" ? strips(run, other) : [[run, {}]];

@@ -1,7 +1,7 @@
 /** @import { Page } from "../types.js" */
 import { number, plural } from "../format.js";
 import { answers, servicesAt } from "../panels/services.js";
-import { isDown, struck, working } from "../run.js";
+import { ELSEWHERE, isDown, struck, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
 import { h } from "../ui.js";
 import { Find } from "./find.js";
@@ -10,16 +10,13 @@ import { Pace } from "./pace.js";
 /** @param {Page} page */
 export function Top(page) {
   const { run, frame, go } = page, { about } = run, all = about.hosts.length;
-  const up = all - frame.hostState.reduce((n, look) => n + Number(isDown(look)), 0), running = working(frame.count),
-    down = struck(frame.count), services = servicesAt(run, page.time), served = services.filter(answers).length, other = isLight() ? "dark" : "light";
+  const hosts = frame.hostState.reduce((n, look) => n + Number(isDown(look)), 0), running = working(frame.count), missing = struck(frame.count),
+    starting = run.about.launch_end == null || page.time < run.about.launch_end, services = servicesAt(run, page.time), other = isLight() ? "dark" : "light";
+  const away = frame.count[ELSEWHERE] > 0 ? `${number(frame.count[ELSEWHERE])} at ${about.other_site || "the other site"}` : "";
   return h("header", h("h1", { title: about.datacenter }, about.datacenter), When(page), Pace(page),
-    h("div.figures",
-      h("span.figure", { class: up < all && "alert" }, h("b", number(up)),
-        up < all ? `of ${number(all)} hosts` : all === 1 ? "host" : "hosts"),
-      h("span.figure", h("b", number(running)), running === 1 ? "VM runs" : "VMs run"),
-      down > 0 && h("span.figure.alert", h("b", number(down)), down === 1 ? "does not" : "do not"),
-      services.length > 0 && h("span.figure", { class: services.some((one) => !answers(one) && one.state !== "unknown") && "alert" },
-        h("b", number(served)), `${served < services.length ? `of ${number(services.length)} ` : ""}${services.length === 1 ? "service" : "services"}`)), Find(page),
+    h("div.figures", Figure("Hosts", all - hosts, all, hosts), Figure("VMs", running, running + missing, starting ? 0 : missing, away),
+      services.length > 0 && Figure("Services", services.filter(answers).length, services.length, services.filter(({ state }) => state.endsWith("down")).length)),
+    Find(page),
     run.live && h("button.theme", { "aria-label": "User and login", title: "User and login",
       onclick: () => location.assign(`login.html${location.hash}`) },
       h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: "M12 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8z" }),
@@ -31,6 +28,9 @@ export function Top(page) {
       } }, h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" },
       h("path", { d: "M12 4a8 8 0 1 0 0 16a8 8 0 1 0 0-16z" }), h("path", { d: "M12 4a8 8 0 0 1 0 16z" }))));
 }
+
+/** Only what is missing is red. @param {string} name @param {number} up @param {number} all @param {number} down */
+const Figure = (name, up, all, down, more = "") => h("span.figure", name, h("b", `${number(up)}/${number(all)}`), down > 0 && h("em", `${number(down)} down`), more && h("small", more));
 
 /** Whether the present or a past second is shown. @param {Page} page */
 function When({ run, frame, time, state, trouble, go }) {

@@ -3,19 +3,16 @@
  * @import { Page } from "../types.js"
  * @import { Failover, Gap, Outage } from "../outages.js"
  */
-import { clock, number, plural, seconds, short } from "../format.js";
+import { clock, number, plural, short } from "../format.js";
 import { nothing } from "../notes.js";
-import { causeOf, gapOf, gapsOf, outageAt, outages, phaseAt, phasesOf, takeovers } from "../outages.js";
+import { againstObjective, downtimes, healthAt, lostUntil } from "../health.js";
+import { causeOf, exact, faultOf, gapOf, lasted, lossOf, outageAt, outages, phaseAt, phasesOf, takeovers } from "../outages.js";
+import { isOver } from "../past.js";
 import { serviceOf } from "../run.js";
 import { h } from "../ui.js";
 
 /** Rows until somebody asks for more. */
-const MOST = 24, SERVICES = 8, BARS = 90, NAME = 20;
-/** Seconds after the last VM runs in which its clients may still get no answer. */
-const AFTER_S = 60;
-
-/** With a decimal, as the command line has it. @param {number} s */
-const exact = (s) => s >= 9.95 && s < 99.95 ? `${s.toFixed(1)}\u00a0s` : seconds(s);
+const MOST = 24, SERVICES = 8, BARS = 90, NAME = 20, FAULTS = 4;
 
 /** @typedef {{ row: Failover, gap: Gap | null, took: number | null }} Line `took` is `null` until it is over */
 
@@ -23,8 +20,7 @@ const exact = (s) => s >= 9.95 && s < 99.95 ? `${s.toFixed(1)}\u00a0s` : seconds
 function read({ run, time, state }) {
   const outage = outageAt(run, time, state.failure);
   if (!outage) return null;
-  const gaps = gapsOf(run, outage), runs = outage.end ?? run.last,
-    end = Math.max(runs, ...gaps.map(([, { ended }]) => Math.min(ended ?? 0, runs + AFTER_S)));
+  const { gaps } = outage, end = Math.min(run.last, outage.end ?? run.last);
   /** @type {Line[]} */
   const lines = outage.rows.map((row) => {
     const gap = gapOf(run, row), from = gap ? gap.began : row.last_seen ?? row.detected, to = gap ? gap.ended : row.running;
@@ -33,16 +29,19 @@ function read({ run, time, state }) {
   lines.sort((a, b) => (b.took ?? Infinity) - (a.took ?? Infinity) || a.row.vm.localeCompare(b.row.vm, "en", { numeric: true }));
   const chosen = lines.findIndex(({ row }) => row.vm === state.vm);
   if (chosen > 0) lines.unshift(...lines.splice(chosen, 1));
-  return { outage, lines, end, over: outage.end != null && time >= outage.end, first: outage.at - 1, span: end - outage.at + 3,
+  return { outage, lines, end, over: outage.rows.every((row) => isOver(row.running ?? row.ended, time)), first: outage.at - 1, span: end - outage.at + 3,
     gaps };
 }
 
 /** @param {Page} page */
 export function main(page) {
   const now = read(page), { time, run, state, go } = page;
-  if (!now)
-    return nothing("No failure so far",
-      "Choose a host on the map to try one. Everything that follows appears here, second by second.");
+  if (!now) {
+    const { level, summary } = healthAt(run, time);
+    return level === "ok"
+      ? nothing("No outage so far", run.live ? "Choose a host on the map to inject a fault. All that users lose appears here, second by second." : "Users have lost nothing up to this second.")
+      : nothing(summary, "No outage of users is measured up to this second.");
+  }
   const { outage, lines, first, span, gaps } = now, share = (/** @type {number} */ t) => Math.max(0, Math.min(100, (t - first) / span * 100)),
     left = (/** @type {number} */ t) => `${share(t)}%`;
   /** @param {string} kind @param {number | null} from @param {number | null} to */
@@ -56,7 +55,17 @@ export function main(page) {
     h("div.card.lanes", { style: `--name:${Math.min(NAME, longest) + 2}ch` },
       h("div.axis", h("span", "Seconds since the failure"),
         h("div.lane", ticks(span).map((s) => h("small", { style: `left:${left(outage.at + s)}` }, `${s}`)))),
+      outage.services.length > 0 && h("h3", "Services", h("span.quiet", "time in which not all users had answers")),
+      outage.services.slice(0, state.all ? Infinity : SERVICES).map((period) => {
+        const { name, began, ended } = period, own = downtimes(run).get(name) ?? [], said = againstObjective(run, name, lostUntil(run, own, time), time);
+        return h("div.row", { key: `${name} ${began}`, title: `${name}: ${said}` }, h("span", short(name, NAME)),
+          lane(own.filter((step) => step.began >= began && step.began < (ended ?? Infinity)).map((step) => part(step.share ? "partly" : "down", step.began, step.ended))),
+          h("em", began > time ? "…" : exact(lasted(period, time))), h("em.way", own.find((step) => step.began === began)?.reason));
+      }),
+      outage.services.length > SERVICES && !state.all && h("button.button", { onclick: () => go({ all: "yes" }) }, `Show all ${number(outage.services.length)} services`),
       gaps.length > 0 && Services(page, now, lane),
+      outage.freezes.length > 0 && h("h3", "VMs that their hosts froze"),
+      outage.freezes.map((period) => h("div.row", h("span", plural(period.vms, "VM")), lane(part("down", period.began, period.ended)), h("em", exact(lasted(period, time))))),
       lines.length > 0 && h("h3", lines.length > 1 ? "VMs, the slowest first" : "VM", h("span.quiet", gaps.length ? "time without an answer" : "time until it runs")),
       shown.map(({ row, gap, took }) => {
         const phase = phaseAt(row, time), off = phase === "stays off", end = off ? row.ended : null, here = row.placed != null && row.placed <= time;
@@ -69,28 +78,31 @@ export function main(page) {
         && h("button.button", { onclick: () => go({ all: state.all ? null : "yes" }) },
           state.all ? `Show the slowest ${MOST}` : `Show all ${number(lines.length)} VMs`),
       outage.silences.length > 0 && h("h3", "Hosts that were silent", h("span.quiet", "their VMs stayed there")),
-      outage.silences.slice(0, MOST).map(({ host, from, to, vms }) =>
-        h("div.row", { key: host, title: host }, h("span", short(host, NAME)), lane(part("silent", from, to)), h("em", to != null && to <= time ? seconds(to - from) : "…"),
+      outage.silences.slice(0, MOST).map(({ name: host, began: from, ended: to, vms }) =>
+        h("div.row", { key: `${host} ${from}`, title: host }, h("span", short(host, NAME)), lane(part("silent", from, to)), h("em", to != null && to <= time ? exact(to - from) : "…"),
           h("em.way", plural(vms, "VM")))),
-      h("div.key", h("span", h("i.sign.silent"), "silent"), h("span", h("i.sign.waits"), "waits for a host"), h("span", h("i.sign.boots"), "boots there"))));
+      lines.length > 0 && h("div.key", h("span", h("i.sign.silent"), "silent"), h("span", h("i.sign.waits"), "waits for a host"), h("span", h("i.sign.boots"), "boots there"))));
 }
 
 /** What the failure was, how far its end is, and what clients noticed. @param {Page} page @param {NonNullable<ReturnType<typeof read>>} now */
 function Sentence({ run, time }, { outage, lines, over, gaps }) {
   const all = new Set(lines.map(({ row }) => row.vm)).size, phases = lines.map(({ row }) => phaseAt(row, time)),
     back = phases.filter((phase) => phase === "runs").length, off = phases.filter((phase) => phase === "stays off").length,
-    silent = outage.silences.reduce((sum, { vms }) => sum + vms, 0), lasts = exact((over ? outage.end ?? time : time) - outage.at);
+    lasts = exact(over ? Math.max(0, ...lines.map(({ row, took }) => took ?? (row.running == null ? 0 : row.running - (row.last_seen ?? row.detected)))) : time - outage.at);
   const vms = lines.length
     ? over
       ? off
-        ? `${back ? `${number(back)} of ${plural(all, "VM")} ran again after ${lasts}, ` : ""}${number(off)} ${back ? "" : off === 1 ? "VM " : "VMs "}${off === 1 ? "stays" : "stay"} off${whyOff(lines)}.` : `${all === 1 ? "Its VM" : all === 2 ? "Both VMs" : `All ${number(all)} VMs`} ran again after ${lasts}.`
+        ? `${back ? `${number(back)} of ${plural(all, "VM")} ran again after ${lasts}, ` : ""}${number(off)} ${back ? "" : off === 1 ? "VM " : "VMs "}${off === 1 ? "stays" : "stay"} off${whyOff(lines)}.` : all === 1 ? `Its VM ran again after ${lasts}.` : `${all === 2 ? "Both VMs" : `All ${number(all)} VMs`} ran again, the slowest after ${lasts}.`
       : `${number(back)} of ${plural(lines.length, "VM")} ${back === 1 ? "runs" : "run"} again after ${lasts}.`
-    : `${plural(silent, "VM")} ${over ? `went on after ${lasts}` : silent === 1 ? "may run there" : "may run there"}.`;
+    : "";
+  const ofUsers = outage.worst.kind === "service" || !vms;
   const went = takeovers(run.about).filter(({ at }) => at >= outage.at - 1 && at <= Math.min(time, outage.end ?? time)).length;
   const watched = run.about.clients?.length ?? 0, hit = new Set(gaps.map(([, gap]) => gap.client)).size,
     still = gaps.filter(([, { began, ended }]) => began <= time && !(ended != null && ended <= time)).length,
     longest = Math.max(0, ...gaps.map(([, { began, ended }]) => Math.min(time, ended ?? time) - began));
-  return h("p.say", `${causeOf(run, outage)}. ${vms}`,
+  return h("p.say", `${causeOf(run, outage)}. ${ofUsers ? `${lossOf(outage, time)}.` : vms}`, ofUsers && vms && h("small", vms),
+    outage.faults.some((fault) => faultOf(run, fault) !== causeOf(run, outage)) && h("small", `${outage.faults.length > 1 ? "Injected faults" : "Injected fault"} · ${outage.faults.slice(0, FAULTS).map((fault) => faultOf(run, fault)).join(" · ")}${
+      outage.faults.length > FAULTS ? ` and ${number(outage.faults.length - FAULTS)} more` : ""}`),
     watched > 0
       && h("small", hit
         ? `${number(hit)} of ${plural(watched, "client")} had no answer, the longest for ${exact(longest)}${still ? `; ${number(still)} still ${still === 1 ? "waits" : "wait"}` : ""}.`
@@ -158,11 +170,11 @@ export function side(page) {
       }),
       chosen && h("div.acts", h("button.button", { onclick: () => go({ view: "map", host: chosen.row.to || null }) }, `Show ${chosen.row.to || "it"} on the map`))),
     lines.length > 0 && Hosts(lines, time),
-    others.length > 1 && h("section", h("h2", "Failures so far"),
+    others.length > 0 && h("section", h("h2", "Failures so far"),
       h("div.list", others.slice(0, 40).map((each) =>
         h("button.item", { key: each.key, class: each === outage && "on", onclick: () => go({ failure: each.key, vm: null, all: null }) },
           h("b", causeOf(run, each)), h("span.push", clock(each.at, run.about.starts)),
-          h("small", `${plural(each.vms, "VM")}, ${each.end != null && each.end <= time ? seconds(each.end - each.at) : "not over"}`))
+          h("small", lossOf(each, time)))
       )), others.length > 40 && h("p.quiet", `${others.length - 40} before that`)),
   ];
 }

@@ -1,0 +1,121 @@
+"""Health of a state history, sample by sample."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from cluster.telemetry.state_history.health.downtimes import DOWN as SERVICE_DOWN
+from cluster.telemetry.state_history.health.losses import host_periods
+from cluster.telemetry.state_history.health.source import Counts, Row, Source, count_of, end_of
+from cluster.telemetry.state_history.states import DOWN, HostDisplayState, VmDisplayState
+from fusion.availability.services.outages import Step
+from fusion.health.outages import Loss, LossKind
+from fusion.health.verdict import ActiveAlarm, Observations, VmCounts, assess
+
+#: Something that holds for a time: its sort, its value, its beginning and its end.
+Condition = tuple[str, Any, float, float]
+
+_OF_VMS = (
+    *(VmDisplayState.SILENT, VmDisplayState.FROZEN, VmDisplayState.ABANDONED),
+    *(VmDisplayState.WAITS, VmDisplayState.BOOTS),
+)
+
+
+def conditions_of(
+    source: Source, losses: Sequence[Loss], downtimes: Mapping[str, Sequence[Step]]
+) -> Iterator[Condition]:
+    """Yield everything on which health depends, but for the numbers of VMs."""
+    for loss in losses:
+        yield loss.kind, loss.name, loss.from_s, loss.to_s
+    without_storage = frozenset({HostDisplayState.STORAGE_LESS})
+    for sort, states in (("host down", DOWN), ("without storage", without_storage)):
+        for period in host_periods(source, states):
+            yield sort, period.name, period.from_s, period.to_s
+    for row in source.table("services").values():
+        # Downtimes have the exact instants; a row of the VRM begins and ends later.
+        state = "up" if row["state"] in SERVICE_DOWN else row["state"]
+        yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
+    for name, steps in downtimes.items():
+        for step in steps:
+            yield "downtime", (name, SERVICE_DOWN[step.share > 0.0]), step.from_s, step.to_s
+    for row in source.table("alarms").values():
+        about = row["vm"] or row["host"] or row["object"] or row["cluster"]
+        alarm = ActiveAlarm(row["name"], row["level"], about, row["meaning"], row["raised"])
+        yield "alarm", alarm, row["raised"], end_of(row["cleared"])
+    for from_s, to_s in source.facts.get("gateway_away", ()):
+        yield "gateway away", None, round(from_s, 3), round(end_of(to_s), 3)
+
+
+def course(
+    conditions: Sequence[Condition], counts: Sequence[Counts]
+) -> Iterator[tuple[float, Row]]:
+    """Yield instant and health of the first sample, and of each at which something has changed."""
+    instants_s = [row[0] for row in counts]
+    begin, end = defaultdict[int, list[int]](list), defaultdict[int, list[int]](list)
+    for number, (_, _, from_s, to_s) in enumerate(conditions):
+        first, last = bisect_left(instants_s, from_s), bisect_left(instants_s, to_s)
+        if first < last:
+            begin[first].append(number)
+            end[last].append(number)
+    active: dict[int, Condition] = {}
+    before = None
+    for sample, row in enumerate(counts):
+        now = signature(row)
+        if now == before and sample not in begin and sample not in end:
+            continue
+        before = now
+        active.update((number, conditions[number]) for number in begin.get(sample, ()))
+        for number in end.get(sample, ()):
+            del active[number]
+        yield row[0], _row(_observations(list(active.values()), row))
+
+
+def signature(counts: Counts) -> tuple[float, ...]:
+    """Return the numbers of a sample on which health depends."""
+    return (*(counts[1 + state] for state in _OF_VMS), counts[-1])
+
+
+def next_change_s(conditions: Sequence[Condition], after_s: float) -> float:
+    """Return the next instant at which a condition begins or ends, for example by a takeover."""
+    edges_s = (at_s for _, _, *edges in conditions for at_s in edges if at_s > after_s)
+    return min(edges_s, default=math.inf)
+
+
+def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
+    values = defaultdict[str, list[Any]](list)
+    for sort, value, _, _ in active:
+        values[sort].append(value)
+    coming = count_of(counts, VmDisplayState.WAITS, VmDisplayState.BOOTS)
+    restarting = min(coming, len(values[LossKind.RESTART]))
+    return Observations(
+        services=dict(values["measured"]) | dict(values["downtime"]),
+        unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
+        vms=VmCounts(
+            silent=count_of(counts, VmDisplayState.SILENT),
+            frozen=count_of(counts, VmDisplayState.FROZEN),
+            restarting=restarting,
+            abandoned=count_of(counts, VmDisplayState.ABANDONED),
+            starting=coming - restarting,
+        ),
+        hosts_down=values["host down"],
+        hosts_without_storage=values["without storage"],
+        alarms=values["alarm"],
+        vrm_answers=not counts[-1],
+        gateway_answers=not values["gateway away"],
+        lost_site=next(iter(values[LossKind.SITE]), ""),
+    )
+
+
+def _row(seen: Observations) -> Row:
+    health = assess(seen)
+    return {
+        "level": health.level.value,
+        "summary": health.summary,
+        "problems": [[problem.level.value, problem.text] for problem in health.problems],
+        "unanswered": len(seen.unanswered),
+        "lost_site": seen.lost_site,
+    }

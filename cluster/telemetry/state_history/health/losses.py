@@ -1,0 +1,100 @@
+"""Losses and faults in the tables of a state history."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import replace
+
+from cluster.telemetry.state_history.health.source import Source, count_of, end_of
+from cluster.telemetry.state_history.states import DOWN, VmDisplayState
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.health.outages import InjectedFault, Loss, LossKind
+
+
+def together_s(source: Source) -> float:
+    """Return the time within which the last reports of hosts lie that fail at one instant."""
+    return 2.0 * float(source.about.get("interval", 1.0)) + 1.0
+
+
+def injected_faults(source: Source) -> list[InjectedFault]:
+    return [
+        InjectedFault(row["kind"], tuple(row["targets"]), row["began"], end_of(row["ended"]))
+        for row in source.table("faults").values()
+    ]
+
+
+def platform_losses(source: Source) -> list[Loss]:
+    """Return all losses but those of services. The key of one of hosts is its number of VMs."""
+    restarts = list(_restarts(source))
+    found = [*_gaps(source), *restarts, *_freezes(source), *_site_losses(source)]
+    if "failures" not in source.about.get("lacks", ()):  # else it is unknown whether VMs left
+        found += _silent_hosts(source, restarts)
+    return [loss for loss in found if loss.to_s > source.first_s]
+
+
+def _gaps(source: Source) -> Iterator[Loss]:
+    clients = source.table("clients")
+    for key, gap in source.table("gaps").items():
+        client, from_s, to_s = gap["client"], gap["began"], end_of(gap["ended"])
+        if source.first_answer_s(client) <= from_s < to_s and str(client) in clients:
+            yield Loss(LossKind.CLIENT, clients[str(client)][0], from_s, to_s, key=key)
+
+
+def _restarts(source: Source) -> Iterator[Loss]:
+    for key, row in source.table("failovers").items():
+        from_s = row["detected"] if row["last_seen"] is None else row["last_seen"]
+        to_s = end_of(row["ended"] if row["running"] is None else row["running"])
+        yield Loss(LossKind.RESTART, row["vm"], from_s, to_s, row["from"], key)
+
+
+def _freezes(source: Source) -> Iterator[Loss]:
+    """Yield the periods with frozen VMs; the key of each is their highest number."""
+    from_s, most = 0.0, 0
+    for row in source.counts:
+        if frozen := count_of(row, VmDisplayState.FROZEN):
+            from_s, most = from_s if most else row[0], max(most, frozen)
+        elif most:
+            yield Loss(LossKind.FREEZE, "", from_s, row[0], key=str(most))
+            most = 0
+    if most:
+        yield Loss(LossKind.FREEZE, "", from_s, key=str(most))
+
+
+def _site_losses(source: Source) -> Iterator[Loss]:
+    name = source.about.get("datacenter")
+    for fault in injected_faults(source):
+        if fault.kind == FaultKind.SITE_LOSS and name in fault.targets:
+            yield Loss(LossKind.SITE, name, fault.from_s, fault.to_s)
+
+
+def host_periods(source: Source, states: frozenset[int]) -> list[Loss]:
+    """Return the periods in which hosts were in one of ``states``, with their numbers of VMs."""
+    lasting: dict[int, Loss] = {}
+    found = []
+    for at_s, row, state, vms in source.logs.get("host_looks", ()):
+        if state in states:
+            host = source.about["hosts"][row]
+            lasting.setdefault(row, Loss(LossKind.HOST, host, at_s, key=str(vms)))
+        elif row in lasting:
+            found.append(replace(lasting.pop(row), to_s=at_s))
+    return [*found, *lasting.values()]
+
+
+def _silent_hosts(source: Source, restarts: list[Loss]) -> Iterator[Loss]:
+    """Yield the hosts that were silent, and whose VMs went on or still wait for that."""
+    left_s: dict[str, list[float]] = {}
+    for restart in restarts:
+        left_s.setdefault(restart.host, []).append(restart.from_s)
+    missed_s: dict[str, list[float]] = {}
+    for at_s, _, kind, host, _ in source.logs.get("events", ()):
+        if kind == "host.disconnected":
+            missed_s.setdefault(host, []).append(at_s)
+    early_s = 5.0 * together_s(source)
+    for loss in host_periods(source, DOWN):
+        from_s, to_s = loss.from_s, loss.to_s
+        have_left = any(from_s - early_s < at_s <= to_s for at_s in left_s.get(loss.name, ()))
+        # One late report is no failure; the VRM decides from when on a host is disconnected.
+        was_missed = any(from_s - 1.0 <= at_s <= to_s for at_s in missed_s.get(loss.name, ()))
+        if int(loss.key) and not have_left and (was_missed or math.isinf(to_s)):
+            yield loss

@@ -1,0 +1,132 @@
+"""The tables of health, for a recorded run and for a running datacenter."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from cluster.telemetry.state_history.health.course import (
+    Condition,
+    conditions_of,
+    course,
+    next_change_s,
+    signature,
+)
+from cluster.telemetry.state_history.health.downtimes import Downtimes
+from cluster.telemetry.state_history.health.losses import (
+    injected_faults,
+    platform_losses,
+    together_s,
+)
+from cluster.telemetry.state_history.health.source import (
+    Counts,
+    Row,
+    Source,
+    launch_end_s,
+    written,
+)
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from cluster.telemetry.state_history.states import VmDisplayState
+from fusion.health.outages import Loss, LossKind, Outage, find_outages, service_losses
+
+#: Tables, logs and facts on which health depends.
+_INPUTS = frozenset(
+    {"services", "clients", "gaps", "gateway_away", "first_answers"}
+    | {"failovers", "alarms", "faults", "host_looks"}
+)
+
+
+class HealthTables:
+    """Adds the changes of the tables of health to the samples of one state history."""
+
+    def __init__(self, about: Mapping[str, Any]) -> None:
+        self._downtimes = Downtimes(about)
+        self._health = StateTimeline("health", digits=3)
+        self._rows: dict[str, dict[str, Row]] = {"outages": {}, "downtimes": {}}
+        self._conditions: Sequence[Condition] = ()
+        self._signature: tuple[float, ...] | None = None
+        self._due_s = -math.inf
+        self._is_launched = False
+
+    def follow(self, source: Source, changes: Patch) -> Patch:
+        """Return the changes of health with the last sample, which has brought ``changes``.
+
+        Most samples change nothing on which health depends, and cost nothing here.
+        """
+        last, patch = source.counts[-1], Patch()
+        changed = {*changes.tables, *changes.logs, *changes.facts}
+        if changed & _INPUTS or signature(last) != self._signature or last[0] >= self._due_s:
+            self.add(source, [last], patch)
+            self._signature = signature(last)
+            self._due_s = next_change_s(self._conditions, last[0])
+        self._note_launch([last], patch)
+        return patch
+
+    def add(self, source: Source, counts: Sequence[Counts], patch: Patch) -> None:
+        """Add all outages and downtimes that have changed, and the health of ``counts``."""
+        downtimes, losses = self._downtimes.of(source), platform_losses(source)
+        self._conditions = list(conditions_of(source, losses, downtimes))
+        for at_s, row in course(self._conditions, counts):
+            self._health.put("", row, at_s, patch)
+        steps = {
+            f"{step.from_s:.3f} {name}": {
+                "name": name,
+                "began": written(step.from_s),
+                "ended": written(step.to_s),
+                "share": round(step.share, 4),
+                "reason": step.reason,
+            }
+            for name, its in downtimes.items()
+            for step in its
+        }
+        self._replace("downtimes", steps, patch)
+        losses += [loss for name, its in downtimes.items() for loss in service_losses(name, its)]
+        found = find_outages(losses, injected_faults(source), together_s(source))
+        self._replace("outages", {f"{each.from_s:.3f}": _row(each) for each in found}, patch)
+        self._note_launch(counts, patch)
+
+    def _note_launch(self, counts: Sequence[Counts], patch: Patch) -> None:
+        if not self._is_launched and math.isfinite(end_s := launch_end_s(counts)):
+            self._is_launched, patch.facts["launch_end"] = True, end_s
+
+    def _replace(self, table: str, rows: dict[str, Row], patch: Patch) -> None:
+        before, self._rows[table] = self._rows[table], rows
+        changes = {key: rows.get(key) for key in before | rows if before.get(key) != rows.get(key)}
+        if changes:
+            patch.tables[table] = changes
+
+
+def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the document of a whole run with the tables of health.
+
+    Its rows of ``counts`` get the display states that earlier versions did not have.
+    """
+    states = len(VmDisplayState)
+    counts = [[*row[:-1], *[0] * (states + 2 - len(row)), row[-1]] for row in document["counts"]]
+    about, tables, facts = document["about"], document["tables"], document["facts"]
+    patch = Patch({"health": {}, "outages": {}, "downtimes": {}})
+    HealthTables(about).add(Source(about, tables, document["logs"], facts, counts), counts, patch)
+    derived = {"tables": tables | patch.tables, "facts": patch.facts | facts, "counts": counts}
+    return {**document, **derived}
+
+
+def _row(outage: Outage) -> Row:
+    """Return an outage for the page. Gaps and failovers are keys of their tables."""
+    worst = outage.worst
+    return {
+        "began": written(outage.from_s),
+        "ended": written(outage.to_s),
+        "worst": {"kind": worst.kind.value, **_period(worst)},
+        "faults": [{"kind": each.kind, "targets": list(each.targets)} for each in outage.faults],
+        "services": [_period(loss) for loss in outage.of(LossKind.SERVICE)],
+        "gaps": [loss.key for loss in outage.of(LossKind.CLIENT)],
+        "failovers": [loss.key for loss in outage.of(LossKind.RESTART)],
+        "freezes": [{**_period(loss), "vms": int(loss.key)} for loss in outage.of(LossKind.FREEZE)],
+        "hosts": [{**_period(loss), "vms": int(loss.key)} for loss in outage.of(LossKind.HOST)],
+    }
+
+
+def _period(loss: Loss) -> Row:
+    return {"name": loss.name, "began": written(loss.from_s), "ended": written(loss.to_s)}

@@ -1,0 +1,160 @@
+"""Health of a datacenter at one instant."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+#: Levels of alarms, the most urgent first.
+ALARM_LEVELS = ("critical", "major", "minor", "warning")
+
+#: Summary of a datacenter without a problem.
+ALL_IS_WELL = "All is well"
+
+#: Alarms that repeat what the states of services say.
+_OF_SERVICES = ("service.down", "service.degraded")
+#: A standby VRM starts when it takes over, and raises both alarms within this time.
+_TAKEOVER_S = 5.0
+#: Names that a sentence lists; more are counted.
+_NAMED = 2
+
+
+class Level(StrEnum):
+    """Levels of health, the worst first."""
+
+    OUTAGE = "outage"  # users have no answers, or VMs that should run do not
+    UNKNOWN = "unknown"  # a party that measures does not answer
+    DEGRADED = "degraded"  # something is wrong, and users have answers
+    OK = "ok"
+
+
+@dataclass(frozen=True, slots=True)
+class ActiveAlarm:
+    """An alarm that is not cleared. ``about`` is the name of its object, or empty."""
+
+    name: str
+    level: str
+    about: str
+    meaning: str
+    raised_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class VmCounts:
+    """VMs that should run and do not. Those that an operator has stopped or paused are none."""
+
+    silent: int = 0  # their host does not report
+    frozen: int = 0  # by their host
+    restarting: int = 0  # after a failure
+    abandoned: int = 0  # stopped by a failure, and not restarted
+    starting: int = 0  # at the launch or by request, which is no problem
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Observations:
+    """All that is known of a datacenter at one instant."""
+
+    services: Mapping[str, str] = field(default_factory=dict)  # states by name
+    unanswered: Sequence[str] = ()  # VMs whose clients had answers, and have none now
+    vms: VmCounts = VmCounts()
+    hosts_down: Sequence[str] = ()
+    hosts_without_storage: Sequence[str] = ()
+    alarms: Sequence[ActiveAlarm] = ()
+    vrm_answers: bool = True
+    gateway_answers: bool = True
+    lost_site: str = ""  # name of this datacenter, while it has no power
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """One thing that is wrong, as a sentence without its full stop."""
+
+    level: Level
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """The worst level of all ``problems``, which are in the order of their urgency."""
+
+    level: Level
+    summary: str
+    problems: tuple[Problem, ...] = ()
+
+
+def assess(seen: Observations) -> Health:
+    """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong."""
+    found = [*_of_users(seen), *_of_platform(seen), *_of_alarms(seen.alarms)]
+    starting = seen.vms.starting
+    unknown = [name for name, state in seen.services.items() if state == "unknown"]
+    if unknown and not starting:  # a service counts once it has answered
+        found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not measured"))
+    if not found:
+        return Health(Level.OK, f"{_vms_are(starting)} starting" if starting else ALL_IS_WELL)
+    found.sort(key=lambda problem: list(Level).index(problem.level))
+    return Health(found[0].level, found[0].text, tuple(found))
+
+
+def _of_users(seen: Observations) -> Iterator[Problem]:
+    levels = {"down": Level.OUTAGE, "partly down": Level.OUTAGE, "degraded": Level.DEGRADED}
+    for state, level in levels.items():
+        if names := [name for name, its in seen.services.items() if its == state]:
+            yield Problem(level, f"{_are(names, 'service')} {state}")
+    if seen.unanswered:
+        yield Problem(Level.OUTAGE, f"Clients of {_named(seen.unanswered, 'VM')} get no answer")
+
+
+def _of_platform(seen: Observations) -> Iterator[Problem]:
+    if not seen.gateway_answers:
+        yield Problem(Level.UNKNOWN, "The gateway of the clients does not answer")
+    if seen.lost_site:  # its VMs and hosts are all off, which needs no sentences of their own
+        yield Problem(Level.OUTAGE, f"Site {seen.lost_site} has no power")
+        return
+    vms = seen.vms
+    for count, state in (
+        (vms.frozen, "frozen"),
+        (vms.silent, "silent"),
+        (vms.restarting, "restarting"),
+        (vms.abandoned, "off after a failure"),
+    ):
+        if count:
+            yield Problem(Level.OUTAGE, f"{_vms_are(count)} {state}")
+    if not seen.vrm_answers:
+        yield Problem(Level.UNKNOWN, "The VRM does not answer")
+    if seen.hosts_down:
+        yield Problem(Level.DEGRADED, f"{_are(seen.hosts_down, 'host')} down")
+    if seen.hosts_without_storage:
+        yield Problem(Level.DEGRADED, f"{_are(seen.hosts_without_storage, 'host')} without storage")
+
+
+def _of_alarms(alarms: Sequence[ActiveAlarm]) -> Iterator[Problem]:
+    """Yield the most urgent alarm in its own words, so that new kinds need nothing here."""
+    takeovers_s = [alarm.raised_s for alarm in alarms if alarm.name == "vrm.takeover"]
+
+    def repeats_another(alarm: ActiveAlarm) -> bool:
+        if alarm.name == "vrm.restarted":
+            return any(abs(alarm.raised_s - at_s) <= _TAKEOVER_S for at_s in takeovers_s)
+        return alarm.name in _OF_SERVICES
+
+    def rank(alarm: ActiveAlarm) -> tuple[bool, int, float]:
+        level = ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0
+        return repeats_another(alarm), level, -alarm.raised_s
+
+    if alarms:
+        worst = min(alarms, key=rank)
+        count = "1 active alarm" if len(alarms) == 1 else f"{len(alarms):,} active alarms"
+        about = f" ({worst.about})" if worst.about else ""
+        yield Problem(Level.DEGRADED, f"{count}: {worst.meaning or worst.name}{about}")
+
+
+def _named(names: Sequence[str], noun: str) -> str:
+    return " and ".join(sorted(names)) if len(names) <= _NAMED else f"{len(names):,} {noun}s"
+
+
+def _are(names: Sequence[str], noun: str) -> str:
+    return f"{_named(names, noun)} {'is' if len(names) == 1 else 'are'}"
+
+
+def _vms_are(count: int) -> str:
+    return "1 VM is" if count == 1 else f"{count:,} VMs are"

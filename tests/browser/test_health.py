@@ -1,0 +1,87 @@
+"""No view says that all is well while users have no answers, and outages name their faults."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from cluster.tools.console.catalog import RunCatalog
+from cluster.tools.console.single_file import page_of
+from fusion.chaos.experiment.evidence import Run
+from fusion.chaos.faults.kinds import FaultKind
+from tests.browser.browser import Page, needs_chromium
+from tests.support.one_fault import recorded_under
+
+pytestmark = needs_chromium
+
+CALM = ("All is well", "No outage so far", "No effect", "healthy", "VMs go on")
+RELEASED = Path(__file__).parents[1] / "released" / "data" / "record-cb8f5f56"
+
+
+def opened(page: Page, folder: Path, link: str, tmp_path: Path) -> None:
+    file = tmp_path / "run.html"
+    file.write_text(page_of(RunCatalog([folder]).open_runs()), "utf-8")
+    page.open(file.as_uri(), link)
+
+
+def at(run: Run, after_s: float) -> str:
+    return f"at={run.began_s + after_s:.1f}"
+
+
+@pytest.mark.parametrize(
+    ("kind", "cause", "on_map"),
+    [
+        (FaultKind.ARRAY_CRASH, "Array crash: san-1", "shop is down"),
+        (FaultKind.CLOSED_PORT, "Closed port: web-1", "Clients of web-1 get no answer"),
+        (FaultKind.SITE_LOSS, "Site loss: paris", "Site paris has no power"),
+    ],
+)
+def test_an_outage_has_its_fault_and_the_duration_of_the_report(
+    page: Page, tmp_path: Path, kind: FaultKind, cause: str, on_map: str
+) -> None:
+    run = recorded_under(kind, tmp_path)
+    (shop,) = run.services
+    opened(page, tmp_path / "run", f"map?{at(run, 9.0)}", tmp_path)
+    page.shows(on_map, "aside")
+    page.shows("Services 0/1 1 down", "header")
+    page.shows("lost; its objective of 99.95 % allows", "aside")
+    for view in ("map", "failures", "alarms"):
+        page.show(f"{view}?{at(run, 9.0)}")
+        page.until(view, f"!!document.querySelector('.view-{view}')")
+        assert [each for each in CALM if each in page.text()] == []
+    page.show(f"failures?failure={run.began_s + 1.0:.0f}")
+    page.shows(f"shop was down for {shop.longest_outage_s:.1f} s")
+    page.shows(cause)
+
+
+def test_a_takeover_is_no_restart(page: Page, tmp_path: Path) -> None:
+    run = recorded_under(FaultKind.VRM_NODE_LOSS, tmp_path)
+    opened(page, tmp_path / "run", f"map?{at(run, 12.0)}", tmp_path)
+    page.shows("vrm-2 has taken over from vrm-1", "aside")
+    assert [each for each in ("restarted", "are back") if each in page.text()] == []
+
+
+def test_unknown_kinds_appear_in_a_record_of_a_released_version(page: Page, tmp_path: Path) -> None:
+    folder = tmp_path / "run"
+    folder.mkdir()
+    document = json.loads((RELEASED / "picture.json").read_text("utf-8"))
+    document["logs"]["events"].append([18.0, "error", "fan.broken", "", "fan 3 has stopped"])
+    places = dict.fromkeys(("cluster", "host", "vm", "message", "acknowledged_by"), "")
+    document["tables"].setdefault("alarms", {})["99"] = places | {
+        "serial": 99,
+        "name": "fan.broken",
+        "level": "critical",
+        "meaning": "a fan has stopped",
+        "object": "fan-3",
+        "raised": 18.0,
+        "cleared": None,
+        "acknowledged": None,
+    }
+    (folder / "picture.json").write_text(json.dumps(document), "utf-8")
+    (folder / "picture.bin").write_bytes((RELEASED / "picture.bin").read_bytes())
+    opened(page, folder, "map", tmp_path)
+    page.shows("fan 3 has stopped", "aside")
+    page.shows("a fan has stopped (fan-3)", "aside")
+    page.lacks("All is well")

@@ -1,0 +1,54 @@
+"""Levels of health, and the faults that outages name."""
+
+from __future__ import annotations
+
+import pytest
+
+from fusion.health.outages import InjectedFault, Loss, LossKind, find_outages
+from fusion.health.verdict import ActiveAlarm, Level, Observations, VmCounts, assess
+
+RESTARTED = ActiveAlarm("vrm.restarted", "major", "", "the VRM was restarted", 9.0)
+TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over", 9.1)
+
+
+@pytest.mark.parametrize(
+    ("seen", "level", "summary"),
+    [
+        (Observations(services={"shop": "up"}), Level.OK, "All is well"),
+        (Observations(vms=VmCounts(starting=3)), Level.OK, "3 VMs are starting"),
+        (Observations(services={"a": "down"}, vrm_answers=False), Level.OUTAGE, "a is down"),
+        (Observations(unanswered=["db"]), Level.OUTAGE, "Clients of db get no answer"),
+        (Observations(vms=VmCounts(frozen=1)), Level.OUTAGE, "1 VM is frozen"),
+        (Observations(lost_site="a", vms=VmCounts(silent=2)), Level.OUTAGE, "Site a has no power"),
+        (Observations(services={"a": "unknown"}), Level.UNKNOWN, "a is not measured"),
+        (Observations(hosts_down=["a", "b", "c"]), Level.DEGRADED, "3 hosts are down"),
+        (
+            Observations(alarms=[RESTARTED, TAKEOVER]),
+            Level.DEGRADED,
+            "2 active alarms: the standby has taken over",
+        ),
+    ],
+)
+def test_the_worst_problem_decides(seen: Observations, level: Level, summary: str) -> None:
+    health = assess(seen)
+    assert (health.level, health.summary) == (level, summary)
+
+
+def test_overlapping_outages_keep_their_own_faults() -> None:
+    first, second = (InjectedFault("host_crash", (h,), s, 90.0) for h, s in (("a", 10), ("b", 17)))
+    burst = InjectedFault("load_burst", ("db",), 9.9, 12.0)
+    losses = [
+        Loss(LossKind.RESTART, "db", 9.8, 25.0, "a"),
+        Loss(LossKind.CLIENT, "db", 9.9, 26.0),
+        Loss(LossKind.RESTART, "web", 16.5, 30.0, "b"),
+    ]
+    one, two = find_outages(losses, [burst, second, first])
+    assert (one.faults[0], one.worst, two.faults[0]) == (first, losses[1], second)
+    assert burst not in two.faults
+
+
+def test_an_outage_needs_no_fault() -> None:
+    old = InjectedFault("array_crash", ("san",), 1.0, 5.0)
+    losses = [Loss(LossKind.SERVICE, "shop", 60.0, 100.0), Loss(LossKind.FREEZE, "", 67.0, 99.0)]
+    (outage,) = find_outages(losses, [old])
+    assert (outage.faults, outage.worst.lasts_s) == ([], 40.0)
