@@ -89,6 +89,13 @@ function search(page, text) {
   return ranks.flat();
 }
 
+/** Empties the field at once, since the next key may come before the page is drawn. */
+function leave() {
+  const field = /** @type {HTMLInputElement} */ (document.getElementById("find"));
+  field.value = "";
+  field.blur();
+}
+
 /** @param {Page} page */
 export function Find(page) {
   const { run, frame, state, go } = page, text = (state.find ?? "").trim().toLowerCase(), found = text ? search(page, text) : [],
@@ -96,16 +103,19 @@ export function Find(page) {
   /** @param {Entry} entry */
   const show = ({ vm, changes }) => {
     go({ menu: null, find: null, found: null, party: null, ...(vm ? { view: "map", vm, host: run.about.hosts[frame.vmHost[rowOf(page, vm)]] ?? null } : changes) });
-    document.getElementById("find")?.blur();
+    leave();
   };
   /** @param {KeyboardEvent} event */
   const press = (event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step && shown.length) go({ found: (chosen + step + shown.length) % shown.length });
-    else if (event.key === "Enter" && shown[chosen]) show(shown[chosen]);
-    else if (event.key === "Escape") {
+    else if (event.key === "Enter") {
+      const typed = (state.find ?? "").trim().toLowerCase(), // keys can come faster than the page is drawn
+        wanted = typed === text ? shown[chosen] : typed && search(page, typed)[0];
+      if (wanted) show(wanted);
+    } else if (event.key === "Escape") {
       go({ find: null, found: null });
-      /** @type {HTMLElement} */ (event.target).blur();
+      leave();
     } else return;
     event.preventDefault();
   };
