@@ -245,7 +245,7 @@ class _Session:
         observe_folder.write(self.workspace.folder, datacenter, url, NO_SCRAPES, scrape_s)
 
     def copy_of(self, data: Path) -> Path:
-        """Return a writable copy of a database, for this session."""
+        """Return a writable copy of a database, which is removed when the command ends."""
         copy = self.workspace.folder / PROMETHEUS_DATA
         shutil.rmtree(copy, ignore_errors=True)
         self._stack.callback(shutil.rmtree, copy, ignore_errors=True)
