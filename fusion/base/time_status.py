@@ -46,10 +46,14 @@ class TimeStatus:
     stalled_s: float = 0.0
 
     @property
+    def is_held(self) -> bool:
+        """Whether time stands still until somebody resumes it or makes room."""
+        return self.paused or self.waits_for_disk
+
+    @property
     def is_behind(self) -> bool:
         """Whether the machine is too slow for the speed."""
-        is_held = self.paused or self.waits_for_disk
-        return not is_held and self.reached_speed < BEHIND_BELOW * self.speed
+        return not self.is_held and self.reached_speed < BEHIND_BELOW * self.speed
 
     @property
     def waited_s(self) -> dict[str, float]:

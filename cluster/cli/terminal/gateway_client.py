@@ -38,8 +38,7 @@ async def read_clients(
     """
     if not processes.alive(run.launcher):
         raise killed(run)
-    status = status_of(clock_of(run))
-    if verify and (status.paused or status.waits_for_disk):
+    if verify and status_of(clock_of(run)).is_held:
         raise Refused(
             f"--verify: guests need time to read their ledgers, but {why_time_waits(run)}"
         )

@@ -72,8 +72,7 @@ def noting_pauses(run: RunState) -> Iterator[None]:
         clock, was_held = clock_of(run), False
         while True:
             await asyncio.sleep(_LOOK_S)
-            status = status_of(clock)
-            is_held = status.paused or status.waits_for_disk
+            is_held = status_of(clock).is_held
             if is_held and not was_held:
                 output.note(why_time_waits(run))
             was_held = is_held
