@@ -146,12 +146,11 @@ def story(up: Launched) -> Story:
 
 def refuse_clients(up: Launched, prometheus: PrometheusApi, vm: str) -> None:
     """Close the port of ``vm`` until Prometheus has seen refused requests."""
-    # The series begins with the first refusal, and an increase needs two samples.
     refused = 'fusion_port_refused_requests_total{reason="port-down"}'
     up.told("net", "port", "down", vm)
     eventually(
         "Prometheus sees refused requests",
-        lambda: prometheus.series(f"increase({refused}[1m]) >= 1"),
+        lambda: prometheus.series(refused),
         within_s=60.0,
         every_s=0.5,
     )

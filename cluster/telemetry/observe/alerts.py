@@ -128,11 +128,18 @@ def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
 
 def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
     of = f'datacenter="{datacenter}"'
+    clock = f"fusion_vrm_clock_seconds{{{of}}}"
+    # A takeover lasts for one or two scrapes, so that chance would decide about the alert.
+    takes_over = (
+        f'fusion_node_witness_away{{{of},pair="vrm"}} == 0'
+        f" and on () last_over_time({clock}[{times.window}])"
+    )
+    switched_off = f'fusion_vrm_host_state{{{of},state=~"powered-off|booting"}}'
     return (
         Alert(
             "FusionVrmDown",
             AlertSeverity.CRITICAL,
-            f"absent(fusion_vrm_clock_seconds{{{of}}})",
+            f"absent({clock}) unless on () ({takes_over})",
             "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
             "VMs keep running, but none is placed, migrated or restarted until the VRM is back.",
             times.settled,
@@ -148,7 +155,9 @@ def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
         Alert(
             "FusionProcessDown",
             AlertSeverity.WARNING,
-            f'up{{job="fusion-{datacenter}"}} == 0',
+            # Service discovery drops a host that is switched off only some scrapes later.
+            f'up{{job="fusion-{datacenter}"}} == 0 unless on (process)'
+            f' label_replace({switched_off}, "process", "$1", "host", "(.*)")',
             "{{ $labels.process }} does not respond to scrapes",
             "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
             times.settled,
@@ -336,7 +345,8 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionGuestClusterDown",
             AlertSeverity.CRITICAL,
             "sum by (datacenter, guest_cluster)"
-            f' (fusion_guest_cluster_members{{{of},state=~"active|unknown"}}) == 0',
+            f' (fusion_guest_cluster_members{{{of},state=~"active|unknown"}}) == 0'
+            f" unless on (guest_cluster) fusion_guest_cluster_forming{{{of}}} == 1",
             "Guest cluster {{ $labels.guest_cluster }} has no active member",
             "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
             times.settled,

@@ -68,11 +68,13 @@ SECTIONS = {
         ServiceDown="Users of a service have no answers. `fusion status` names the VMs that are "
         "silent, and their hosts.",
         VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
-        "migrated or restarted until it is back.",
+        "migrated or restarted until it is back. A standby that reaches the witness has a minute "
+        "to take over before this alert fires.",
         VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
         "log has the reason.",
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
-        "Prometheus. `fusion chaos status` shows whether a fault keeps it down.",
+        "Prometheus. `fusion chaos status` shows whether a fault keeps it down. Hosts that the "
+        "VRM has switched off do not count.",
         NoStandby="A VRM or an array that is to have a standby has none, so its active node must "
         "not be lost. The other node joins by itself once it runs and is reached.",
         WitnessAway="A node of a VRM or of an array does not reach the witness, so roles cannot "
@@ -89,8 +91,8 @@ SECTIONS = {
         "over until an operator requests that.",
         SiteOvertaken="The other site has taken a group over while this one was silent. It lacks "
         "what the VMs wrote here after their last copy.",
-        GuestClusterDown="No member of a guest cluster is active. `fusion guest-cluster list` has "
-        "the roles of its members.",
+        GuestClusterDown="No member of a guest cluster is active, and its first start is over. "
+        "`fusion guest-cluster list` has the roles of its members.",
         GuestClusterNoWrites="A guest cluster takes no entries: its volume or datastore is full, "
         "or its array does not answer. `fusion alarm list` has the reason.",
         ExperimentRunning="A chaos experiment runs, or a fault by hand. Expect alerts about its "

@@ -103,14 +103,16 @@ class Observation:
 
 
 def targets(endpoint: Endpoint, inventory: Inventory) -> tuple[Target, ...]:
-    """Return the targets: the VRM, and each process of agents once."""
+    """Return the targets: the VRM, and each process of agents that is not switched off."""
     hosts_at: dict[str, list[str]] = {}
     for host in inventory.hosts:
         if host.metrics_url:
             hosts_at.setdefault(host.metrics_url, []).append(host.name)
+    on = {host.metrics_url for host in inventory.hosts if host.state is not HostState.POWERED_OFF}
     agents = (
         Target("agent", hosts[0] if len(hosts) == 1 else f"{hosts[0]}..{hosts[-1]}", url)
         for url, hosts in hosts_at.items()
+        if url in on
     )
     return (Target(VRM, endpoint.name, endpoint.metrics_url), *agents)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
 from cluster.roles.vrm.inventory.records import Vm
@@ -65,6 +67,12 @@ class ClusterAlarms:
             if all(each.having(Role.ACTIVE) for each in await self._watch.read(clusters)):
                 return
             await self._core.clock.sleep(self._core.interval_s)
+
+    def forming(self) -> dict[tuple[str], int]:
+        """Return 1 for each guest cluster whose members may still be booting for the first time."""
+        now_s = self._core.clock.now()
+        until_s = self._forming_until_s
+        return {(name,): int(now_s < until_s.get(name, math.inf)) for name in self._watch.last}
 
     def _check(self, condition: Condition) -> None:
         name, state = condition.cluster.name, condition.state

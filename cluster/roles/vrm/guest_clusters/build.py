@@ -34,3 +34,5 @@ def build(core: Core, datacenter: Datacenter, network: Network) -> None:
     published.gauge("fusion_guest_cluster_no_writes", text, watch.without_writes, "guest_cluster")
     text = "Takeovers, also planned ones; in mode together, evictions"
     published.counter("fusion_guest_cluster_takeovers", text, watch.takeovers, "guest_cluster")
+    text = "1 while the members of a guest cluster may still be booting for the first time"
+    published.gauge("fusion_guest_cluster_forming", text, alarms.forming, "guest_cluster")

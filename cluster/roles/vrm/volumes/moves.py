@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
+from itertools import product
 
 from cluster.roles.vrm.agents.array_client import ArrayUnavailable
 from cluster.roles.vrm.core import Core
@@ -38,6 +39,9 @@ from fusion.vms.states import VmState
 #: Kind of the tasks.
 MIGRATE = "volume.migrate"
 
+#: Prometheus sees the first increase of a counter only if it has scraped it before.
+_TOTALS = tuple(product(("live", "copy", "on-array"), ("succeeded", "failed", "cancelled")))
+
 
 @dataclass(eq=False)
 class VolumeMoves:
@@ -59,7 +63,7 @@ class VolumeMoves:
     def __post_init__(self) -> None:
         self._copying: dict[Task, tuple[FoundVolume, Interruption]] = {}
         #: Moves that have ended since the start of the VRM, by way and outcome.
-        self.totals: Counter[tuple[str, str]] = Counter()
+        self.totals: Counter[tuple[str, str]] = Counter(dict.fromkeys(_TOTALS, 0))
         #: A volume is on another array now, while the original still exists.
         self.moved = Event[[FoundVolume, MoveOrder]]()
         self.core.kinds.register(MIGRATE, self._resume, self.cancel)

@@ -77,9 +77,10 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
       manual: docs/alerts.md#fusionrealtimevmswait
   - alert: FusionVrmDown
-    expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})) unless ignoring (rule, datacenter)
-      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"} + (time() + 5
-      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
+    expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}) unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"}
+      == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
     for: 5s
@@ -107,7 +108,8 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
       manual: docs/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
-    expr: (up{job="fusion-@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
+    expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
+      "process", "$1", "host", "(.*)")) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
@@ -424,7 +426,8 @@ groups:
       manual: docs/alerts.md#fusionarrayoverloaded
   - alert: FusionGuestClusterDown
     expr: (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
-      == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}
+      == 0 unless on (guest_cluster) fusion_guest_cluster_forming{datacenter="@datacenter@"} == 1) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)

@@ -81,8 +81,10 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
-      or ignoring (rule, datacenter) 0 * (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})
+      unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
+      or ignoring (rule, datacenter) 0 * (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})
+      unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
     labels:
       rule: FusionVrmDown
       datacenter: '@datacenter@'
@@ -90,8 +92,11 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (up{job="fusion-@datacenter@"} == 0) or
-      ignoring (rule, datacenter) 0 * (up{job="fusion-@datacenter@"} == 0)
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (up{job="fusion-@datacenter@"} == 0 unless
+      on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
+      "process", "$1", "host", "(.*)")) or ignoring (rule, datacenter) 0 * (up{job="fusion-@datacenter@"}
+      == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
+      "process", "$1", "host", "(.*)"))
     labels:
       rule: FusionProcessDown
       datacenter: '@datacenter@'
@@ -259,8 +264,9 @@ groups:
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
-      == 0) or ignoring (rule, datacenter) 0 * (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
-      == 0)
+      == 0 unless on (guest_cluster) fusion_guest_cluster_forming{datacenter="@datacenter@"} == 1) or
+      ignoring (rule, datacenter) 0 * (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
+      == 0 unless on (guest_cluster) fusion_guest_cluster_forming{datacenter="@datacenter@"} == 1)
     labels:
       rule: FusionGuestClusterDown
       datacenter: '@datacenter@'

@@ -307,6 +307,21 @@ def test_the_vrm_is_down_while_it_answers_nobody_and_then_was_restarted(tmp_path
 
 
 @needs_promtool
+@pytest.mark.parametrize(
+    ("witness_away", "quiet", "firing"), [(0, "100s", "130s"), (1, "45s", "75s")]
+)
+def test_a_standby_that_can_take_over_delays_the_alert_of_the_vrm(
+    tmp_path: Path, witness_away: int, quiet: str, firing: str
+) -> None:
+    series = {
+        f"fusion_vrm_clock_seconds{{{OF}}}": "0+5x10 stale",
+        f'fusion_node_witness_away{{{OF},pair="vrm",node="vrm-2"}}': f"{witness_away}x40",
+    }
+    expected = {f"{quiet} FusionVrmDown": {}, f"{firing} FusionVrmDown": {"datacenter": LAB}}
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
 def test_a_pair_lags_has_a_takeover_and_is_then_without_a_standby(tmp_path: Path) -> None:
     first, second = (f'{OF},pair="vrm",node="{node}"' for node in ("vrm-1", "vrm-2"))
     series = {
