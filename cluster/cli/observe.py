@@ -43,7 +43,7 @@ class _ShowsByDefault(TyperGroup):
 observe = typer.Typer(
     cls=_ShowsByDefault,
     help="Dashboards and alerts: 'fusion observe [NAME|DIR]' starts Prometheus and Grafana for a "
-    "datacenter that runs or has ended, or for a folder of 'fusion sim --out'.",
+    "datacenter that runs or has ended, or for the folder of a simulated run or experiment.",
 )
 
 
@@ -53,8 +53,8 @@ def show(
         str | None,
         typer.Argument(
             metavar="[NAME|DIR]",
-            help="Datacenter that runs or has ended, or a folder that fusion sim --out wrote; "
-            "./DIR is always a folder.",
+            help="Datacenter that runs or has ended, or a folder of 'fusion sim --out' or 'fusion "
+            "chaos run --report'; ./DIR is always a folder.",
         ),
     ] = None,
     *,
@@ -172,21 +172,21 @@ def _report_replay(shown: Shown) -> dict[str, Any] | None:
     from cluster.simulated.runs.provenance import current_origin
     from cluster.simulated.runs.replay import differences
 
-    manifest, replay = shown.manifest, shown.replay
-    if manifest is None or replay is None:
+    recorded, replay = shown.recorded, shown.replay
+    if recorded is None or replay is None:
         return None
-    the_same = replay.digest == manifest.digest
+    the_same = replay.digest == recorded.digest
     output.note(
         f"{format_duration(replay.simulated_s)} of {shown.datacenter}, with a scrape every "
         f"{format_duration(replay.interval_s)}; alerts: {', '.join(replay.alerts) or 'none'}"
     )
     if not the_same:
-        reasons = differences(manifest.origin, current_origin())[:1]
+        reasons = differences(recorded.origin, current_origin())[:1]
         text = "the digest is not the recorded one, so details may differ from the record"
         output.warning("; ".join([text, *reasons]))
     for rule, reason in replay.failed_rules.items():
         output.warning(f"the rule {rule} has gaps: {reason}")
-    more = {"expected_digest": manifest.digest, "the_same": the_same, "cached": shown.kept}
+    more = {"expected_digest": recorded.digest, "the_same": the_same, "cached": shown.kept}
     keys = ("digest", "simulated_s", "interval_s", "scrapes", "samples", "alerts", "failed_rules")
     return {key: getattr(replay, key) for key in keys} | more
 

@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from enum import Enum
 from functools import cache
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
 from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
@@ -29,6 +29,8 @@ from fusion.hosts.gpus.spec import HostGpus
 from fusion.networks.switching.config import NetworkConfig
 from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.tariff import Tariff
+
+T = TypeVar("T")
 
 #: Version of files with a datacenter. It rises when a field changes its meaning; new fields have
 #: defaults instead. Files of versions before the first have none.
@@ -60,11 +62,21 @@ def from_json(tree: object) -> Datacenter:
         tree = dict(tree)
         if (number := tree.pop("format")) not in range(1, FORMAT + 1):
             raise InvalidInput(f"configuration.format: this version reads no format {number!r}")
+    return record_from_json(Datacenter, tree, "configuration")
+
+
+def record_to_json(record: object) -> Any:
+    """Return another dataclass of the model, such as an experiment, in the same form."""
+    return _write(record, type(record))
+
+
+def record_from_json(kind: type[T], tree: object, place: str) -> T:
+    """Return the dataclass of ``record_to_json``. Raises ``InvalidInput`` with ``place``."""
     try:
-        found: Datacenter = _reader(Datacenter)(tree)
+        found: T = _reader(kind)(tree)
     except _Mistake as mistake:
-        place = "".join(reversed(mistake.places))
-        raise InvalidInput(f"configuration{place}{mistake.sentence}") from None
+        inner = "".join(reversed(mistake.places))
+        raise InvalidInput(f"{place}{inner}{mistake.sentence}") from None
     return found
 
 

@@ -107,13 +107,7 @@ def read_manifest(folder: Path) -> Manifest:
             raise InvalidInput(
                 f"{path}: format {tree['format']} is not supported by this version, but {FORMAT} is"
             )
-        origin = Provenance(
-            commit=tree["commit"],
-            clean=tree["clean"],
-            versions=dict(tree["versions"]),
-            inputs=tuple(tree["inputs"]),
-            code=tree.get("code"),
-        )
+        origin = Provenance.from_json(tree)
         request = RunRequest(
             from_json(tree["configuration"]),
             for_s=float(tree["for_s"]),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import platform
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from importlib import metadata, resources
 from pathlib import Path
@@ -35,6 +35,16 @@ class Provenance:
     versions: dict[str, str]
     inputs: tuple[dict[str, str], ...] = ()
     code: str | None = None
+
+    @classmethod
+    def from_json(cls, tree: Mapping[str, Any]) -> Provenance:
+        return cls(
+            commit=tree["commit"],
+            clean=tree["clean"],
+            versions=dict(tree["versions"]),
+            inputs=tuple(tree["inputs"]),
+            code=tree.get("code"),
+        )
 
     def to_json(self) -> dict[str, Any]:
         return {

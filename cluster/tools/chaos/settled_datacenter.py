@@ -12,6 +12,8 @@ from cluster.simulated.chaos.chaos import check_nodes
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.outcome import failure_of
+from cluster.simulated.runs.run import RunObserver
+from cluster.simulated.runs.sampling import sampled
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos import state_history
 from cluster.tools.chaos.file import Loaded
@@ -51,6 +53,7 @@ def settled_datacenter(
     *,
     watcher: Watcher = ignore_progress,
     interrupted: Callable[[], bool] = never_interrupted,
+    observers: Sequence[RunObserver] = (),
 ) -> Iterator[SettledDatacenter]:
     """Launch the datacenter of ``loaded`` in a world of its own, and wait until all of it runs.
 
@@ -58,7 +61,11 @@ def settled_datacenter(
     in the simulated world.
     """
     check_nodes(loaded.datacenter, (fault.kind for fault in loaded.experiment.faults))
-    with silence(), SimulatedWorld(loaded.datacenter, loaded.datacenter.seed) as world:
+    with (
+        silence(),
+        SimulatedWorld(loaded.datacenter, loaded.datacenter.seed) as world,
+        sampled(world, observers),
+    ):
         context = RunContext(
             datacenter=loaded.datacenter,
             clock=world.clock,

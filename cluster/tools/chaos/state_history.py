@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
-import math
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from contextvars import Context
 from pathlib import Path
 
 from cluster.files.output_files import Unwritten
-from cluster.runtime.clock import Timer
 from cluster.simulated.runs.run import RunRequest
+from cluster.simulated.runs.sampling import sampled
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.experiment.spec import Experiment
@@ -41,23 +38,5 @@ def taken(
         except (OSError, Unwritten):
             yield
             return
-
-        loop, tick_s = world.loop, world.datacenter.tick_s
-        timer: Timer
-
-        def take_sample() -> None:
-            nonlocal timer
-            asyncio._set_running_loop(None)  # readers wait for nothing outside of loops
-            try:
-                observer.observe(world)
-            finally:
-                asyncio._set_running_loop(loop)
-            timer = loop.call_at(loop.now_s + tick_s, take_sample, context=Context())
-
-        # In the middle of ticks, as in other simulated runs: all effects have settled there.
-        first_s = (math.floor(loop.now_s / tick_s) + 1.5) * tick_s
-        timer = loop.call_at(first_s, take_sample, context=Context())
-        try:
+        with sampled(world, [observer], first_tick=1):
             yield
-        finally:
-            timer.cancel()

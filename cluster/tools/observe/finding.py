@@ -9,6 +9,7 @@ from cluster.live.run.run_state import home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.simulated.runs.manifest import MANIFEST
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES
+from cluster.tools.observe.recorded_runs import is_recorded_run
 from cluster.tools.support.runs import Run, find_run, run_in
 from fusion.errors import InvalidInput, NothingRuns
 
@@ -32,7 +33,7 @@ def find_subject(what: str | None) -> Run | Path:
     folder, is_name = Path(what), "/" not in what
     if is_name and what in {run.datacenter for run in running()}:
         return find_run(what, None)
-    if (folder / MANIFEST).is_file():
+    if is_recorded_run(folder):
         return folder
     if (folder / "logs").is_dir() and file_of(folder).is_file():
         return run_in(folder.resolve())
@@ -54,9 +55,9 @@ def _why_no_record(folder: Path) -> str:
         return f"a folder with several runs; choose one, such as 'fusion observe {records[0]}'"
     if (folder / _REPORT).exists() or (folder / TABLES).exists():
         return (
-            "a report, not the record of a run; watch an experiment with 'fusion chaos run FILE "
-            f"--world live --observe', or else {remedy}"
+            "a report, not the record of a run; only that of one simulated run can be repeated "
+            "('fusion chaos run FILE --report DIR'), and a live one is watched with --observe"
         )
     if (folder / FRAMES).exists():
         return "this run goes on, or was cut off; it can be shown once 'fusion sim' has ended it"
-    return f"no record of a simulated run (studies and experiments have no metrics); {remedy}"
+    return f"no record of a simulated run (studies have no metrics); {remedy}"

@@ -13,8 +13,6 @@ from pathlib import Path
 
 from cluster.live.run.permissions import write_private
 from cluster.simulated.runs import provenance
-from cluster.simulated.runs.manifest import INPUTS, MANIFEST, Manifest
-from cluster.simulated.runs.replay import Repeated, repeat
 from cluster.simulated.runs.run import RunObserver, RunRequest
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
@@ -23,6 +21,7 @@ from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe.api import PrometheusServer
 from cluster.tools.observe.children import started
 from cluster.tools.observe.grid import ScrapeGrid
+from cluster.tools.observe.recorded_runs import RecordedRun
 from cluster.tools.observe.rules import RuleEvaluation, rules_in
 from cluster.tools.observe.scrapes import Scraper
 from cluster.tools.observe.workspace import Workspace
@@ -53,13 +52,12 @@ class Replay:
     failed_rules: dict[str, str]
 
 
-def key_of(record: Path) -> str:
+def key_of(run: RecordedRun) -> str:
     """Return a name that changes with the record, and with the code, which includes the rules."""
     versions = provenance.code_hash(), provenance.library_versions()
     digest = hashlib.sha256(repr(versions).encode())
-    for file in (record / MANIFEST, *sorted((record / INPUTS).rglob("*"))):
-        if file.is_file() and "__pycache__" not in file.parts:
-            digest.update(hashlib.sha256(file.read_bytes()).digest())
+    for file in run.files:
+        digest.update(hashlib.sha256(file.read_bytes()).digest())
     return f"record-{digest.hexdigest()[:16]}"
 
 
@@ -80,7 +78,7 @@ def at_speed_one(datacenter: Datacenter) -> Datacenter:
 
 
 def replay(
-    manifest: Manifest,
+    run: RecordedRun,
     workspace: Workspace,
     port: int,
     watch: Watch,
@@ -90,8 +88,8 @@ def replay(
 
     A Prometheus runs on ``port`` meanwhile. ``check_stop`` may raise an exception to end it.
     """
-    datacenter, draft = manifest.request.datacenter, workspace.folder / _DRAFT
-    grid = ScrapeGrid.of(datacenter, manifest.simulated_s, time.time())
+    datacenter, draft = run.request.datacenter, workspace.folder / _DRAFT
+    grid = ScrapeGrid.of(datacenter, run.request.for_s, time.time())
     (workspace.folder / _RESULT).unlink(missing_ok=True)
     for folder in (draft, workspace.folder / PROMETHEUS_DATA):
         shutil.rmtree(folder, ignore_errors=True)
@@ -106,8 +104,8 @@ def replay(
         with started(receiver, workspace) as child:
             child.wait_until_ready(check_stop)
             server = PrometheusServer(receiver.url)
-            scraper = Scraper(grid, server.write)
-            repeated = _repeat(manifest, scraper, watch, check_stop)
+            scraper = Scraper(grid, server.write, run.experiment, run.experiment_from_s)
+            digest = _repeat(run, scraper, watch, check_stop)
             evaluation = RuleEvaluation(server, replace(grid, count=scraper.scrapes))
             for rule in rules:
                 check_stop()
@@ -117,8 +115,8 @@ def replay(
     finally:
         shutil.rmtree(draft, ignore_errors=True)
     result = Replay(
-        digest=repeated.outcome.digest,
-        simulated_s=repeated.outcome.simulated_s,
+        digest=digest,
+        simulated_s=run.request.for_s,
         interval_s=grid.interval_s,
         scrapes=scraper.scrapes,
         samples=scraper.samples,
@@ -132,8 +130,8 @@ def replay(
 
 
 def _repeat(
-    manifest: Manifest, scraper: Scraper, watch: Watch, check_stop: Callable[[], None]
-) -> Repeated:
+    run: RecordedRun, scraper: Scraper, watch: Watch, check_stop: Callable[[], None]
+) -> str:
     def interrupted() -> bool:
         try:
             check_stop()
@@ -141,15 +139,15 @@ def _repeat(
             return True
         return scraper.failure is not None
 
-    with watch(replace(manifest.request, for_s=manifest.simulated_s)) as observers:
-        repeated = repeat(manifest, observers=[scraper, *observers], interrupted=interrupted)
+    with watch(run.request) as observers:
+        digest = run.repeat([scraper, *observers], interrupted)
     check_stop()
     if scraper.failure is not None:
         raise scraper.failure
     if not scraper.scrapes:
         raise FusionError("the run fails before its first scrape; 'fusion replay' shows why")
     scraper.finish()
-    return repeated
+    return digest
 
 
 def _keep(result: Replay, folder: Path) -> None:

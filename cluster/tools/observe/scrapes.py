@@ -26,7 +26,15 @@ class Scraper:
     as a failure of the datacenter.
     """
 
-    def __init__(self, grid: ScrapeGrid, send: Callable[[bytes], None]) -> None:
+    def __init__(
+        self,
+        grid: ScrapeGrid,
+        send: Callable[[bytes], None],
+        experiment: str = "",
+        experiment_from_s: float = 0.0,
+    ) -> None:
+        self._experiment = experiment
+        self._experiment_from_s = experiment_from_s
         self._grid = grid
         self._send = send
         self._sites: list[SiteTargets] = []
@@ -52,7 +60,11 @@ class Scraper:
         self._send_batch()
 
     def _observe(self, world: SimulatedWorld) -> None:
-        self._sites = self._sites or [SiteTargets(it, self._grid.interval_s) for it in world.sites]
+        def experiment() -> str:
+            return self._experiment if world.loop.now_s >= self._experiment_from_s else ""
+
+        interval_s = self._grid.interval_s
+        self._sites = self._sites or [SiteTargets(it, interval_s, experiment) for it in world.sites]
         left_s = self._grid.instant_s(self.scrapes) - world.loop.now_s
         # A new role needs a heartbeat to publish its first view.
         if left_s > 2 * max(site.datacenter.heartbeat_interval_s for site in world.sites):

@@ -22,7 +22,6 @@ from cluster.live.run.process_table import alive, myself, send
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
 from cluster.live.run.site_record import first_site
-from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.telemetry.metrics.discovery import SCRAPE_S
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
@@ -32,6 +31,7 @@ from cluster.telemetry.observe.programs import GRAFANA, PROMETHEUS, Program
 from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe.api import PrometheusServer
 from cluster.tools.observe.children import POLL_S, Child, started
+from cluster.tools.observe.recorded_runs import RecordedRun, read_recorded_run
 from cluster.tools.observe.replay import Replay, Watch, at_speed_one, kept_replay, key_of, replay
 from cluster.tools.observe.workspace import Workspace
 from cluster.tools.support.runs import Run
@@ -48,14 +48,14 @@ _LEFT_FREE = range(FIRST_CHOICE, 19090)
 class Shown:
     """Programs that show a run. Those that this command has not ``started`` belong to others.
 
-    Simulated runs have their ``manifest`` and its ``replay``, which may have been ``kept``.
+    Simulated runs are ``recorded``, and have a ``replay``, which may have been ``kept``.
     """
 
     datacenter: str
     urls: Mapping[str, str]
     times: TimeRange
     started: tuple[str, ...]
-    manifest: Manifest | None = None
+    recorded: RecordedRun | None = None
     replay: Replay | None = None
     kept: bool = False
 
@@ -77,16 +77,16 @@ class Terminal(Protocol):
 
 def observe_record(record: Path, terminal: Terminal) -> None:
     """Show the simulated run in the folder ``record``; it is repeated unless that was done."""
-    manifest = read_manifest(record)
-    datacenter = manifest.request.datacenter
-    with _session(key_of(record), terminal) as session:
+    run = read_recorded_run(record)
+    datacenter = run.request.datacenter
+    with _session(key_of(run), terminal) as session:
         result = kept_replay(session.workspace)
         kept = result is not None
         if session.own:
             if result is None:
                 terminal.note(f"repeating {record} with scrapes ...")
                 port, check_stop = session.ports[PROMETHEUS], terminal.check_stop
-                result = replay(manifest, session.workspace, port, terminal.watch, check_stop)
+                result = replay(run, session.workspace, port, terminal.watch, check_stop)
             session.write_files(at_speed_one(datacenter), result.interval_s)
             session.start_prometheus(session.workspace.folder / PROMETHEUS_DATA, result.interval_s)
             session.start_grafana()
@@ -94,7 +94,7 @@ def observe_record(record: Path, terminal: Terminal) -> None:
             raise FusionError(f"the samples in {session.workspace.folder} were removed; try again")
         times = TimeRange(result.from_ms, result.to_ms, emulated=True)
         terminal.show(
-            Shown(datacenter.name, session.urls, times, session.started, manifest, result, kept)
+            Shown(datacenter.name, session.urls, times, session.started, run, result, kept)
         )
         session.keep()
 

@@ -17,8 +17,12 @@ from cluster.telemetry.metrics.faults import FaultMetrics
 from fusion.base.time_status import TimeStatus
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.hosts.chassis import chassis_of
+from fusion.hosts.states import HostState
 
 R = TypeVar("R")
+
+#: Returns the name of the experiment that runs now; empty if none does.
+RunningName = Callable[[], str]
 
 
 class SimulatedTarget(NamedTuple):
@@ -33,7 +37,7 @@ class SimulatedTarget(NamedTuple):
 class SiteTargets:
     """Targets of one site. A fault is shown by each scrape in whose ``interval_s`` it lasted."""
 
-    def __init__(self, world: SimulatedWorld, interval_s: float) -> None:
+    def __init__(self, world: SimulatedWorld, interval_s: float, experiment: RunningName) -> None:
         self.datacenter = name = world.datacenter.name
         self._world = world
         self._interval_s = interval_s
@@ -42,9 +46,10 @@ class SiteTargets:
             for chassis in chassis_of(world.datacenter)
         }
         self._made: dict[str, tuple[object, Sequence[Collector]]] = {}
+        self._off: set[str] = set()
         self._active_vrm = world.vrm_pair.names[0] if world.vrm_pair is not None else VRM
         self._launcher = [
-            ExperimentMetrics(name, self._fault_names),
+            ExperimentMetrics(name, lambda: [it] if (it := experiment()) else self._fault_names()),
             FaultMetrics(name, lambda: world.faults),
             TimeMetrics(name, lambda: TimeStatus(world.loop.now_s, 1.0, 1.0)),
         ]
@@ -94,10 +99,14 @@ class SiteTargets:
             yield SimulatedTarget(GATEWAY, GATEWAY, served if answers else None)
 
     def _of_agents(self) -> Iterator[SimulatedTarget]:
-        """Yield those that have ever run, as the VRM's service discovery does."""
-        supply = self._world.supply
+        """Yield those that have run and are not switched off, as in service discovery."""
+        supply, facts = self._world.supply, self._world.vrm_facts
+        if facts is not None:
+            self._off = {it.name for it in facts.hosts() if it.state is HostState.POWERED_OFF}
         for chassis, agent in supply.agents.items():
             hosts = self._hosts[chassis]
+            if self._off.issuperset(hosts):
+                continue
             served = self._collectors(chassis, agent, lambda it: it.collectors(self.datacenter))
             name = hosts[0] if len(hosts) == 1 else f"{hosts[0]}..{hosts[-1]}"
             answers = _answers(supply.process(hosts[0]))

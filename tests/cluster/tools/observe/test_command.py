@@ -214,7 +214,7 @@ def empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("", "observe ./shop", "shop: there is no such folder"),
         ("shop.yaml", "observe shop.yaml", "a file, not the folder of a run"),
         ("out/seed-1/manifest.json", "observe out", "such as 'fusion observe out/seed-1'"),
-        ("out/summary.csv", "observe out", "studies and experiments have no metrics"),
+        ("out/summary.csv", "observe out", "studies have no metrics"),
         ("out/report.json", "observe out", "a report, not the record of a run"),
         ("out/picture.bin", "observe out", "this run goes on, or was cut off"),
         ("out/manifest.json", "observe out", "prometheus is not installed: install the package"),
@@ -232,3 +232,48 @@ def test_refusals_name_the_remedy_and_change_nothing(
     assert (said.code, said.err.count("error:")) == (2, 1)
     assert message in said.document["error"]["message"]
     assert not (empty / "home").exists()
+
+
+EXPERIMENT = """\
+datacenter: lab.yaml
+question: Which alerts fire?
+expectations: [violations == 0]
+settle: 2s
+duration: 50s
+faults: [{kind: host_crash, at: 5s, lasts: 40s, targets: cna-02}]
+orders: [{at: 1s, power_off: cna-03}]
+"""
+
+LAB = """\
+datacenter: lab
+hosts: [{name: "cna-{:02d}", count: 3, cores: 8, mhz: 2600, memory: 32GiB}]
+vms:
+  - {name: "db-{}", count: 2, vcpus: 1, mhz: 500, memory: 512MiB, boot: 20s, initial_host: cna-01}
+guest_clusters: [{name: orders, vms: "db-{}", volume: {size: 1GiB}}]
+"""
+
+
+@needs_prometheus
+def test_the_report_of_an_experiment_is_repeated_without_its_files(
+    fusion: Fusion, tmp_path: Path
+) -> None:
+    files = {tmp_path / "lab.yaml": LAB, tmp_path / "crash.yaml": EXPERIMENT}
+    for file, text in files.items():
+        file.write_text(text)
+    out = tmp_path / "out"
+    report = fusion("chaos", "run", str(tmp_path / "crash.yaml"), "--report", str(out), "--json")
+    for file in files:
+        file.unlink()
+    with observing(tmp_path / "home", str(out)) as command:
+        told = command.document
+        server = PrometheusServer(told["prometheus_url"])
+        silent = 'ALERTS{alertname="FusionProcessDown"}'
+        found = server.query_range(silent, told["from_ms"], told["to_ms"], 5000)
+    assert (told["replay"]["digest"], told["replay"]["the_same"]) == (
+        report.document["digest"],
+        True,
+    )
+    # Neither the host that was switched off nor the first boot of a guest cluster is a failure.
+    assert {each["metric"]["process"] for each in found} == {"cna-02"}
+    wanted = ["FusionExperimentRunning", "FusionHostDown", "FusionProcessDown"]
+    assert told["replay"]["alerts"] == wanted
