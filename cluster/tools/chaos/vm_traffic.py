@@ -16,6 +16,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
+from fusion.availability.services.outages import Periods
 from fusion.chaos.experiment.evidence import TrafficResult
 from fusion.networks.traffic.latencies import CLASSES, percentiles_s
 from fusion.networks.traffic.specification import RequestSpec
@@ -54,6 +55,8 @@ class VmTraffic:
         self._changed_s: Floats = np.full(len(requests), -np.inf)  # when a request was reported
         self._lost: Bools = np.zeros(len(requests), np.bool_)  # all requests reported then
         self._last: dict[str, float] = {}
+        #: Ends of gaps by their beginnings. They are lost with a site, and with VMs that leave it.
+        self._gaps_seen: list[dict[float, float]] = [{} for _ in requests]
 
     @property
     def warm_up_s(self) -> float:
@@ -77,6 +80,8 @@ class VmTraffic:
         """Yield the gauges since the last call. A pair whose last requests were lost counts as one
         that is lost until its next is reported; until then, the last values stay.
         """
+        for seen, pair in zip(self._gaps_seen, pairs, strict=False):
+            seen.update((gap.from_s, gap.to_s) for gap in pair.gaps if gap.to_s >= 0)
         before, self._totals = self._totals, _totals(pairs, self._totals)
         new = self._totals - before
         changed = new[:, 0] > 0
@@ -117,13 +122,16 @@ class VmTraffic:
         found = (
             _result(
                 spec,
-                pair,
+                pair.longest_gap_s,
+                _gaps(pair, seen),
                 counted,
-                zero_s,
-                lasts_s,
+                zero_s=zero_s,
+                lasts_s=lasts_s,
                 exists={spec.sender, spec.receiver} <= existing,
             )
-            for spec, pair, counted in zip(self._requests, pairs, counts, strict=True)
+            for spec, pair, seen, counted in zip(
+                self._requests, pairs, self._gaps_seen, counts, strict=True
+            )
         )
         return tuple(
             replace(result, complete=complete)
@@ -158,20 +166,27 @@ def _totals(pairs: Pairs, before: Ints) -> Ints:
     return np.maximum(found, before)
 
 
+def _gaps(pair: pb.ReadTrafficResponse.Pair, seen: Mapping[float, float]) -> Periods:
+    """Return the gaps of ``pair``, with those that were ``seen`` and that the VRM no longer has."""
+    kept = [(gap.from_s, gap.to_s if gap.to_s >= 0 else math.inf) for gap in pair.gaps]
+    lost = [(a, b) for a, b in seen.items() if not any(a < to and at < b for at, to in kept)]
+    return sorted([*kept, *lost])
+
+
 def _result(
     spec: RequestSpec,
-    pair: pb.ReadTrafficResponse.Pair,
+    longest_gap_s: float,
+    all_gaps: Periods,
     counted: Sequence[int],
+    *,
     zero_s: float,
     lasts_s: float,
-    *,
     exists: bool,
 ) -> TrafficResult:
     """Return the result of a pair. Its longest gap is exact if it is longer than the interval and
     the time limit together, and otherwise that of the whole time since the launch.
     """
     requests, answered = counted
-    all_gaps = [(gap.from_s, gap.to_s if gap.to_s >= 0 else math.inf) for gap in pair.gaps]
     gaps = tuple(
         (max(from_s - zero_s, 0.0), min(to_s - zero_s, lasts_s))
         for from_s, to_s in all_gaps
@@ -179,7 +194,7 @@ def _result(
     )
     if requests and not answered:
         gaps = ((0.0, lasts_s),)
-    usual_s = min(pair.longest_gap_s, spec.every_s + spec.time_limit_s)
+    usual_s = min(longest_gap_s, spec.every_s + spec.time_limit_s)
     return TrafficResult(
         traffic=spec.traffic,
         sender=spec.sender,

@@ -14,9 +14,9 @@ from fusion.spec import Datacenter
 def build(core: Core, datacenter: Datacenter) -> None:
     """Offer the states of services, and their metrics."""
     services, published = datacenter.services, core.published
-    alarms = ServiceAlarms(core)
+    alarms, started_s = ServiceAlarms(core), core.clock.now()
     watch = ServiceWatch(core, {each.name: each for each in services}, alarms.check)
-    requests = RequestSilences(published.part(TrafficResults), services, core.interval_s)
+    requests = RequestSilences(published.part(TrafficResults), services, core.interval_s, started_s)
     service = ServicesService(watch, alarms, core.clock)
     reports = ServiceReportsService(watch, requests, core.clock)
     published.serve(service, reports)

@@ -6,20 +6,23 @@ import math
 from collections.abc import Sequence
 
 from cluster.roles.vrm.networks.traffic import TrafficResults
-from fusion.availability.services.outages import Periods
 from fusion.availability.services.present import Silences
 from fusion.availability.services.spec import ServiceSpec
 from fusion.chaos.experiment.silences import Asker, common, sender_of
-
-_ALWAYS: Periods = ((-math.inf, math.inf),)
 
 
 class RequestSilences:
     """Reads the results of the traffic over which services count their VMs."""
 
     def __init__(
-        self, results: TrafficResults, services: Sequence[ServiceSpec], interval_s: float
+        self,
+        results: TrafficResults,
+        services: Sequence[ServiceSpec],
+        interval_s: float,
+        started_s: float,
     ) -> None:
+        """``started_s`` is the start of this VRM."""
+        self._started_s = started_s
         asked = {
             (vm, group.over)
             for service in services
@@ -47,7 +50,9 @@ class RequestSilences:
         askers: dict[tuple[str, str], list[Asker]] = {}
         for number, request in self._pairs.items():
             away = clients.get((request.sender, ""), ())
-            asker = Asker(_ALWAYS, away)
+            # Without a known answer, clients decide about the time before the start of this VRM.
+            since_s = self._started_s
+            asker = Asker([(since_s, math.inf)], [(-math.inf, since_s), *away])
             if self._results.totals.has_answers(number):
                 gaps = [gap for gap in self._results.totals.gaps(number) if gap[1] > after_s]
                 asker = sender_of(gaps, request.every_s, away)
