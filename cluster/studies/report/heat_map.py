@@ -13,16 +13,16 @@ from cluster.files.reports.charts.elements import Markup, element
 from fusion.chaos.experiment.formatting import format_count
 from fusion.studies.time_series import OFF, TimeSeries
 
-#: Colours at 0, 50 and 100 %, also in the style sheet. The lightness rises, so that they can be
-#: told apart without colour vision.
-_RAMP = ((0x33, 0x41, 0x6B), (0x3A, 0x8F, 0x95), (0xF7, 0xB5, 0x38))
+#: Blue is load, as in the console. Its opacity rises from 0 to 100 %, which suits both themes. The
+#: key in the style sheet has the same values.
+_BLUE, _IDLE_OPACITY = bytes.fromhex("3b8fd4"), 0x33
 
 _LEAST_HEIGHT, _MOST_HEIGHT, _ROW_HEIGHT = 24, 240, 12
 _MOST_OF_MANY = 96  # where several pictures are compared
 
 
 def heat_map(course: TimeSeries, name: str, *, alone: bool) -> Markup:
-    """Return a picture with a row for each host or few neighbouring ones; idle hosts are dark, and
+    """Return a picture with a row for each host or few neighbouring ones; idle hosts are pale, and
     those that are off have no colour.
     """
     rows = len(course.picture)
@@ -52,18 +52,15 @@ def key(course: TimeSeries) -> Markup:
 def png(percents: NDArray[np.uint8]) -> bytes:
     """Return a PNG picture of ``percents`` ``[R, T]``, transparent where they are ``OFF``."""
     height, width = percents.shape
-    steps = np.linspace(0, 2, 101)
-    ramp = np.array(_RAMP, dtype=np.float64)
-    colours = np.stack([np.interp(steps, [0, 1, 2], ramp[:, part]) for part in range(3)], axis=1)
+    opacities = np.rint(np.linspace(_IDLE_OPACITY, 0xFF, 101)).astype(np.uint8)
     pixels = np.where(percents == OFF, 101, percents).astype(np.uint8)
     lines = np.concatenate([np.zeros((height, 1), np.uint8), pixels], axis=1)
-    palette = np.rint(colours).astype(np.uint8).tobytes() + bytes(3)
     return b"".join(
         (
             b"\x89PNG\r\n\x1a\n",
             _chunk(b"IHDR", struct.pack(">IIBBBBB", width, height, 8, 3, 0, 0, 0)),
-            _chunk(b"PLTE", palette),
-            _chunk(b"tRNS", b"\xff" * 101 + b"\0"),
+            _chunk(b"PLTE", _BLUE * 102),
+            _chunk(b"tRNS", opacities.tobytes() + b"\0"),
             _chunk(b"IDAT", zlib.compress(lines.tobytes(), 9)),
             _chunk(b"IEND", b""),
         )

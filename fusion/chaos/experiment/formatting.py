@@ -55,6 +55,9 @@ _WORDS = {
     "p95": "p95",
 }
 
+#: Beginning of the sentence of an expectation without a value.
+UNMEASURED = "Could not be measured"
+
 
 @dataclass(frozen=True, slots=True)
 class FigureKey:
@@ -114,6 +117,10 @@ class FigureKey:
             case unit:
                 return f"{value:,.5g} {_one(unit) if value == 1 else unit}".strip()
 
+    def shown_bare(self, value: float | None) -> str:
+        """Return ``value`` for a place after the figure's name, which has the unit of a count."""
+        return self.shown(value) if self.unit in {"s", "share"} else self.shown(value).split()[0]
+
     def between(self, low: float, high: float) -> str:
         """Return a range of values: ``0 to 10 migrations``, ``2ms to 13ms``."""
         if low == high:
@@ -149,8 +156,15 @@ def format_finding(finding: Finding) -> str:
     predicate = f"{finding.sentence[:1].lower()}{finding.sentence[1:]}"
     if isinstance(finding.of, Hypothesis):
         return f'"{finding.of.name}" {predicate}'
-    subject = format_condition(finding.of)
+    measured = not finding.sentence.startswith(UNMEASURED)
+    subject = f"{FigureKey.of(finding.of).phrase}:" if measured else format_condition(finding.of)
     return f"{subject[:1].upper()}{subject[1:]} {predicate}"
+
+
+def format_outcome(shown: str, condition: Condition) -> str:
+    """Return a measured value with the bound of ``condition``: ``30s (expected ≤ 20s)``."""
+    bound = format_bound(condition).removeprefix("= ")
+    return f"{shown[:1].upper()}{shown[1:]} (expected {bound})"
 
 
 def explain_finding(finding: Finding) -> str:

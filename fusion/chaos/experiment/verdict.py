@@ -19,9 +19,11 @@ from fusion.chaos.experiment.evidence import (
     Verdict,
 )
 from fusion.chaos.experiment.formatting import (
+    UNMEASURED,
     FigureKey,
     explain_finding,
     format_condition,
+    format_outcome,
     format_seconds,
 )
 from fusion.chaos.experiment.lasting_outages import lasting_outage
@@ -220,7 +222,7 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         at_end = hypothesis.when in AT_END
         missing = missing_requests(condition, run) or unanswered(condition, run, at_end=at_end)
         if missing:
-            return finding(INCONCLUSIVE, f"Could not be measured: {missing}.")
+            return finding(INCONCLUSIVE, f"{UNMEASURED}: {missing}.")
         passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
         return finding(PASS, f"Held{passing if found.lasted_s else ''}.")
     failure = (
@@ -244,7 +246,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     value, beside = run.outcomes.get(key), control.outcomes.get(key)
     if value is None and _proves_no_alarm(condition, run):
         value = math.inf
-    shown = f"it was {figure.shown(value)}" if value != math.inf else "none came"
+    shown = figure.shown_bare(value) if value != math.inf else "none came"
     lasting = lasting_outage(condition, run)
     if lasting is not None and (value is None or lasting.lasts_s >= value):
         value, shown = lasting.lasts_s, f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
@@ -252,7 +254,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
             condition.comparison.holds(value, condition.bound)
             is not condition.comparison.wants_more
         ):
-            sentence = f"Could not be measured: {shown}."
+            sentence = f"{UNMEASURED}: {shown}."
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     if value is None:
         missing = (
@@ -260,14 +262,15 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
             or _unread_ledgers(condition, run)
             or f"there was none ({figure.meaning})"
         )
-        sentence = f"Could not be measured: {missing}."
+        sentence = f"{UNMEASURED}: {missing}."
         return Finding(condition, INCONCLUSIVE, sentence, None, beside)
+    sentence = format_outcome(shown, condition)
     if condition.comparison.holds(value, condition.bound):
-        return Finding(condition, PASS, f"Was met: {shown}.", value, beside)
+        return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
-        sentence = f"Was not met: {shown}, but {figure.shown(beside)} without faults."
+        sentence += f", but {figure.shown_bare(beside)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
-    return Finding(condition, FAIL, f"Was not met: {shown}.", value, beside)
+    return Finding(condition, FAIL, f"{sentence}.", value, beside)
 
 
 def _unread_ledgers(condition: Condition, run: Run) -> str:

@@ -104,9 +104,9 @@ def test_what_did_not_hold_is_told_in_words() -> None:
     )
     assert [each.sentence for each in verdict.findings] == [
         "Did not hold from 8s on for 2s: it came to 50 %.",
-        "Was not met: it was 30s.",
+        "30s (expected ≤ 20s).",
     ]
-    assert format_finding(verdict.findings[1]) == "RTO ≤ 20s was not met: it was 30s."
+    assert format_finding(verdict.findings[1]) == "RTO: 30s (expected ≤ 20s)."
 
 
 @pytest.mark.parametrize("shares", ["5555", "????", ""])
@@ -150,8 +150,8 @@ SOON = Condition("alarm_s", Comparison.AT_MOST, 15.0, "host.dead")
 @pytest.mark.parametrize(
     ("outcomes", "expected", "sentence"),
     [
-        ({"alarms": 3.0, "alarm_s@host.dead": 7.0}, Judgement.PASS, "Was met: it was 7s."),
-        ({"alarms": 3.0, "alarm_s": 7.0}, Judgement.FAIL, "Was not met: none came."),
+        ({"alarms": 3.0, "alarm_s@host.dead": 7.0}, Judgement.PASS, "7s (expected ≤ "),
+        ({"alarms": 3.0, "alarm_s": 7.0}, Judgement.FAIL, "None came (expected ≤ "),
         ({}, Judgement.INCONCLUSIVE, "Could not be measured"),
     ],
 )
@@ -210,7 +210,7 @@ def test_what_lasts_at_the_end_is_a_lower_bound(
     asked = experiment(expectations=(Condition("rto_s", comparison, bound_s),))
     (finding,) = judge(asked, CONTROL, run).findings
     assert finding.judgement is expected
-    assert "after 9s, db did not run again" in finding.sentence
+    assert "after 9s, db did not run again" in finding.sentence.lower()
 
 
 def test_a_failure_counts_whether_or_not_the_fault_was_seen() -> None:

@@ -15,6 +15,7 @@ from fusion.chaos.experiment.formatting import (
     format_bound,
     format_count,
     format_moment,
+    format_outcome,
     format_seconds,
 )
 from fusion.chaos.experiment.reaction_times import (
@@ -235,9 +236,9 @@ def summary(evidence: Evidence) -> str:
 
 def _says_more(finding: Finding) -> bool:
     """Return whether the sentence has more content than the judgement and the value beside it."""
-    value = FigureKey.of(condition_of(finding)).shown(finding.value)
-    same = {"Held.", f"Was met: it was {value}.", f"Was not met: it was {value}."}
-    return finding.sentence not in same
+    condition = condition_of(finding)
+    outcome = format_outcome(FigureKey.of(condition).shown_bare(finding.value), condition)
+    return finding.sentence not in {"Held.", f"{outcome}."}
 
 
 def _finding(finding: Finding) -> Markup:

@@ -14,6 +14,7 @@ from fusion.chaos.experiment.spec import Condition
 
 _MOST = 8
 _LEAST_SHARE = 0.01
+_SHARE = "_share"
 
 #: Gauges that are shown only if balancing took part, or if a condition names them.
 _OF_BALANCING = ("hosts_on", "cpu_deviation", "cpu_distance")
@@ -31,8 +32,15 @@ def shown_gauges(evidence: Evidence) -> list[FigureKey]:
     changed = [key for key in measured if key in FIGURES and _moved(evidence.run, key)]
     if not evidence.run.recommendations:
         changed = [key for key in changed if key not in _OF_BALANCING]
+    # A number and its share have the same curve.
+    drawn = {*asked, *(key for key in changed if not key.endswith(_SHARE))}
+    changed = [key for key in changed if _twin(key) not in drawn]
     keys = [FigureKey.parsed(key) for key in dict.fromkeys([*asked, *changed]) if key in measured]
     return [key for key in keys if FIGURES[key.figure].kind is FigureKind.GAUGE][:_MOST]
+
+
+def _twin(key: str) -> str:
+    return key.removesuffix(_SHARE) if key.endswith(_SHARE) else key + _SHARE
 
 
 def _moved(run: Run, key: str) -> bool:

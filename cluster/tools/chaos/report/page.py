@@ -49,7 +49,7 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
 
 def _link(address: str) -> Markup | None:
     text = "See the datacenter second by second"
-    return element("p", element("a", text, href=address)) if address else None
+    return element("p", element("a", text, href=address, class_="button")) if address else None
 
 
 def _ended(evidence: Evidence) -> str:
