@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.gateway_client import read_clients
@@ -13,10 +13,14 @@ from cluster.cli.terminal.service_rows import state_of
 from cluster.live.run.run_state import RunState
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
+from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import GATEWAY
 from fusion.errors import FusionError
-from fusion.health.verdict import ActiveAlarm, Health, Observations, VmCounts, assess
+from fusion.health.verdict import ActiveAlarm, Health, Level, Observations, VmCounts, assess
+
+if TYPE_CHECKING:
+    from rich.text import Text
 
 #: Wall time for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
@@ -52,6 +56,25 @@ async def read_health(
             gateway_answers=unanswered is not None,
         )
     )
+
+
+async def active_alarms(client: VrmClient) -> list[alarms_pb2.Alarm]:
+    """Return the active alarms, the most urgent first."""
+    query = alarms_pb2.ListAlarmsQuery(status=alarms_pb2.ALARM_STATUS_ACTIVE)
+    try:
+        found = await client.call(AlarmsStub(client.channel).ListAlarms, query)
+    except FusionError:  # the VRM is of an older version
+        return []
+    return sorted(found.alarms, key=lambda alarm: alarm.level)
+
+
+def health_line(health: Health) -> Text:
+    """Return the level with all problems, in its colour."""
+    from rich.text import Text
+
+    texts = "; ".join(problem.text for problem in health.problems) or health.summary
+    style = {Level.OUTAGE: "bold red", Level.OK: ""}.get(health.level, "yellow")
+    return Text(f"health: {health.level} · {texts}", style)
 
 
 def health_row(health: Health) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.text import Text
 
+from cluster.cli.terminal.health import health_line
 from cluster.cli.terminal.live_feed import NOT_RUNNING, ReceivedState, keep_current, picture_of
 from cluster.cli.terminal.rows import host_state
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
@@ -16,6 +17,7 @@ from cluster.cli.terminal.time_rows import after_age
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.status import status_of
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.health.verdict import Observations, assess
 from fusion.units import format_duration, format_mhz, format_size
 
 FRAME_S = 0.4
@@ -52,7 +54,7 @@ def _ascii(console: Console) -> bool:
 
 def frame(picture: ReceivedState, width: int, height: int, *, ascii_only: bool = False) -> Text:
     """Return the picture as at most ``height`` lines of at most ``width`` cells."""
-    top = [*_header(picture, width), Text()]
+    top = [*_header(picture, width), _health(picture)]
     top += _clusters(picture, width, ascii_only)
     top += [_vms(picture), *_services(picture.services), Text()]
     left = height - len(top) - 1  # the footer
@@ -82,6 +84,12 @@ def _header(picture: ReceivedState, width: int) -> list[Text]:
     metrics = Text(f" metrics  {observers or picture.discovery_url or 'none'}", "dim")
     console = [Text(f" console  {picture.console_url}")] if picture.console_url else []
     return [Text.assemble(title, " " * gap, where), *console, metrics]
+
+
+def _health(picture: ReceivedState) -> Text:
+    silent = picture.silent_s > SILENCE_SHOWN_S
+    health = assess(Observations(vrm_answers=False)) if silent else picture.health
+    return Text.assemble(" ", health_line(health) if health is not None else "")
 
 
 def _clusters(picture: ReceivedState, width: int, ascii_only: bool) -> list[Text]:

@@ -17,6 +17,7 @@ from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.timing.clock import LiveClock
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.health.verdict import Observations, assess
 from fusion.hosts.states import HostState
 from tests.support.cli_vrm import a_host
 
@@ -192,3 +193,11 @@ def test_the_address_of_the_console_fits_the_narrowest_terminal() -> None:
     picture = a_picture(3)
     picture.console_url = "http://127.0.0.1:17000/?token=oBSWiM0h-fSyic5kAel5u-So"
     assert lines_of(picture, 80, 24)[1].rstrip() == f" console  {picture.console_url}"
+
+
+def test_health_is_shown_until_the_vrm_falls_silent() -> None:
+    picture = a_picture(8)
+    picture.health = assess(Observations(services={"shop": "down"}))
+    assert " health: outage · shop is down" in lines_of(picture, 80, 24)
+    picture.updated_at -= 10.0
+    assert " health: unknown · The VRM does not answer" in lines_of(picture, 80, 24)
