@@ -36,9 +36,10 @@ export function figures(run, time) {
   const until = Math.min(time, run.last), { level, summary } = healthAt(run, until);
   const begun = outages(run).filter(({ at }) => at <= until), ofServices = begun.filter(({ worst }) => worst.kind === "service"),
     [worst] = (ofServices.length ? ofServices : begun).sort((a, b) => lasted(b.worst, until) - lasted(a.worst, until)),
+    lasting = ofServices.find(({ worst: { ended } }) => ended == null || ended > until),
     early = level === "ok" && begun.some(({ end }) => end == null || end > until);
   /** @type {Figures} */
-  const found = { loss: worst ? lossOf(worst, until) : "", longest: worst ? lasted(worst.worst, until) : 0,
+  const found = { loss: worst ? lossOf(lasting ?? worst, until) : "", longest: worst ? lasted(worst.worst, until) : 0,
     level: early ? "outage" : level, summary: early ? "An outage begins" : summary, now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
     moves: null, faults: countOf(run.about.faults, "began", until), alarms: countOf(run.about.alarms, "raised", until) };
   let out = false, before = 0, down = 0, unsure = 0;

@@ -9,7 +9,7 @@ import { branchOf } from "./comparison.js";
 import { listen } from "./keys.js";
 import { Live } from "./live.js";
 import { Menu, WhatIf } from "./menu.js";
-import { nothing, noteOf, stateOf } from "./notes.js";
+import { isStale, nothing, noteOf, stateOf } from "./notes.js";
 import { Orders } from "./orders.js";
 import { keepPlace } from "./place.js";
 import { Playback } from "./playback.js";
@@ -75,7 +75,7 @@ function drawNow() {
   document.title = `${run.about.datacenter} · ${VIEWS[state.view][0]}`;
   render(document.getElementById("page"),
     h("div.shell", { class: `view-${state.view}` }, part(Nav, page), part(Top, page), h("div.notes", noteOf(page), part(ActiveFaults, page)),
-      h("main", { key: state.view, class: stateOf(page) === "stale" && "stale" }, part(main, page)),
+      h("main", { key: state.view, class: isStale(page) && "stale" }, part(main, page)),
       h("aside", { key: state.view, "aria-label": "Details" }, side && part(side, page), part(WhatIf, page)), Time(page, playback),
       part(Orders, page), part(Menu, page)));
   document.documentElement.dataset.ready = "yes";

@@ -1,11 +1,11 @@
 /** @import { Page } from "../types.js" */
 import { h } from "../ui.js";
-import { read as activeAlarms } from "../views/alarms.js";
+import { countUnacknowledged } from "../views/alarms.js";
 import { VIEWS } from "./views.js";
 
 /** @param {Page} page */
 export function Nav(page) {
-  const { state, go } = page, open = activeAlarms(page).filter((alarm) => !alarm.seen).length;
+  const { state, go } = page, open = countUnacknowledged(page);
   return h("nav", { "aria-label": "Views" },
     h("svg.mark", { viewBox: "0 0 30 30", "aria-hidden": "true" },
       h("rect", { width: 30, height: 30, rx: 8, fill: "var(--accent)" }),
@@ -17,6 +17,6 @@ export function Nav(page) {
           document.getElementById("page")?.scrollTo(0, 0); // on phones, all views share it
         } },
         h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: path })), name,
-        view === "alarms" && open > 0 && h("em", { title: "active alarms" }, open))
+        view === "alarms" && open > 0 && h("em", { title: "active alarms that are not acknowledged" }, open))
     ));
 }

@@ -141,7 +141,7 @@ const titleOf = ({ vm, from, to, outcome, attempts }) => `${vm}: ${from} → ${t
 
 /** @param {number} span */
 const ticks = (span) => {
-  const step = [1, 2, 5, 10, 20, 60, 120, 300, 600].find((s) => span / s <= 14) ?? 1200;
+  const step = [1, 2, 5, 10, 20, 60, 120, 300, 600].find((s) => span / s <= (innerWidth < 700 ? 6 : 14)) ?? 1200;
   return Array.from({ length: Math.floor((span - 1) / step) + 1 }, (_, i) => i * step);
 };
 
