@@ -197,10 +197,11 @@ def machines(folder: Path, count: int = 3) -> Iterator[list[Machine]]:
 
 
 @contextmanager
-def ray_machines(folder: Path, count: int = 3) -> Iterator[list[Machine]]:
+def ray_machines(folder: Path, count: int = 3, **variables: str) -> Iterator[list[Machine]]:
     """Yield machines with one Ray, whose head is on the first."""
     with machines(folder, count) as all_of_them:
         for machine in all_of_them:
+            machine.variables |= variables
             machine.start_ray(all_of_them[0])
         yield all_of_them
 

@@ -69,6 +69,7 @@ class RoleProcesses:
         self._placement = placement
         self._watchers: set[asyncio.Task[None]] = set()
         self._pinned = list(self._pinned_actors())
+        self._actors: dict[str, LiveActor] = {}  # of those with stores
         self._served = {each.name: asyncio.Event() for each in self._pinned}
 
     async def keep_pinned(self, running: Mapping[str, LiveActor]) -> None:
@@ -82,6 +83,10 @@ class RoleProcesses:
         """Wait until each process with a store has served."""
         for served in self._served.values():
             await served.wait()
+
+    async def end_pinned(self, name: str) -> None:
+        """End a process with a store. A supervisor starts it again where its placement says."""
+        await self._actors[name].kill()
 
     async def start_chassis(
         self,
@@ -178,6 +183,7 @@ class RoleProcesses:
 
         Raises ``FusionError`` when Ray cannot.
         """
+        self._actors[actor.name] = actor
         await actor.wait_until_restarted()
         while True:
             raylet = actor.process and parent(actor.process, "raylet")

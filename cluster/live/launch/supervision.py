@@ -38,6 +38,7 @@ class Supervision:
         self._placement = placement
         self._terms = terms
         self._processes = RoleProcesses(datacenter, layout, record, ray, placement)
+        self.end_pinned = self._processes.end_pinned
         self.services = OwnServices(layout, record, placement)
         self.supply = PowerSupply(
             layout.chassis,

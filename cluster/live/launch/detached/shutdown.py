@@ -34,21 +34,22 @@ _NAMESPACE = re.compile(r"fusion-(.+)-run-\d+-\d+-\d+")
 
 
 async def end_datacenter(ray: RayConnection, namespace: str, last: str = "") -> None:
-    """End all actors of ``namespace``; ``last`` names the relay that does so.
+    """End all actors of ``namespace``; ``last`` names the relay or supervisor that does so.
 
     It needs no answer of the supervisor, which may hang.
     """
     try:
         async with asyncio.timeout(_ALL_S):  # noqa: TID251 - time has ended
             for supervisor in await ray.find(namespace):
-                if supervisor.name == SUPERVISOR:
+                if supervisor.name == SUPERVISOR != last:
                     await supervisor.kill()  # first, since it would start the others again
             actors = await ray.find(namespace)
             relays = [actor for actor in actors if actor.name.startswith(RELAY)]
-            await asyncio.gather(*(actor.kill() for actor in actors if actor not in relays))
+            later = [actor for actor in actors if actor in relays or actor.name == last]
+            await asyncio.gather(*(actor.kill() for actor in actors if actor not in later))
             await asyncio.gather(*map(_clean_up, relays))
-            for relay in sorted(relays, key=lambda actor: actor.name == last):
-                await relay.kill()
+            for actor in sorted(later, key=lambda actor: actor.name == last):
+                await actor.kill()
     except TimeoutError:
         log.error("Ray does not end the processes of the datacenter", within_s=_ALL_S)
 
