@@ -17,11 +17,13 @@ from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.observe import observing
 from cluster.cli.terminal import output
+from cluster.cli.terminal.client import find_living
 from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.files import datacenter as datacenter_file
 from cluster.live.launch import ray_address
 from cluster.live.run import processes
 from cluster.live.run.experiment_registry import ExperimentRegistry
+from cluster.live.run.launch_record import launch_record
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import clock_of
@@ -85,6 +87,26 @@ def _site_in_use(name: str, why: str) -> Refused:
         f"the running datacenter {name} {why}, and the experiment needs its name for a site; shut "
         "it down with 'fusion down'"
     )
+
+
+def source_of(name: str) -> str:
+    """Return the file or scenario of the running datacenter ``name``. Raises ``FusionError``."""
+    files = launch_record(Path(find_living(name).folder)).inputs.source
+    source = next(iter(files), name)
+    if not (Path(source).is_file() if files else name in datacenter_file.scenarios()):
+        raise Refused(
+            f"--datacenter: the file from which {name} was launched is not on this machine; leave "
+            "the option out, and name that file in the experiment"
+        )
+    return source
+
+
+def check_runs_in(name: str, loaded: Loaded, speed: float | None, *, netns: bool) -> None:
+    """Raise ``Refused`` unless ``loaded`` can run in the running datacenter ``name``."""
+    place = _place_of(loaded, speed, netns=netns)
+    if place.run is None or place.name != name:
+        why = place.why or "has another name than its file gives"
+        raise Refused(f"--datacenter: {name} {why}; without the option, one is launched beside it")
 
 
 def check_launch(loaded: Loaded, speed: float | None) -> None:

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from cluster.cli.terminal import output
+from fusion.units import format_count
 
 if TYPE_CHECKING:
     from cluster.simulated.runs.campaign import Nodes
@@ -25,6 +26,8 @@ def ray_nodes(address: str | None, jobs: int | None) -> Iterator[Nodes | None]:
     from cluster.tools.ray_campaigns import ray_nodes as spread
 
     with spread.ray_nodes(address, jobs, _warn) as nodes:
+        if nodes is not None:
+            output.note(f"runs are spread over {format_count(nodes.count, 'node')} of Ray")
         yield nodes
 
 

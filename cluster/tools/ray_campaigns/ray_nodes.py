@@ -101,6 +101,10 @@ class RayNodes:
         self._round = 0
 
     @property
+    def count(self) -> int:
+        return len(self._nodes)
+
+    @property
     def jobs(self) -> int:
         return sum(node.jobs for node in self._nodes.values())
 

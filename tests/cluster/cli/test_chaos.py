@@ -388,3 +388,13 @@ def test_bad_input_is_refused(
     assert (said.code, said.out) == (2, "")
     assert sentence in said.err
     assert sorted(path.name for path in folder.iterdir()) == ["small.yaml"]
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [("", "--datacenter: only with --world live"), ("--world live", "lab is not running")],
+)
+def test_a_named_datacenter_has_to_run(fusion, monkeypatch, tmp_path, words, message):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    said = fusion("chaos", "run", "one-host-of-eight-dies", "-d", "lab", *words.split())
+    assert (said.code, message in said.err) == (2, True), said.err

@@ -77,11 +77,13 @@ def is_experiment(source: str) -> bool:
     return isinstance(tree, dict) and _has_own_keys(tree)
 
 
-def load(source: str, *, seed: int | None = None, datasets: Path | None = None) -> Loaded:
+def load(
+    source: str, *, seed: int | None = None, datasets: Path | None = None, inside: str | None = None
+) -> Loaded:
     """Return the experiment in a file, or the packaged one of that name, under ``seed`` if given.
 
-    Raises ``DatacenterFileError`` with all mistakes in the file and in its datacenter, before
-    anything starts.
+    The datacenter file or scenario ``inside`` takes the place of the one that it names. Raises
+    ``DatacenterFileError`` with all mistakes in the file and in its datacenter.
     """
     text, folder = _read(source)
     mistakes = Mistakes()
@@ -89,7 +91,7 @@ def load(source: str, *, seed: int | None = None, datasets: Path | None = None) 
     if datasets is None and file.datasets is not None:
         datasets = (folder or Path()) / file.datasets
     try:
-        datacenter_source = _datacenter_of(file, folder)
+        datacenter_source = inside or _datacenter_of(file, folder)
         datacenter = _datacenter(file, datacenter_source, datasets)
     except ExperimentFileError as error:
         expand(file, "", {}, mistakes)
