@@ -5,7 +5,7 @@ BIN := .venv/bin
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: demo test test-long test-nightly test-times coverage check lint benchmark protos clean
+.PHONY: demo test test-long test-nightly test-kubernetes test-times coverage check lint benchmark protos clean
 
 define install
 	@$(PYTHON) -c 'import sys; sys.exit(0 if (3, 11) <= sys.version_info[:2] <= (3, 14) else "python3 is %d.%d; Python 3.11 to 3.14 is needed (make PYTHON=python3.12 ...)" % sys.version_info[:2])'
@@ -38,6 +38,10 @@ test-long: .venv/installed
 
 test-nightly: .venv/installed
 	@./scripts/run-tests.sh nightly $(PART)
+
+# A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG. See docs/kubernetes.md.
+test-kubernetes:
+	@./scripts/kubernetes/test.sh
 
 # Records the times by which the tests are divided; TESTS=tests/simulated/sites measures only these.
 TESTS := tests

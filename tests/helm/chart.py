@@ -28,6 +28,8 @@ CUSTOM_DATACENTER = {
     "vms": [{"name": "v-{}", "count": 3, "vcpus": 2, "mhz": 2000, "memory": "4GiB"}],
 }
 
+WITH_STANDBYS = {**CUSTOM_DATACENTER, "vrm": {"standby": True}, "storage": {"standby": True}}
+
 #: With these no keys are made, which takes longer than all the rest.
 KEYS_GIVEN: Values = {"tls": {"secretName": "ours"}}
 
@@ -60,6 +62,13 @@ VALUE_SETS: dict[str, Values] = {
     },
     "no-network-policy": {**KEYS_GIVEN, "networkPolicy": {"enabled": False}},
     "closed-network": {**KEYS_GIVEN, "networkPolicy": {"vrm": [], "metrics": []}},
+    "kept": {
+        **KEYS_GIVEN,
+        "datacenter": WITH_STANDBYS,
+        "head": {"persistence": {"enabled": True, "storageClassName": "fast"}},
+        "launcher": {"api": True},
+        "ray": {"env": {"RAY_health_check_failure_threshold": "9"}},
+    },
     "no-disruption-budget": {**KEYS_GIVEN, "podDisruptionBudget": {"enabled": False}},
 }
 

@@ -14,6 +14,7 @@ from tests.helm.chart import (
     RELEASE,
     Manifest,
     Values,
+    helm,
     kinds,
     named,
     rendered,
@@ -29,6 +30,7 @@ from tests.helm.kubernetes_api import (
 OWNER = {"name": RELEASE, "namespace": NAMESPACE}
 
 
+AUTO, KUBERAY_ON = {"kuberay": {"enabled": "auto"}}, {"kuberay": {"enabled": True}}
 BOTH = {**KUBERAY, **PROMETHEUS_OPERATOR}
 
 #: The head as the first release of the chart had it.
@@ -59,7 +61,7 @@ def kinds_in(
 
 
 def test_operators_are_used_where_they_are() -> None:
-    bare, full = kinds_in({}), kinds_in(BOTH)
+    bare, full = kinds_in({}, AUTO), kinds_in(BOTH, AUTO)
     assert "Deployment" in bare
     assert not bare & {"RayCluster", "ServiceMonitor"}
     assert full >= {"RayCluster", "ServiceMonitor"}
@@ -70,7 +72,7 @@ def test_operators_that_are_installed_later_replace_nothing() -> None:
     plain = [
         one for one in rendered(KEYS_GIVEN) if one["kind"] in ("Deployment", "Service", "ConfigMap")
     ]
-    later = kinds_in(BOTH, held=plain)
+    later = kinds_in(BOTH, AUTO, plain)
     assert "Deployment" in later
     assert not later & {"RayCluster", "ServiceMonitor", "PrometheusRule"}
     asked_for = {"kuberay": {"enabled": True}, "monitoring": {"operator": True}}
@@ -80,15 +82,26 @@ def test_operators_that_are_installed_later_replace_nothing() -> None:
 def test_a_release_goes_on_with_the_operators_that_it_has() -> None:
     values = {**KEYS_GIVEN, "kuberay": {"enabled": True}, "monitoring": {"operator": True}}
     held = [one for one in rendered(values) if one["kind"] in ("RayCluster", "Service")]
-    assert kinds_in(BOTH, held=held) >= {"RayCluster", "ServiceMonitor"}
-    assert not kinds_in(KUBERAY, held=held) & {"ServiceMonitor", "PrometheusRule"}
+    assert kinds_in(BOTH, AUTO, held) >= {"RayCluster", "ServiceMonitor"}
+    assert not kinds_in(KUBERAY, AUTO, held) & {"ServiceMonitor", "PrometheusRule"}
+
+
+def test_a_crd_without_its_operator_gives_no_ray_cluster_by_default() -> None:
+    assert kinds_in(KUBERAY) & {"Deployment", "RayCluster"} == {"Deployment"}
+
+
+def test_a_ray_cluster_is_not_replaced_silently() -> None:
+    held = [named(rendered({**KEYS_GIVEN, **KUBERAY_ON}), "RayCluster", RELEASE)]
+    with pytest.raises(helm.HelmError, match=r"To keep it, add --set kuberay\.enabled=true"):
+        kinds_in(KUBERAY, held=held)
+    assert kinds_in(KUBERAY, KUBERAY_ON, held) & {"Deployment", "RayCluster"} == {"RayCluster"}
 
 
 def test_objects_of_others_are_no_reason_to_go_without_an_operator() -> None:
     plain = [one for one in rendered(KEYS_GIVEN) if one["metadata"]["name"] == f"{RELEASE}-worker"]
     (workers,) = [one for one in plain if one["kind"] == "Deployment"]
     workers["metadata"]["labels"] = {"app": "quite-another"}
-    assert "RayCluster" in kinds_in(BOTH, held=[workers])
+    assert "RayCluster" in kinds_in(BOTH, AUTO, [workers])
 
 
 def test_an_upgrade_from_a_stateful_head_replaces_it(tmp_path: Path) -> None:

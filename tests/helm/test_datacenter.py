@@ -87,8 +87,8 @@ def test_services_have_the_ports_that_the_launcher_will_deal_out(
 def test_the_parts_call_the_datacenter_by_its_name() -> None:
     for values, name in (({}, RELEASE), (VALUE_SETS["custom-datacenter"], "custom")):
         head = pod_templates(rendered(values))["head"]
-        probe = container(head, "launcher")["readinessProbe"]["exec"]["command"]
-        assert probe == ["fusion", "status", "--datacenter", name, "--json"]
+        probe = container(head, "launcher")["startupProbe"]["exec"]["command"]
+        assert probe[3] == name
         assert f"--job=fusion-{name}" in container(head, "metrics")["args"]
 
 

@@ -48,7 +48,7 @@ def schemas_are_read_once() -> Iterator[None]:
 
 
 #: Sets that have every object of the chart between them, and values of every type.
-LINTED = ("default", "kuberay-and-prometheus-operator", "datacenter-as-text")
+LINTED = ("default", "kuberay-and-prometheus-operator", "datacenter-as-text", "kept")
 
 
 def test_what_is_linted_has_every_object_of_the_chart() -> None:
@@ -131,7 +131,10 @@ def files_of(volume: Manifest, manifests: list[Manifest]) -> set[str]:
         if name in EXTERNAL_SECRETS:
             return {"tls.crt", "tls.key", "ca.crt", "token"}
         return set(named(manifests, "Secret", name)["data"])
-    assert "emptyDir" in volume
+    if "persistentVolumeClaim" in volume:
+        named(manifests, "PersistentVolumeClaim", volume["persistentVolumeClaim"]["claimName"])
+    else:
+        assert "emptyDir" in volume
     return set()
 
 
@@ -196,8 +199,9 @@ def test_selectors_of_everything_else_find_pods(values: Values) -> None:
         elif one["kind"] == "NetworkPolicy":
             wanted = one["spec"]["podSelector"]["matchLabels"]
             rules = [rule for rule in one["spec"]["ingress"] if "ports" in rule]
-            known = ports_of(pod_templates(manifests)["head"])
-            assert {port["port"] for rule in rules for port in rule["ports"]} <= set(known)
+            ports = ports_of(pod_templates(manifests)["head"])
+            known = {*ports, *ports.values()}
+            assert {port["port"] for rule in rules for port in rule["ports"]} <= known
         elif one["kind"] == "ServiceMonitor":
             wanted = one["spec"]["selector"]["matchLabels"]
             service = named(manifests, "Service", f"{RELEASE}-metrics")
@@ -263,18 +267,18 @@ def test_ray_is_started_alike_by_kuberay_and_without_it() -> None:
 def test_ray_and_launcher_agree_on_the_head_and_on_how_many_nodes_there_are() -> None:
     manifests = rendered({**KEYS_GIVEN, "workers": {"replicas": 4}})
     templates = pod_templates(manifests)
-    head = named(manifests, "Service", f"{RELEASE}-head")
+    head = named(manifests, "Service", f"{RELEASE}-gcs")
     assert head["spec"]["publishNotReadyAddresses"] is True
     worker = container(templates["worker"], "ray")
-    assert f"--address={RELEASE}-head:6379" in worker["args"]
-    assert f"/dev/tcp/{RELEASE}-head/6379" in worker["command"][2]
+    assert f"--address={RELEASE}-gcs:6379" in worker["args"]
+    assert f"/dev/tcp/{RELEASE}-gcs/6379" in worker["command"][2]
     assert "--port=6379" in container(templates["head"], "ray")["args"]
     launcher = container(templates["head"], "launcher")
     assert launcher["args"][:2] == ["--nodes=5", "--ray-address=$(POD_IP):6379"]
     assert named(manifests, "Deployment", f"{RELEASE}-worker")["spec"]["replicas"] == 4
 
 
-@pytest.mark.parametrize("values", ["default", "kuberay-and-prometheus-operator"])
+@pytest.mark.parametrize("values", ["default", "kuberay-and-prometheus-operator", "kept"])
 def test_the_head_asks_no_metadata_service(values: str) -> None:
     manifests = rendered(VALUE_SETS[values])
     template = pod_templates(manifests)["head"]
@@ -295,7 +299,8 @@ def test_launcher_and_ray_share_what_a_machine_shares() -> None:
     ]
     for path in ("/tmp", "/dev/shm", "/var/lib/fusion"):
         assert shared[0][path] == shared[1][path]
-    assert container(template, "ray")["env"] == container(template, "launcher")["env"]
+    *common, name = container(template, "launcher")["env"]
+    assert (common, name["name"]) == (container(template, "ray")["env"], "DATACENTER_NAME")
 
 
 def test_metrics_are_scraped_with_certificates_where_an_operator_can_be_given_them() -> None:
@@ -322,6 +327,7 @@ def test_metrics_are_found_by_annotations_otherwise() -> None:
 
 def test_without_monitoring_nothing_is_left_of_it() -> None:
     manifests = rendered(VALUE_SETS["no-monitoring"])
+    del named(manifests, "ConfigMap", f"{RELEASE}-launch")["data"]["check.py"]  # it has an option
     text = json.dumps(manifests)
     assert "9464" not in text
     assert "metrics" not in text.replace("metrics_port", "")

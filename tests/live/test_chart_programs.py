@@ -44,8 +44,8 @@ def pods(folder: Path) -> Iterator[LocalPods]:
     manifests = rendered({"datacenter": {**DATACENTER, "first_port": first_port}})
     gcs = free_ports("gcs")["gcs"]
     replaced = {
-        f"{RELEASE}-head/6379": f"127.0.0.1/{gcs}",
-        f"{RELEASE}-head:6379": f"127.0.0.1:{gcs}",
+        f"{RELEASE}-gcs/6379": f"127.0.0.1/{gcs}",
+        f"{RELEASE}-gcs:6379": f"127.0.0.1:{gcs}",
         "127.0.0.1:6379": f"127.0.0.1:{gcs}",
         "--port=6379": f"--port={gcs}",
     }

@@ -93,10 +93,10 @@ class LocalPods:
         raise AssertionError(self.log(pod, "ray"))
 
     def is_ready(self, pod: str, name: str) -> bool:
-        """Run the readiness probe of a container."""
+        """Run the startup probe of a container."""
         one = container(self._templates[pod], name)
         places = self._mounted(pod, one)
-        words = [self._local(word, places) for word in one["readinessProbe"]["exec"]["command"]]
+        words = [self._local(word, places) for word in one["startupProbe"]["exec"]["command"]]
         probe = subprocess.run(
             words, env=self._environment(one, places), capture_output=True, check=False
         )

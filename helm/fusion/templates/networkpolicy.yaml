@@ -12,7 +12,7 @@ spec:
             matchLabels: {{- include "fusion.selector" . | nindent 14 }}
     {{- with .Values.networkPolicy.vrm }}
     - from: {{- toYaml . | nindent 8 }}
-      ports: [{port: vrm}]
+      ports: [{port: {{ include "fusion.vrmPort" $ }}}]
     {{- end }}
     {{- if .Values.monitoring.enabled }}
     {{- with .Values.networkPolicy.metrics }}

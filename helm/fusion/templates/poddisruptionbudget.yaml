@@ -1,7 +1,7 @@
 {{- if .Values.podDisruptionBudget.enabled }}
 {{- /* Pods that are not ready can be evicted, since they would block the draining of their node. */}}
 {{- $lenient := semverCompare ">=1.27-0" .Capabilities.KubeVersion.Version }}
-# A datacenter ends with its head, so that only an operator may evict it.
+# Without its head, a datacenter ends or lacks its witness, so only an operator may evict it.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {{- include "fusion.metadata" (list . "-head") | nindent 2 }}
