@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import json
 from collections.abc import Iterable, Iterator
+from itertools import product
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -150,14 +151,15 @@ def test_services_lead_to_ports_of_pods(values: Values) -> None:
     services = [one for one in manifests if one["kind"] == "Service"]
     assert services
     for service in services:
-        (template,) = [
+        templates = [
             one
             for one in pod_templates(manifests).values()
             if service["spec"]["selector"].items() <= one["metadata"]["labels"].items()
         ]
-        open_ports = ports_of(template)
-        for port in service["spec"]["ports"]:
-            assert open_ports[port["targetPort"]] == port["port"]
+        on_all_nodes = values is VALUE_SETS["kept"] and service["metadata"]["name"].endswith("-vrm")
+        assert len(templates) == 1 + on_all_nodes
+        for template, port in product(templates, service["spec"]["ports"]):
+            assert ports_of(template)[port["targetPort"]] == port["port"]
 
 
 #: Names that KubeRay 1.7 has for ports; it adds `metrics` to the first container of every pod.
