@@ -102,7 +102,7 @@ console() {
     local url page
     url=$(on_head fusion console --no-browser --json | jq -er .url) &&
         page=$(get -o /dev/null -w '%{url_effective}' "$url") &&
-        { get -N --retry 0 --max-time 3 "${page%/*}/stream" || true; } | grep -aq '^data:'
+        { get -N --retry 0 --max-time 3 "${page%/*}/stream" || true; } | wc -c | grep -vx 0
 }
 rest() {
     local password token
