@@ -1,6 +1,6 @@
 """Shutdown of a datacenter, and removal of the processes that a killed launcher has left.
 
-This works without Ray. The processes of a run are those in its record, those in the session of the
+This works without Ray. The processes of a run are those in its records, those in the session of the
 launcher, and those with the folder of its Ray in their command line. No others are ended.
 """
 
@@ -20,6 +20,7 @@ from cluster.live.run.ending import request_end
 from cluster.live.run.process_table import alive, gone, identify, listed, look_up, myself, stop
 from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
+from cluster.live.run.role_records import recorded_roles
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
 from fusion.errors import FusionError
 
@@ -55,7 +56,8 @@ class RayShutdown(IntEnum):
 def processes_of(state: RunState) -> list[RecordedProcess]:
     """Return all running processes of a run except its launcher and the caller."""
     me = myself("this process").pid
-    recorded = {(process.pid, process.started): process.what for process in state.processes}
+    known = (*recorded_roles(Path(state.folder)), *state.processes)
+    recorded = {(process.pid, process.started): process.what for process in known}
     session = _session_of(state)
     found = []
     for process in listed():

@@ -21,6 +21,7 @@ from cluster.live.run.processes import (
     shut_down,
     stop,
 )
+from cluster.live.run.role_records import take_role
 from cluster.live.run.run_state import RecordedProcess, RunState
 
 SLEEP = [sys.executable, "-c", "import time; time.sleep(600)"]
@@ -200,3 +201,27 @@ def test_the_run_file_of_a_later_launch_stays() -> None:
     new.save()
     remove_leftovers(old)
     assert new.file.exists()
+
+
+@pytest.fixture
+def forgotten_by_ray(tmp_path: Path) -> Iterator[RecordedProcess]:
+    code = (
+        "import pathlib, sys; from cluster.live.run.role_records import take_role;"
+        f"take_role(pathlib.Path({str(tmp_path)!r}), 'vrm-1'); print(flush=True); sys.stdin.read()"
+    )
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([sys.executable, "-c", code], **pipes) as process:
+        process.stdout.readline()
+        yield identify(process.pid, "vrm-1")
+
+
+def test_a_role_that_only_its_own_record_names_is_ended(tmp_path, forgotten_by_ray):
+    remove_leftovers(replace(run_with(), folder=str(tmp_path)))
+    assert not alive(forgotten_by_ray)
+
+
+def test_the_next_process_of_a_role_ends_the_one_before(tmp_path, forgotten_by_ray):
+    take_role(tmp_path, "vrm-2")
+    assert alive(forgotten_by_ray)
+    take_role(tmp_path, "vrm-1")
+    assert not alive(forgotten_by_ray)
