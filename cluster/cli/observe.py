@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 from typer.core import TyperGroup
 
+from cluster.api.values import duration
 from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import stop_signals
-from cluster.cli.terminal.options import Datasets, Json, Speed, duration
+from cluster.cli.terminal.options import Datasets, Json, Speed
 from cluster.cli.terminal.writable_places import check_folder
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs

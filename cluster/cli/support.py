@@ -10,9 +10,10 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.values import duration
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
-from cluster.cli.terminal.options import DatacenterName, Json, duration
+from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.tools.support import runs
 from fusion.base.names import format_names, suggestion
 from fusion.errors import InvalidInput

@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from enum import Enum
 from functools import cache
-from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
@@ -73,7 +73,7 @@ def record_to_json(record: object) -> Any:
 def record_from_json(kind: type[T], tree: object, place: str) -> T:
     """Return the dataclass of ``record_to_json``. Raises ``InvalidInput`` with ``place``."""
     try:
-        found: T = _reader(kind)(tree)
+        found: T = _reader(cast(Any, kind))(tree)
     except _Mistake as mistake:
         inner = "".join(reversed(mistake.places))
         raise InvalidInput(f"{place}{inner}{mistake.sentence}") from None

@@ -7,9 +7,9 @@ import math
 from collections.abc import Sequence
 from typing import Any
 
+from cluster.api.worlds.silence import find_living
 from cluster.cli.chaos.by_hand import faults_of
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import find_living
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.text import paragraph

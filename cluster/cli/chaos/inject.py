@@ -6,14 +6,10 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.values import duration
 from cluster.cli.chaos.parameters import parameters
 from cluster.cli.terminal import output
-from cluster.cli.terminal.options import (
-    DatacenterName,
-    Json,
-    duration,
-    percentage,
-)
+from cluster.cli.terminal.options import DatacenterName, Json, percentage
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction
 from fusion.errors import InvalidInput

@@ -11,13 +11,13 @@ from itertools import count, groupby
 from pathlib import Path
 from typing import Any
 
+from cluster.api.worlds.silence import find_living
 from cluster.cli.chaos.by_hand import injecting
 from cluster.cli.launch.launcher_process import LauncherProcess
 from cluster.cli.launch.site_launcher import SiteLaunchers
 from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.observe import observing
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import find_living
 from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.files import datacenter as datacenter_file
 from cluster.live.launch import ray_address

@@ -11,7 +11,8 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress, duration
+from cluster.api.values import duration
+from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
 from cluster.cli.terminal.time_limit import without_interrupts
 from cluster.cli.terminal.writable_places import check_folder
 from fusion.errors import InvalidInput

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import find_living
 from cluster.files.datacenter.resolved import resolved_text
 from cluster.files.output_files import write_text
 from cluster.tools.fault_forecast.running import read_running

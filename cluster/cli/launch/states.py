@@ -7,11 +7,11 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
 from cluster.cli.launch.keeping import check_savable, save_state
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.files.saved_states.folder import read_manifest
 from cluster.live.resume import places
 from cluster.live.run.run_state import find, running

@@ -8,8 +8,8 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import find_living
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.time_rows import time_lines, time_row
 from cluster.live.run.run_state import RunState

@@ -8,9 +8,9 @@ from functools import partial
 
 import grpc
 
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.alarm_rows import about
-from cluster.cli.terminal.client import VrmClient, connect
 from cluster.live.run import processes
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -47,7 +47,7 @@ async def forward_until_interrupted(
 
 
 async def _active_and_changes(
-    client: VrmClient, active: pb.ListAlarmsAnswer
+    client: RemoteConnection, active: pb.ListAlarmsAnswer
 ) -> AsyncIterator[pb.Alarm]:
     for alarm in reversed(active.alarms):
         yield alarm

@@ -9,6 +9,8 @@ from typing import Annotated, TypeVar
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.alarm_rows import (
     about,
@@ -18,9 +20,8 @@ from cluster.cli.terminal.alarm_rows import (
     threshold_columns,
     threshold_row,
 )
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.alarms import LEVELS, alarm_row
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -180,7 +181,7 @@ def threshold(
     if name is None and changes:
         raise InvalidInput("ALARM: name the alarm whose thresholds are to change")
 
-    async def question(client: VrmClient) -> list[pb.AlarmThreshold]:
+    async def question(client: RemoteConnection) -> list[pb.AlarmThreshold]:
         stub = _stub(client)
         answer = await client.call(stub.ListThresholds, pb.ListThresholdsQuery())
         found = [each for each in answer.thresholds if name in (None, each.name)]
@@ -235,7 +236,7 @@ def forward_alarms(
     asyncio.run(forward_until_interrupted(datacenter, receivers, chosen, json=json))
 
 
-def _stub(client: VrmClient) -> AlarmsStub:
+def _stub(client: RemoteConnection) -> AlarmsStub:
     return AlarmsStub(client.channel)
 
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from cluster.api.worlds.silence import killed
 from cluster.cli.terminal import pair_nodes
-from cluster.cli.terminal.client import killed
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find

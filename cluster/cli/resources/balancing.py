@@ -8,15 +8,17 @@ from typing import Annotated, Any, TypeVar
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.values import duration
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.placement_rules import rules
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.balancing_client import BalancingClient
 from cluster.cli.terminal.balancing_rows import cluster_row, recommendation_row
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import TasksFailed
-from cluster.cli.terminal.options import DatacenterName, InCluster, Json, NoWait, duration
-from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.options import DatacenterName, InCluster, Json, NoWait
 from cluster.rpc.v1 import balancing_pb2 as pb
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import USUAL_LEVEL, levels_of
@@ -235,7 +237,7 @@ def _exceptions(written: Sequence[str]) -> list[tuple[str, str]]:
 def _ask(
     datacenter: str | None, question: Callable[[BalancingClient], Coroutine[Any, Any, Result]]
 ) -> Result:
-    async def session(client: VrmClient) -> Result:
+    async def session(client: RemoteConnection) -> Result:
         return await question(BalancingClient(client))
 
     return ask(datacenter, session)

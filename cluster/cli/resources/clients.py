@@ -8,11 +8,11 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.gateway_client import read_clients
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.live.run.run_state import find
 from cluster.rpc.v1 import service_pb2 as pb
 from fusion.units import format_duration

@@ -7,8 +7,8 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import submission
-from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.submission import Send, SubmissionOutcome, SubmitOptions, submits_tasks
 from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -30,13 +30,13 @@ def evacuate_datastore(
     """Admit no new volumes to a datastore, and move all others away while their VMs run."""
     order = EvacuateDatastoreOrder(request_id=uuid.uuid4().hex, datastore=name, to=to or ())
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(_: str) -> vrm.Task:
             return await client.call(EvacuationsStub(client.channel).EvacuateDatastore, order)
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"emptied in {took(task)}")
 
     submission.submit("datastore", [name], sender, describe, options)

@@ -8,9 +8,9 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal import options as parsing
+from cluster.api import values
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import submission
-from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.submission import Send, SubmissionOutcome, SubmitOptions, submits_tasks
 from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -70,7 +70,7 @@ def reopen_datastore(name: Datastore, options: SubmitOptions) -> None:
 def _order(name: str, devices: list[str], size: str) -> DatastoreOrder:
     if bool(devices) == bool(size):
         raise InvalidInput("give either --device, for example lun-2, or --size, for example 3TiB")
-    size_bytes = parsing.size(size, "--size") if size else 0
+    size_bytes = values.size(size, "--size") if size else 0
     return DatastoreOrder(datastore=name, devices=devices, size_bytes=size_bytes)
 
 
@@ -82,13 +82,13 @@ def _submit(
 ) -> None:
     order.request_id = uuid.uuid4().hex
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(_: str) -> vrm.Task:
             return await client.call(method(DatastoresStub(client.channel)), order)
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"{done} in {took(task)}")
 
     submission.submit("datastore", [order.datastore], sender, describe, options)

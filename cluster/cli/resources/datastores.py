@@ -6,13 +6,14 @@ from collections.abc import Sequence
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources import datastore_orders
 from cluster.cli.resources.datastore_evacuation import evacuate_datastore
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsAnswer, ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
@@ -35,7 +36,7 @@ def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> No
 def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the devices of the arrays, free or with their datastores."""
 
-    async def question(client: VrmClient) -> ListLayoutsAnswer:
+    async def question(client: RemoteConnection) -> ListLayoutsAnswer:
         return await client.call(DatastoresStub(client.channel).ListLayouts, ListLayoutsQuery())
 
     rows = [row for array in ask(datacenter, question).arrays for row in _device_rows(array)]

@@ -7,10 +7,11 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.events import event_row
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row, event_row
 from fusion.base.retention import KEPT_EVENTS
 
 

@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Annotated, BinaryIO
 import grpc
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import task_row
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.resources.vms import Vm
 from cluster.cli.terminal import output, submission
-from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row, task_row
 from cluster.cli.terminal.submission import SubmissionOutcome
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.rpc.v1 import transfers_pb2 as pb
@@ -227,7 +228,7 @@ def _opened(file: Path) -> Iterator[BinaryIO]:
 
 
 @contextmanager
-def _failures(client: VrmClient) -> Iterator[None]:
+def _failures(client: RemoteConnection) -> Iterator[None]:
     """Convert a failed call to an error for operators."""
     try:
         yield

@@ -15,13 +15,13 @@ from statistics import median
 
 import typer
 
+from cluster.api.errors import Unreachable
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.exits import Unreachable
 from cluster.cli.terminal.gateway_client import read_clients
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm

@@ -6,9 +6,10 @@ import uuid
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.fault_tolerance_rows import pair_row
 from cluster.cli.terminal.options import DatacenterName, Json
@@ -33,7 +34,7 @@ fault_tolerance = typer.Typer(
 def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List protected VMs with their standbys, and the overhead."""
 
-    async def question(client: VrmClient) -> pb.ListPairsAnswer:
+    async def question(client: RemoteConnection) -> pb.ListPairsAnswer:
         return await client.call(FaultToleranceStub(client.channel).ListPairs, pb.ListPairsQuery())
 
     rows = [pair_row(pair) for pair in ask(datacenter, question).pairs]
@@ -60,7 +61,7 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
 def switch_vms(names: Vms, options: SubmitOptions) -> None:
     """Let the standbys of VMs continue them, after a last checkpoint."""
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         stub = FaultToleranceStub(client.channel)
 
         async def send(vm: str) -> vrm.Task:
@@ -70,7 +71,7 @@ def switch_vms(names: Vms, options: SubmitOptions) -> None:
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"continues on its standby after {took(task)}")
 
     submission.submit("vm", names, sender, describe, options)

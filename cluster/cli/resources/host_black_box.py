@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from cluster.api.values import duration
 from cluster.cli.terminal import output
-from cluster.cli.terminal.options import DatacenterName, Json, duration
+from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run.run_state import find
 from cluster.telemetry.black_boxes.journal import Source
 from fusion.errors import NotFound

@@ -6,11 +6,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
 
@@ -27,7 +28,7 @@ def show_gpus(
     Example: fusion host gpus cna-01
     """
 
-    async def question(client: VrmClient) -> pb.ListGpusAnswer:
+    async def question(client: RemoteConnection) -> pb.ListGpusAnswer:
         stub = DevicesStub(client.channel)
         return await client.call(stub.ListGpus, pb.ListGpusQuery(host=name))
 

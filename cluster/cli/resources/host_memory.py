@@ -7,11 +7,12 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.units import format_percent, format_size
 from fusion.vms.states import vm_id
@@ -37,7 +38,7 @@ def show_memory(
     Example: fusion host memory cna-01
     """
 
-    async def question(client: VrmClient) -> agent.HostMemory:
+    async def question(client: RemoteConnection) -> agent.HostMemory:
         return await client.host_memory(name)
 
     found = ask(datacenter, question)

@@ -7,11 +7,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.hosts.numa.rules import format_numbers
 from fusion.units import format_mhz, format_percent, format_size
@@ -31,7 +32,7 @@ def show_numa(
     Example: fusion host numa cna-01
     """
 
-    async def question(client: VrmClient) -> agent.HostNuma:
+    async def question(client: RemoteConnection) -> agent.HostNuma:
         return await client.host_numa(name)
 
     found = ask(datacenter, question)

@@ -6,11 +6,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.units import format_duration, format_mhz, format_percent
 from fusion.vms.states import vm_id
@@ -26,7 +27,7 @@ def show_processors(
     Example: fusion host cpu cna-01
     """
 
-    async def question(client: VrmClient) -> agent.HostProcessors:
+    async def question(client: RemoteConnection) -> agent.HostProcessors:
         return await client.host_processors(name)
 
     found = ask(datacenter, question)

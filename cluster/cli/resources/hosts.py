@@ -10,15 +10,18 @@ from typing import Annotated
 import grpc
 import typer
 
+from cluster.api.connection import only
+from cluster.api.operations.hosts import host_details, host_row, host_state
+from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.resources.host_black_box import show_black_box
 from cluster.cli.resources.host_gpus import show_gpus
 from cluster.cli.resources.host_memory import show_memory
 from cluster.cli.resources.host_numa import show_numa
 from cluster.cli.resources.host_processors import show_processors
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask, connect, only
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json
-from cluster.cli.terminal.rows import ENDED, host_details, host_row, host_state, task_status
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -89,7 +92,7 @@ def show_host(
             print(places.uri(name))
         return
 
-    async def question(client: VrmClient) -> tuple[vrm.Host, list[vrm.Vm]]:
+    async def question(client: RemoteConnection) -> tuple[vrm.Host, list[vrm.Vm]]:
         found = only(await client.hosts([name], shared_memory=True), "host", name)
         return found, await client.vms(host=name)
 
@@ -257,11 +260,13 @@ def _power(
     _submit(names, lambda client: lambda host: client.power_host(host, action, vms), options)
 
 
-def _submit(names: list[str], sender: Callable[[VrmClient], Send], options: SubmitOptions) -> None:
+def _submit(
+    names: list[str], sender: Callable[[RemoteConnection], Send], options: SubmitOptions
+) -> None:
     submission.submit("host", names, sender, _describe, options)
 
 
-async def _describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
     """Return the state of each host whose task succeeded, and the ids of tasks under way."""
     lines = []
     for task in outcome.tasks:

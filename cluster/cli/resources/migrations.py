@@ -7,13 +7,13 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.migration_figures import with_forecast
 from cluster.cli.terminal.migration_rows import migration_row
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from fusion.units import format_duration, format_size
 
 migrations = typer.Typer(help="Live migrations of VMs.", no_args_is_help=True)

@@ -12,8 +12,10 @@ from typing import Annotated, BinaryIO
 import grpc
 import typer
 
-from cluster.cli.terminal import options, output
-from cluster.cli.terminal.client import STREAM_PATIENCE_S, VrmClient, connect
+from cluster.api import values
+from cluster.api.connection import STREAM_PATIENCE_S
+from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.writable_places import check_file
 from cluster.live.timing.shared_clock import clock_of
@@ -86,7 +88,7 @@ def capture(
     """
     if count < 0:
         raise InvalidInput(f"--count: {count} is below 0")
-    limit_s = None if duration is None else options.duration(duration, "--for")
+    limit_s = None if duration is None else values.duration(duration, "--for")
     check_file(write, "--write")
     written = asyncio.run(_capture(datacenter, port, write, limit_s, count))
     if written.missed:
@@ -133,7 +135,7 @@ async def _capture(
             return written
 
 
-async def _messages(client: VrmClient, port: str) -> AsyncIterator[pb.CapturedFrames]:
+async def _messages(client: RemoteConnection, port: str) -> AsyncIterator[pb.CapturedFrames]:
     """Yield the messages of a capture, which continues when a VRM that ended is back."""
     stub = PortTrafficStub(client.channel)
     while True:

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import capture_pb2 as pb
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
 from fusion.units import format_rate
@@ -60,7 +60,7 @@ async def _read_once(datacenter: str | None) -> pb.ReadPortUseResponse:
         return await _read(client)
 
 
-async def _read(client: VrmClient, most: int = 0) -> pb.ReadPortUseResponse:
+async def _read(client: RemoteConnection, most: int = 0) -> pb.ReadPortUseResponse:
     stub = PortTrafficStub(client.channel)
     return await client.call(stub.ReadPortUse, pb.ReadPortUseRequest(most=most))
 

@@ -6,11 +6,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import TrafficStub
 from fusion.units import format_duration
@@ -33,7 +34,7 @@ def traffic(
     With --json also all gaps that are longer than the interval and the time limit together.
     """
 
-    async def question(client: VrmClient) -> pb.ReadTrafficResponse:
+    async def question(client: RemoteConnection) -> pb.ReadTrafficResponse:
         stub = TrafficStub(client.channel)
         return await client.call(stub.ReadTraffic, pb.ReadTrafficRequest(name=name))
 

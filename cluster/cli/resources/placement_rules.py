@@ -7,12 +7,12 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.placement_rules_client import RulesClient
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.balancing import rule_from_message
 from cluster.rpc.v1 import balancing_pb2 as pb
 from fusion.errors import InvalidInput

@@ -11,11 +11,13 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.errors import Unreachable
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.values import duration
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import VrmClient
-from cluster.cli.terminal.exits import Unreachable
-from cluster.cli.terminal.options import DatacenterName, Json, duration
-from cluster.cli.terminal.rows import ENDED, Row, task_status
+from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.site_client import Sites, site_status, sites_call
 from cluster.cli.terminal.site_rows import recovery_lines, recovery_row
 from cluster.cli.terminal.submission import (
@@ -237,16 +239,16 @@ def _submit(at: GroupAt, method: str, request: Any, options: SubmitOptions, done
     """Request a task about a group at one site, and print its outcome."""
     name = at.group.name
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         return lambda _: client.call(getattr(SitesStub(client.channel), method), request)
 
-    async def describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         recovery = await _recovery(client, outcome)
         if recovery is None or outcome.failures:
             return task_lines(outcome, lambda _: done)
         return list(recovery_lines(recovery, f"{name}: {done}"))
 
-    async def details(client: VrmClient, outcome: SubmissionOutcome) -> Row:
+    async def details(client: RemoteConnection, outcome: SubmissionOutcome) -> Row:
         groups = Sites([await site_status(at.name)], {}).groups()
         rows = (group_row(places) for places in groups if places[0].group.name == name)
         recovery = await _recovery(client, outcome)
@@ -256,7 +258,7 @@ def _submit(at: GroupAt, method: str, request: Any, options: SubmitOptions, done
     submit("group", [name], sender, describe, options, read_details=details)
 
 
-async def _recovery(client: VrmClient, outcome: SubmissionOutcome) -> Row | None:
+async def _recovery(client: RemoteConnection, outcome: SubmissionOutcome) -> Row | None:
     """Return the start of VMs that the task of ``outcome`` has carried out, if it has ended."""
     for task in outcome.tasks:
         if task_status(task) not in ENDED:

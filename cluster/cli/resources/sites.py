@@ -11,11 +11,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.values import duration
+from cluster.api.worlds.remote import connect
 from cluster.cli.resources import site_recovery
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import connect
-from cluster.cli.terminal.options import DatacenterName, Json, duration
-from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.site_client import Sites, pair_sites, site_status, sites_call
 from cluster.cli.terminal.site_rows import (
     group_columns,

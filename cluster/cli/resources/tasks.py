@@ -7,12 +7,14 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.connection import only
+from cluster.api.operations.tasks import task_row, task_status
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask, connect, only
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.exits import TasksFailed
 from cluster.cli.terminal.migration_figures import progress_phrase
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import task_row, task_status
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration
 
@@ -36,7 +38,7 @@ def list_tasks(datacenter: DatacenterName = None, json: Json = False) -> None:
 def show_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show a task."""
 
-    async def question(client: VrmClient) -> vrm.Task:
+    async def question(client: RemoteConnection) -> vrm.Task:
         return only(await client.tasks([name]), "task", name)
 
     task = ask(datacenter, question)

@@ -9,6 +9,8 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vm_clones import (
     Cluster,
     Count,
@@ -19,10 +21,9 @@ from cluster.cli.resources.vm_clones import (
     submit_clones,
 )
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -102,7 +103,7 @@ def deploy_template(
         datastore=datastore,
     )
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(template: str) -> vrm.Task:
             request = pb.DeployTemplateRequest(
                 request_id=uuid.uuid4().hex, template=template, clones=clones
@@ -119,7 +120,7 @@ def deploy_template(
 def delete_template(name: Template, options: SubmitOptions) -> None:
     """Delete a template that has no linked clones."""
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(template: str) -> vrm.Task:
             request = pb.DeleteTemplateRequest(request_id=uuid.uuid4().hex, template=template)
             return await client.call(TemplatesStub(client.channel).DeleteTemplate, request)
@@ -148,7 +149,7 @@ def list_templates(datacenter: DatacenterName = None, json: Json = False) -> Non
 
 
 def _found(datacenter: str | None) -> list[pb.Template]:
-    async def question(client: VrmClient) -> pb.ListTemplatesReply:
+    async def question(client: RemoteConnection) -> pb.ListTemplatesReply:
         stub = TemplatesStub(client.channel)
         return await client.call(stub.ListTemplates, pb.ListTemplatesRequest())
 
@@ -184,7 +185,7 @@ def _confirm(name: str, datacenter: str | None) -> None:
 def _freeze(method: _Method, name: str, source: str, done: str, options: SubmitOptions) -> None:
     vm, _, snapshot = source.partition("/")
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(template: str) -> vrm.Task:
             order = pb.TemplateOrder(
                 request_id=uuid.uuid4().hex, template=template, vm=vm, snapshot=snapshot
@@ -197,9 +198,9 @@ def _freeze(method: _Method, name: str, source: str, done: str, options: SubmitO
 
 
 def _submit(
-    name: str, sender: Callable[[VrmClient], Send], done: str, options: SubmitOptions
+    name: str, sender: Callable[[RemoteConnection], Send], done: str, options: SubmitOptions
 ) -> None:
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda _: done)
 
     submission.submit("template", [name], sender, describe, options)

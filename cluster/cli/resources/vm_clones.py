@@ -8,9 +8,9 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vm
 from cluster.cli.terminal import submission
-from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -84,7 +84,7 @@ def clone_vm(
         datastore=datastore,
     )
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(vm: str) -> vrm.Task:
             request = pb.CloneVmRequest(
                 request_id=uuid.uuid4().hex, vm=vm, snapshot=from_snapshot, clones=clones
@@ -100,14 +100,14 @@ def submit_clones(
     kind: str,
     source: str,
     clones: pb.CloneSettings,
-    sender: Callable[[VrmClient], Send],
+    sender: Callable[[RemoteConnection], Send],
     options: SubmitOptions,
 ) -> None:
     """Request clones of ``source``, a ``vm`` or ``template``, and print the outcome."""
     made = "linked clone" if clones.linked else "clone"
     made = f"{clones.count} {made}s {clones.name}" if clones.count > 1 else f"{made} {clones.name}"
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"{made} made in {took(task)}")
 
     submission.submit(kind, [source], sender, describe, options)

@@ -8,14 +8,15 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.values import duration
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import PlanRefused
 from cluster.cli.terminal.fault_tolerance_rows import overhead_sentence, protection_row
-from cluster.cli.terminal.options import duration
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -64,7 +65,7 @@ def protect_vms(
         _plan(names, to, settings, options)
         return
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         stub = FaultToleranceStub(client.channel)
 
         async def send(vm: str) -> vrm.Task:
@@ -86,7 +87,7 @@ def protect_vms(
 def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
     """End the protection of VMs, which run on without a standby."""
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         stub = FaultToleranceStub(client.channel)
 
         async def send(vm: str) -> vrm.Task:
@@ -96,13 +97,13 @@ def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"has no standby any longer after {took(task)}")
 
     submission.submit("vm", names, sender, describe, options)
 
 
-async def _describe_protected(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
     stub = FaultToleranceStub(client.channel)
     pairs = (await client.call(stub.ListPairs, pb.ListPairsQuery())).pairs
     standbys = {pair.vm_name: pair.standby for pair in pairs}
@@ -127,7 +128,7 @@ def _plan(
 ) -> None:
     """Show checks and overhead for each VM. Raises ``PlanRefused`` where a check fails."""
 
-    async def question(client: VrmClient) -> list[pb.ProtectionPlan]:
+    async def question(client: RemoteConnection) -> list[pb.ProtectionPlan]:
         stub = FaultToleranceStub(client.channel)
         return [
             await client.call(

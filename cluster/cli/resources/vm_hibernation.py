@@ -7,7 +7,8 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal.options import duration, percentage
+from cluster.api.values import duration
+from cluster.cli.terminal.options import percentage
 from cluster.rpc.enumerations import WAKES_ON_REQUEST
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput

@@ -9,9 +9,9 @@ from typing import Annotated, Any
 import typer
 from google.protobuf.message import Message
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vm_size import AtRestart
 from cluster.cli.resources.vms import Vms, submit_orders
-from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.options import percentage
 from cluster.cli.terminal.submission import Send, SubmitOptions, submits_tasks
 from cluster.rpc.enumerations import VNIC_KINDS
@@ -117,7 +117,7 @@ def _check_one(nic: bool, gpu: object) -> None:
 
 
 def _submit(names: list[str], order: _Order, options: SubmitOptions) -> None:
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         stub = DevicesStub(client.channel)
         return lambda vm: client.call(*order(stub, vm, uuid.uuid4().hex))
 

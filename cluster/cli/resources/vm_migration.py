@@ -7,15 +7,17 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.values import duration
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import PlanRefused
 from cluster.cli.terminal.migration_figures import forecast_sentence, outcome_lines
 from cluster.cli.terminal.migration_rows import migration_row, plan_row
-from cluster.cli.terminal.options import duration
-from cluster.cli.terminal.rows import ENDED, Row, task_status
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -91,13 +93,13 @@ def migrate_vms(
         _plan(names, to, settings, options)
         return
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         return lambda vm: client.migrate_vm(vm, to, settings, _others(names, vm))
 
     submission.submit("vm", names, sender, _describe, options, read_details=_details)
 
 
-async def _check_no_host(client: VrmClient, name: str) -> None:
+async def _check_no_host(client: RemoteConnection, name: str) -> None:
     """Raise ``InvalidInput`` if ``name`` is a host and no VM: a destination without its option."""
     try:
         await client.hosts([name])
@@ -133,7 +135,7 @@ def _settings(
     return settings
 
 
-async def _describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
     """Return the figures of each completed migration, and the ids of tasks under way."""
     found = {row["task"]: row for row in await _rows(client, outcome)}
     lines = []
@@ -148,11 +150,11 @@ async def _describe(client: VrmClient, outcome: SubmissionOutcome) -> list[str]:
     return lines
 
 
-async def _details(client: VrmClient, outcome: SubmissionOutcome) -> Row:
+async def _details(client: RemoteConnection, outcome: SubmissionOutcome) -> Row:
     return {"migrations": await _rows(client, outcome)}
 
 
-async def _rows(client: VrmClient, outcome: SubmissionOutcome) -> list[Row]:
+async def _rows(client: RemoteConnection, outcome: SubmissionOutcome) -> list[Row]:
     """Return the records of the migrations of ``outcome``, in its order."""
     rows = []
     for task in outcome.tasks:
@@ -166,7 +168,7 @@ def _plan(
 ) -> None:
     """Show checks and forecast of each migration. Raises ``PlanRefused`` where a check fails."""
 
-    async def question(client: VrmClient) -> list[vrm.MigrationPlan]:
+    async def question(client: RemoteConnection) -> list[vrm.MigrationPlan]:
         return [
             await client.plan_migration(name, to, settings, _others(names, name))
             for name in dict.fromkeys(names)

@@ -6,7 +6,8 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal.options import scale_bounds, size
+from cluster.api.values import size
+from cluster.cli.terminal.options import scale_bounds
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
 from fusion.units import parse_share

@@ -9,11 +9,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
@@ -54,7 +55,7 @@ def create_snapshot(
 ) -> None:
     """Take a snapshot of a running or stopped VM."""
 
-    async def note(client: VrmClient) -> None:
+    async def note(client: RemoteConnection) -> None:
         if consistent and memory:
             output.note("--consistent was ignored: the snapshot has the memory of the guest")
         elif consistent:
@@ -121,7 +122,7 @@ def confirm_loss_of_snapshots(vms: Sequence[str], datacenter: str | None) -> Non
     A VM that cannot be asked about is left to the request that follows.
     """
 
-    async def question(client: VrmClient) -> dict[str, int]:
+    async def question(client: RemoteConnection) -> dict[str, int]:
         counts = {}
         for vm in dict.fromkeys(vms):
             with suppress(FusionError):
@@ -134,7 +135,7 @@ def confirm_loss_of_snapshots(vms: Sequence[str], datacenter: str | None) -> Non
         typer.confirm(f"Delete with all snapshots: {named}?", abort=True, err=True)
 
 
-async def _listed(client: VrmClient, vm: str) -> pb.ListVmSnapshotsReply:
+async def _listed(client: RemoteConnection, vm: str) -> pb.ListVmSnapshotsReply:
     stub = VmSnapshotsStub(client.channel)
     return await client.call(stub.ListVmSnapshots, pb.ListVmSnapshotsRequest(vm=vm))
 
@@ -181,7 +182,7 @@ def _size(size_bytes: int | None) -> str:
     return "-" if size_bytes is None else format_size(size_bytes)
 
 
-async def _no_note(_: VrmClient) -> None:
+async def _no_note(_: RemoteConnection) -> None:
     """Print nothing."""
 
 
@@ -192,11 +193,11 @@ def _order(
     done: str,
     options: SubmitOptions,
     *,
-    note: Callable[[VrmClient], Awaitable[None]] = _no_note,
+    note: Callable[[RemoteConnection], Awaitable[None]] = _no_note,
 ) -> None:
     """Send ``order`` for ``vm``; ``note`` is called once it has been accepted."""
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(vm: str) -> vrm.Task:
             order.request_id, order.vm = uuid.uuid4().hex, vm
             task = await client.call(method(VmSnapshotsStub(client.channel)), order)
@@ -205,7 +206,7 @@ def _order(
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"{done} in {took(task)}")
 
     submission.submit("vm", [vm], sender, describe, options)

@@ -13,6 +13,12 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.connection import only
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import task_status
+from cluster.api.operations.vms import has_disk_load, vm_row, vm_state
+from cluster.api.values import duration, frequency, size
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vm_hibernation import (
     HibernateAt,
     Idle,
@@ -42,25 +48,15 @@ from cluster.cli.resources.vm_size import (
 )
 from cluster.cli.resources.vm_snapshots import confirm_loss_of_snapshots, snapshots
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import VrmClient, ask, only
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import (
     DatacenterName,
     InCluster,
     Json,
     Mode,
-    duration,
-    frequency,
     limit,
     percentage,
     scale_bounds,
-    size,
-)
-from cluster.cli.terminal.rows import (
-    Row,
-    has_disk_load,
-    task_status,
-    vm_row,
-    vm_state,
 )
 from cluster.cli.terminal.submission import (
     Send,
@@ -169,7 +165,7 @@ def list_vms(
 def show_vm(name: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show a VM, its configuration and its CPU usage."""
 
-    async def question(client: VrmClient) -> vrm.Vm:
+    async def question(client: RemoteConnection) -> vrm.Vm:
         return only(await client.vms([name], shared_memory=True), "VM", name)
 
     vm = ask(datacenter, question)
@@ -252,7 +248,7 @@ def create_vm(
         on_guest_fault=on_guest_fault or GuestFaultResponse.RESTART,
     )
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(_: str) -> vrm.Task:
             there = cluster or await _sole_cluster(client)
             return await client.create_vm(vm_to_message(replace(spec, cluster=there)), start)
@@ -262,7 +258,7 @@ def create_vm(
     submit_orders([name], sender, "created", options)
 
 
-async def _sole_cluster(client: VrmClient) -> str:
+async def _sole_cluster(client: RemoteConnection) -> str:
     names = [cluster.name for cluster in await client.clusters()]
     if not names:
         raise NotFound("the datacenter has no cluster for the VM")
@@ -417,7 +413,7 @@ def set_vms(
             "'fusion vm set --help' shows all"
         )
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(vm: str) -> vrm.Task:
             if "%" in (memory_reservation or "") and memory is None:
                 (there,) = await client.vms([vm])
@@ -467,14 +463,14 @@ def _change_state(
 ) -> None:
     stop_mode = common.STOP_MODE_FORCE if mode is Mode.FORCE else common.STOP_MODE_SAFE
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         return lambda vm: client.change_vm_state(operation, vm, stop_mode, host)
 
     submit_orders(names, sender, done, options)
 
 
 def _order(operation: str, names: list[str], done: str, options: SubmitOptions) -> None:
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         stub = VrmStub(client.channel)
         method = stub.HibernateVm if operation == "hibernate" else stub.WakeVm
         return lambda vm: client.call(method, vrm.VmOrder(request_id=uuid.uuid4().hex, vm=vm))
@@ -483,13 +479,13 @@ def _order(operation: str, names: list[str], done: str, options: SubmitOptions) 
 
 
 def submit_orders(
-    names: list[str], sender: Callable[[VrmClient], Send], done: str, options: SubmitOptions
+    names: list[str], sender: Callable[[RemoteConnection], Send], done: str, options: SubmitOptions
 ) -> None:
     """Send a request for every VM of ``names``; ``done`` describes the VMs afterwards."""
     submission.submit("vm", names, sender, partial(_describe, done=done), options)
 
 
-async def _describe(client: VrmClient, outcome: SubmissionOutcome, done: str) -> list[str]:
+async def _describe(client: RemoteConnection, outcome: SubmissionOutcome, done: str) -> list[str]:
     """Return the state of each VM whose task succeeded, and the ids of tasks under way."""
     now: dict[str, vrm.Vm] = {}
     ended = [task for task in outcome.tasks if task_status(task) == "succeeded"]

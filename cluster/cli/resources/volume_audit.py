@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import volume_audit_pb2 as pb
@@ -24,7 +25,7 @@ def audit_volumes(datacenter: DatacenterName = None, json: Json = False) -> None
     The exit code is 1 if they differ, or if a party does not answer.
     """
 
-    async def question(client: VrmClient) -> pb.AuditVolumesAnswer:
+    async def question(client: RemoteConnection) -> pb.AuditVolumesAnswer:
         stub = VolumeAuditStub(client.channel)
         return await client.call(stub.AuditVolumes, pb.AuditVolumesQuery())
 

@@ -7,10 +7,10 @@ from typing import Annotated
 
 import typer
 
+from cluster.api import values
+from cluster.api.operations.rows import Row
 from cluster.cli.resources.volume_orders import Volume, submit_order
-from cluster.cli.terminal import options as parsing
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.convert import disk_from_message, disk_to_message, qos_from_message
 from cluster.rpc.v1 import common_pb2
@@ -116,7 +116,7 @@ def _load(iops: float | None, rate: str, reads: float | None, profile: str) -> D
 
 
 def _rate(text: str, option: str) -> float | None:
-    return parsing.byte_rate(text, option) if text else None
+    return values.byte_rate(text, option) if text else None
 
 
 def load_fields(volume: pb.VolumeEntry) -> Row:

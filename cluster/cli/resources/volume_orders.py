@@ -8,8 +8,8 @@ from typing import Annotated, Any, TypeAlias
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import submission
-from cluster.cli.terminal.client import VrmClient
 from cluster.cli.terminal.submission import Send, SubmissionOutcome, SubmitOptions
 from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -27,13 +27,13 @@ def submit_order(
     """Send an order, and print what was ``done``."""
     order.request_id = uuid.uuid4().hex
 
-    def sender(client: VrmClient) -> Send:
+    def sender(client: RemoteConnection) -> Send:
         async def send(_: str) -> vrm.Task:
             return await client.call(method(VolumesStub(client.channel)), order)
 
         return send
 
-    async def describe(_: VrmClient, outcome: SubmissionOutcome) -> list[str]:
+    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"{done} in {took(task)}")
 
     submission.submit("volume", [volume], sender, describe, options)

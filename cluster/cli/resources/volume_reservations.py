@@ -6,9 +6,10 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.volume_orders import Volume
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.reservations import TYPE_OF, command_to_message
@@ -68,7 +69,7 @@ def show_reservation(
         raise InvalidInput(f"VM: name the VM that is to {action}")
     number = _key(key, least=0 if action is Action.PREEMPT else 1) if key else 0
 
-    async def question(client: VrmClient) -> pb.ReservationEntry:
+    async def question(client: RemoteConnection) -> pb.ReservationEntry:
         stub = ReservationsStub(client.channel)
         if action is None:
             return await client.call(stub.GetReservation, pb.GetReservationQuery(volume=volume))

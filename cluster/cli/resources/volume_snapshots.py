@@ -6,12 +6,13 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.volume_orders import Volume, submit_order
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.snapshots_pb2 import SnapshotState
@@ -51,7 +52,7 @@ def list_snapshots(
 ) -> None:
     """List snapshots of single volumes, the oldest first."""
 
-    async def question(client: VrmClient) -> pb.ListVolumeSnapshotsAnswer:
+    async def question(client: RemoteConnection) -> pb.ListVolumeSnapshotsAnswer:
         stub = VolumesStub(client.channel)
         query = pb.ListVolumeSnapshotsQuery(volume=volume)
         return await client.call(stub.ListVolumeSnapshots, query)

@@ -6,17 +6,18 @@ from typing import Annotated
 
 import typer
 
+from cluster.api import values
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.volume_audit import audit_volumes
 from cluster.cli.resources.volume_limits import limit_volume, load_columns, load_fields, load_volume
 from cluster.cli.resources.volume_orders import Volume, submit_order
 from cluster.cli.resources.volume_reservations import show_reservation
 from cluster.cli.resources.volume_snapshots import snapshots
-from cluster.cli.terminal import options as parsing
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.client import VrmClient, ask
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
@@ -36,7 +37,7 @@ def list_volumes(
 ) -> None:
     """List volumes with their VMs, the space in use, their loads and limits."""
 
-    async def question(client: VrmClient) -> pb.ListVolumesAnswer:
+    async def question(client: RemoteConnection) -> pb.ListVolumesAnswer:
         stub = VolumesStub(client.channel)
         return await client.call(stub.ListVolumes, pb.ListVolumesQuery(vm=vm))
 
@@ -111,9 +112,9 @@ def _name_and_size(words: list[str], *, sized: bool) -> tuple[str, int]:
     if sized and not last:
         raise InvalidInput("SIZE: give the size of the volume, for example 100GiB")
     if sized or names:
-        return names[0] if names else "", parsing.size(last, "SIZE")
+        return names[0] if names else "", values.size(last, "SIZE")
     try:
-        return "", parsing.size(last, "SIZE")
+        return "", values.size(last, "SIZE")
     except InvalidInput:
         return last, 0
 
@@ -160,7 +161,7 @@ def resize_volume(
     options: SubmitOptions,
 ) -> None:
     """Enlarge a volume; a running guest sees that at once."""
-    order = pb.ResizeVolumeOrder(volume=volume, size_bytes=parsing.size(size, "SIZE"))
+    order = pb.ResizeVolumeOrder(volume=volume, size_bytes=values.size(size, "SIZE"))
     submit_order(lambda stub: stub.ResizeVolume, volume, order, f"enlarged to {size}", options)
 
 

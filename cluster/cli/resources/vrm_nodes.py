@@ -7,8 +7,10 @@ from contextlib import suppress
 
 import typer
 
+from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.worlds.silence import killed
 from cluster.cli.terminal import pair_nodes
-from cluster.cli.terminal.client import VrmClient, ask, killed
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, find
@@ -35,7 +37,7 @@ def switch(datacenter: DatacenterName = None, json: Json = False) -> None:
         ask(datacenter, _wait_for_hosts)
 
 
-async def _wait_for_hosts(vrm: VrmClient) -> None:
+async def _wait_for_hosts(vrm: RemoteConnection) -> None:
     """Return when hosts have reported their VMs; until then, the VRM refuses most orders."""
     async with asyncio.timeout(HOSTS_S):
         while any(cluster.vms_unknown for cluster in await vrm.clusters()):  # noqa: ASYNC110

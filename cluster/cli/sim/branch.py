@@ -11,13 +11,13 @@ from json import dumps
 from pathlib import Path
 from typing import Any
 
+from cluster.api.values import duration
 from cluster.cli.sim.branch_runs import write_runs
 from cluster.cli.sim.branch_text import comparison_lines
 from cluster.cli.sim.single_run import check_record
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
-from cluster.cli.terminal.options import duration
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.sim_progress import watched

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from cluster.cli.terminal import options, output
+from cluster.api import values
+from cluster.cli.terminal import output
 from cluster.cli.terminal.options import (
     Balancing,
     Datasets,
@@ -208,7 +209,7 @@ def _warn_of_short_time(request: RunRequest) -> None:
 
 
 def _time(written: str, option: str, example: str) -> float:
-    time_s = options.duration(written, option)
+    time_s = values.duration(written, option)
     if time_s <= 0:
         raise InvalidInput(f"{option}: {written} is too short; write for example {example}")
     return time_s

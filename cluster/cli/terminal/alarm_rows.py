@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import tables
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.rows import Row
 from cluster.rpc.alarms import LEVELS
 from cluster.rpc.v1 import alarms_pb2 as pb
 

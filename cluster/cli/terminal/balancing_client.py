@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
-from cluster.cli.terminal.client import VrmClient
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub
 
@@ -14,7 +14,7 @@ from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub
 class BalancingClient:
     """Client for the balance of clusters. All calls raise ``FusionError``."""
 
-    def __init__(self, client: VrmClient) -> None:
+    def __init__(self, client: RemoteConnection) -> None:
         self._client = client
         self._stub = BalancingStub(client.channel)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.rows import Row
+from cluster.api.operations.rows import Row
 from cluster.rpc.enumerations import HOST_STATE_OF
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import common_pb2

@@ -5,7 +5,7 @@ from __future__ import annotations
 from urllib.parse import parse_qs, urlsplit
 from urllib.request import ProxyHandler, Request, build_opener
 
-from cluster.cli.terminal.exits import Unreachable
+from cluster.api.errors import Unreachable
 from cluster.live.run.run_state import RunState
 from fusion.errors import Refused
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import Any
 
+from cluster.api.errors import Unreachable
 from fusion.errors import FusionError, InvalidInput, NotFound, NothingRuns, Refused
 
 
@@ -16,10 +17,6 @@ class ExitCode(IntEnum):
     BAD_INPUT = 2  # it was refused; nothing was changed
     UNWRITTEN = 5  # the result was printed, and a file for it could not be written
     INTERRUPTED = 130
-
-
-class Unreachable(FusionError):
-    """The VRM or the gateway does not answer."""
 
 
 class BrokeDown(FusionError):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.rows import Row
+from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import pairs_pb2 as pb
 from fusion.units import format_duration, format_rate

@@ -6,9 +6,9 @@ import asyncio
 
 import grpc
 
-from cluster.cli.terminal.client import CONNECT_TIMEOUT_S, killed, remedy_of_silence
-from cluster.cli.terminal.exits import Unreachable
-from cluster.cli.terminal.time_rows import why_time_waits
+from cluster.api.connection import CONNECT_TIMEOUT_S
+from cluster.api.errors import Unreachable
+from cluster.api.worlds.silence import killed, remedy_of_silence, why_time_waits
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from cluster.cli.terminal.client import VrmClient
+from cluster.api.operations.services import state_of
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal.gateway_client import read_clients
-from cluster.cli.terminal.service_rows import state_of
 from cluster.live.run.run_state import RunState
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
@@ -30,7 +30,7 @@ _COMING = (pb.VM_STATE_STARTING, pb.VM_STATE_REBOOTING, pb.VM_STATE_RESUMING)
 
 
 async def read_health(
-    client: VrmClient, status: vrm_pb2.Status, alarms: Sequence[alarms_pb2.Alarm]
+    client: RemoteConnection, status: vrm_pb2.Status, alarms: Sequence[alarms_pb2.Alarm]
 ) -> Health:
     """Return the health of the datacenter with this ``status`` and these active ``alarms``."""
     unanswered = await _unanswered(client.run)
@@ -58,7 +58,7 @@ async def read_health(
     )
 
 
-async def active_alarms(client: VrmClient) -> list[alarms_pb2.Alarm]:
+async def active_alarms(client: RemoteConnection) -> list[alarms_pb2.Alarm]:
     """Return the active alarms, the most urgent first."""
     query = alarms_pb2.ListAlarmsQuery(status=alarms_pb2.ALARM_STATUS_ACTIVE)
     try:
@@ -95,7 +95,7 @@ def _trouble_of(vm: vrm_pb2.Vm) -> str:
     return {pb.VM_STATE_UNKNOWN: "silent", pb.VM_STATE_STOPPED: "stopped"}.get(vm.state, "")
 
 
-async def _abandoned(client: VrmClient) -> int:
+async def _abandoned(client: RemoteConnection) -> int:
     """Return the number of VMs that a failure has stopped, and that no other site serves."""
     try:
         states = await client.call(VrmStub(client.channel).GetStates, vrm_pb2.GetStatesRequest())

@@ -9,9 +9,9 @@ from rich.console import Console
 from rich.live import Live
 from rich.text import Text
 
+from cluster.api.operations.hosts import host_state
 from cluster.cli.terminal.health import health_line
 from cluster.cli.terminal.live_feed import NOT_RUNNING, ReceivedState, keep_current, picture_of
-from cluster.cli.terminal.rows import host_state
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
 from cluster.cli.terminal.time_rows import after_age
 from cluster.live.run.run_state import RunState

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from cluster.cli.terminal.rows import Row
+from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.units import format_duration, format_size
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.rows import Row, progress_row
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import progress_row
 from cluster.rpc.convert import COMPRESSION_OF, NO_CONVERGENCE_OF
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import firewall_rules
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.security_rules import rule_text
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.networks.shaping.settings import LAST_PRIORITY, USUAL_WEIGHT

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import firewall_rules
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.rows import Row
 from cluster.cli.terminal.security_rules import rule_text
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.units import format_rate

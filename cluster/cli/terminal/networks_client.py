@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import VrmClient, ask
-from cluster.cli.terminal.rows import Row
+from cluster.cli.terminal.client import ask
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from fusion.errors import InvalidInput
 
@@ -21,7 +22,7 @@ def ask_networks(
 ) -> Reply:
     """Return the answer of the VRM of ``datacenter``."""
 
-    async def question(client: VrmClient) -> Reply:
+    async def question(client: RemoteConnection) -> Reply:
         return await client.call(method(NetworksStub(client.channel)), request)
 
     return ask(datacenter, question)

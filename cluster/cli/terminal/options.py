@@ -2,24 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import typer
 
+from cluster.api.values import frequency
 from fusion.errors import InvalidInput
 from fusion.units import (
-    parse_byte_rate,
-    parse_duration,
-    parse_frequency,
     parse_percent,
-    parse_size,
 )
 from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
-
-Number = TypeVar("Number", int, float)
 
 Json = Annotated[
     bool,
@@ -120,11 +114,6 @@ def percentage(written: str | float) -> float:
     return found
 
 
-def frequency(text: str, option: str) -> float:
-    """Return MHz from ``3GHz`` or ``3000``. Raises ``InvalidInput`` that names ``option``."""
-    return _parsed(parse_frequency, text, option)
-
-
 def limit(text: str, option: str) -> float:
     """Return a limit in MHz, 0 for ``none``. Raises ``InvalidInput`` that names ``option``."""
     if text.lower() == "none":
@@ -135,21 +124,6 @@ def limit(text: str, option: str) -> float:
     return mhz
 
 
-def size(text: str, option: str) -> int:
-    """Return bytes from ``2GiB``. Raises ``InvalidInput`` that names ``option``."""
-    return _parsed(parse_size, text, option)
-
-
-def byte_rate(text: str, option: str) -> float:
-    """Return the bytes a second in ``text``."""
-    return _parsed(parse_byte_rate, text, option)
-
-
-def duration(text: str, option: str) -> float:
-    """Return seconds from ``5m``. Raises ``InvalidInput`` that names ``option``."""
-    return _parsed(parse_duration, text, option)
-
-
 def scale_bounds(text: str, option: str) -> ScaleBounds | None:
     """Return the bounds in ``2..8``, ``None`` for ``none``. Raises ``InvalidInput``."""
     if text.strip().lower() == "none":
@@ -158,10 +132,3 @@ def scale_bounds(text: str, option: str) -> ScaleBounds | None:
         return parse_bounds(text)
     except InvalidInput as mistake:
         raise InvalidInput(f"{option}: {mistake}, or none") from None
-
-
-def _parsed(parse: Callable[[object], Number], text: str, option: str) -> Number:
-    try:
-        return parse(text)
-    except InvalidInput as mistake:
-        raise InvalidInput(f"{option}: {mistake}") from None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.client import VrmClient
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
 
@@ -10,7 +10,7 @@ from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
 class RulesClient:
     """Client of the rules of one VRM. All calls raise ``FusionError``, like those of ``client``."""
 
-    def __init__(self, client: VrmClient) -> None:
+    def __init__(self, client: RemoteConnection) -> None:
         self._call = client.call
         self._stub = PlacementRulesStub(client.channel)
 

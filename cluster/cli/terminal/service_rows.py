@@ -1,37 +1,17 @@
-"""Services as rows of ``--json`` and as a table."""
+"""Services as a table."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
+from cluster.api.operations.services import state_of
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.v1 import services_pb2 as pb
 from fusion.base.names import format_names
 from fusion.units import format_duration
 
-Row = dict[str, Any]
-
 #: VMs without answers that a row names.
 NAMED = 3
-
-
-def service_row(service: pb.Service) -> Row:
-    return {
-        "name": service.name,
-        "state": state_of(service),
-        "since_s": service.since_s,
-        "reason": service.reason or None,
-        "silent_vms": [{"vm": each.vm, "host": each.host or None} for each in service.silent],
-        "answered_share": None if state_of(service) == "unknown" else service.answered_share,
-        "lost_s": service.lost_s,
-        "objective": service.objective,
-    }
-
-
-def state_of(service: pb.Service) -> str:
-    name = pb.ServiceState.Name(service.state).removeprefix("SERVICE_STATE_")
-    return name.lower().replace("_", " ")
 
 
 def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column]:

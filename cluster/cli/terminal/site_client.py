@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from cluster.cli.terminal.client import connect
-from cluster.cli.terminal.exits import Unreachable
+from cluster.api.errors import Unreachable
+from cluster.api.worlds.remote import connect
 from cluster.live.run.run_state import RunState, find, running
 from cluster.live.run.site_record import other_site, update_site_record
 from cluster.rpc.site_groups import GroupAt, groups_of

@@ -10,11 +10,12 @@ from dataclasses import dataclass, field
 from functools import wraps
 from typing import TYPE_CHECKING, Any
 
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import ENDED, task_row, task_status
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output
-from cluster.cli.terminal.client import VrmClient, connect
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
 from cluster.cli.terminal.options import DatacenterName, Json, NoWait
-from cluster.cli.terminal.rows import ENDED, Row, task_row, task_status
 from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError, Refused
@@ -120,15 +121,15 @@ class SubmissionOutcome:
 
 
 #: Returns the lines that report an outcome.
-Describe = Callable[[VrmClient, SubmissionOutcome], Coroutine[Any, Any, list[str]]]
+Describe = Callable[[RemoteConnection, SubmissionOutcome], Coroutine[Any, Any, list[str]]]
 #: Returns further keys of the JSON document.
-ReadDetails = Callable[[VrmClient, SubmissionOutcome], Coroutine[Any, Any, Row]]
+ReadDetails = Callable[[RemoteConnection, SubmissionOutcome], Coroutine[Any, Any, Row]]
 
 
 def submit(
     kind: str,
     names: Sequence[str],
-    sender: Callable[[VrmClient], Send],
+    sender: Callable[[RemoteConnection], Send],
     describe: Describe,
     options: SubmitOptions,
     *,
@@ -155,7 +156,7 @@ def submit(
 
 
 async def _send_all(
-    client: VrmClient, kind: str, names: Sequence[str], send: Send, wait: bool
+    client: RemoteConnection, kind: str, names: Sequence[str], send: Send, wait: bool
 ) -> SubmissionOutcome:
     """Send a request for each of ``names``; with ``wait``, watch the tasks until they end."""
     outcome = SubmissionOutcome(kind)
@@ -169,7 +170,7 @@ async def _send_all(
     return outcome
 
 
-async def watch(client: VrmClient, tasks: Sequence[vrm.Task]) -> list[vrm.Task]:
+async def watch(client: RemoteConnection, tasks: Sequence[vrm.Task]) -> list[vrm.Task]:
     """Show the progress of ``tasks`` until all have ended; return their final states."""
     with _display(tasks) as shown, noting_pauses(client.run):
 

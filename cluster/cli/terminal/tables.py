@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
+from cluster.api.operations.hosts import host_row
+from cluster.api.operations.rows import Row
+from cluster.api.operations.vms import vm_row
 from cluster.cli.terminal.columns import GAP, Column, fitting, joined
-from cluster.cli.terminal.rows import Row, host_row, vm_row
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration, format_mhz, format_size
 

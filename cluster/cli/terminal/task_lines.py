@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from cluster.cli.terminal.rows import ENDED, task_status
+from cluster.api.operations.tasks import ENDED, task_status
 from cluster.cli.terminal.submission import SubmissionOutcome
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration

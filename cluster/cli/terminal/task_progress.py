@@ -9,8 +9,8 @@ from rich.console import Console
 from rich.progress import BarColumn, Progress, TaskID, TextColumn, TimeElapsedColumn
 from rich.table import Column
 
+from cluster.api.operations.tasks import ENDED, task_status
 from cluster.cli.terminal.migration_figures import progress_phrase
-from cluster.cli.terminal.rows import ENDED, task_status
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
 #: More tasks than these share one bar.

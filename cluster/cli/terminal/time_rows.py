@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from cluster.api.worlds.silence import why_time_waits
 from cluster.cli.terminal import output
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.shared_clock import clock_of
@@ -52,16 +53,6 @@ def after_age(status: TimeStatus) -> str:
     if status.hindrance:
         return f", {status.hindrance}"
     return "" if status.speed == 1 else f" at speed {status.speed:g}"
-
-
-def why_time_waits(run: RunState) -> str:
-    """Return a sentence if the time of ``run`` is paused or slow, and else nothing."""
-    status = status_of(clock_of(run))
-    if status.paused and not status.waits_for_disk:
-        if status.waits_for:
-            return "time is paused while the command of an experiment is stopped"
-        return f"time is paused; 'fusion time resume -d {run.datacenter}' lets it go on"
-    return status.hindrance
 
 
 @contextmanager

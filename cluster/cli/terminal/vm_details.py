@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.rows import Row, vm_row
+from cluster.api.operations.rows import Row
+from cluster.api.operations.vms import vm_row
 from cluster.rpc.convert import RESTART_PRIORITY_OF
 from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF, WAKE_ON_REQUEST_OF
 from cluster.rpc.v1 import common_pb2 as common

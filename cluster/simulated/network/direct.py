@@ -23,7 +23,7 @@ class DirectChannel(grpc.aio.Channel):
         self._replaced = replaced
 
     def unary_unary(self, method: str, *_: Any, **__: Any) -> Any:
-        async def call(request: Any, timeout: float | None = None) -> Any:
+        async def call(request: Any, **_: Any) -> Any:
             if (answer := self._replaced.get(method)) is not None:
                 return answer(request)
             handler = self._methods.get(method)
@@ -34,7 +34,7 @@ class DirectChannel(grpc.aio.Channel):
         return call
 
     def unary_stream(self, method: str, *_: Any, **__: Any) -> Any:
-        async def call(request: Any, timeout: float | None = None) -> AsyncIterator[Any]:
+        async def call(request: Any, **_: Any) -> AsyncIterator[Any]:
             answers = self._methods[method].unary_stream(request, _Context())
             while True:
                 try:

@@ -7,9 +7,11 @@ from typing import Any
 
 from google.protobuf import json_format
 
+from cluster.files.datacenter_json import record_from_json, record_to_json
 from cluster.rpc.methods import method_of
 from cluster.simulated.runs.changes import (
     AddedFault,
+    CallStep,
     Change,
     FollowedChoices,
     LeftOutFault,
@@ -39,6 +41,8 @@ def from_records(records: object) -> tuple[Change, ...]:
 def _record(change: Change) -> dict[str, Any]:
     record: dict[str, Any] = {"at_s": change.at_s}
     match change:
+        case CallStep():
+            return record | record_to_json(change)  # type: ignore[no-any-return]
         case SentRequest():
             message = json_format.MessageToDict(change.message, preserving_proto_field_name=True)
             return record | {"request": change.method, "message": message}
@@ -58,6 +62,8 @@ def _change(record: object, place: str) -> Change:
     at_s = float(record["at_s"])
     try:
         match record:
+            case {"call": int()}:
+                return record_from_json(CallStep, dict(record), "call")
             case {"request": str(name), "message": Mapping() as message}:
                 request = method_of(name).request()
                 return SentRequest(at_s, name, json_format.ParseDict(dict(message), request))

@@ -86,7 +86,36 @@ class FollowedChoices:
         return "hosts as recorded"
 
 
-Change = SentRequest | AddedFault | LeftOutFault | ReplacedPolicy | FollowedChoices
+@dataclass(frozen=True, slots=True)
+class CallHead:
+    """Beginning of a gRPC call from outside to ``party``. Its time limit is in emulated seconds."""
+
+    party: str
+    method: str
+    time_limit_s: float | None = None
+    metadata: tuple[tuple[str, str], ...] = ()
+    wait_for_ready: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class CallStep:
+    """A step of the call number ``call`` from outside: by a program, a command or a REST client.
+
+    The first step has its ``head``. One that ``closes`` is the last with ``messages``.
+    """
+
+    at_s: float
+    call: int
+    head: CallHead | None = None
+    messages: tuple[bytes, ...] = ()
+    closes: bool = False
+    cancels: bool = False
+
+    def __str__(self) -> str:
+        return f"call {self.call}" + (f" {self.head.method}" if self.head else "")
+
+
+Change = CallStep | SentRequest | AddedFault | LeftOutFault | ReplacedPolicy | FollowedChoices
 
 
 def in_order(changes: Iterable[Change]) -> tuple[Change, ...]:

@@ -12,12 +12,14 @@ from cluster.simulated.operators.operations import EVERYTHING, MIXES, Operations
 from cluster.simulated.operators.site_orders import KINDS, REGROUPING, SiteOrders
 from cluster.simulated.runs.changes import (
     AddedFault,
+    CallStep,
     Change,
     FollowedChoices,
     LeftOutFault,
     ReplacedPolicy,
     SentRequest,
 )
+from cluster.simulated.runs.outside_calls import OutsideCalls
 from cluster.simulated.runs.sent_requests import SentRequests
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.base import seeds
@@ -43,6 +45,7 @@ class Disturbances:
         self._operators: list[tuple[SimulatedWorld, Operations]] = []
         self._site_orders: SiteOrders | None = None
         self._aimed: AimedFaults | None = None
+        self._outside = OutsideCalls(world)
         self._requests = SentRequests(world, request.for_s)
         schedule, elsewhere = schedule_of(request), second_schedule_of(request)
         if schedule or elsewhere or request.aimed_faults:
@@ -91,6 +94,8 @@ class Disturbances:
     def apply(self, change: Change) -> None:
         """Carry out ``change`` now. Raises ``FusionError`` where that is not possible."""
         match change:
+            case CallStep():
+                self._outside.take(change)
             case SentRequest():
                 self._requests.send(change)
             case AddedFault():

@@ -98,17 +98,17 @@ class Journal:
 @contextmanager
 def silence() -> Iterator[None]:
     """Suppress all log lines of roles within the block."""
-    with _logging(_NullLogger, []):
+    with _logging(NullLogger, []):
         yield
 
 
-class _NullLogger:
+class NullLogger:
     """A logger without output. It has to be cheap: roles make one for every line."""
 
     def __init__(self, *_: object, **__: object) -> None:
         """Accept the arguments of every logger."""
 
-    def bind(self, **_: object) -> _NullLogger:
+    def bind(self, **_: object) -> NullLogger:
         return self
 
     def _drop(self, *_: object, **__: object) -> None:

@@ -38,6 +38,7 @@ def write_manifest(
         "orders_every_s": request.orders_every_s,
         "orders_for": request.orders_for,
         "aimed_faults": request.aimed_faults,
+        **({"is_cut_off": True} if request.is_cut_off else {}),
         "changes": to_records(copied.changes),
         "sampled_every_s": period_s,
         **document_of(outcome),
@@ -115,6 +116,7 @@ def read_manifest(folder: Path) -> Manifest:
             orders_for=tree.get("orders_for", ""),
             aimed_faults=tree.get("aimed_faults", False),
             changes=from_records(tree.get("changes", [])),
+            is_cut_off=tree.get("is_cut_off", False),
         )
         return Manifest(
             _with_policies(request, lambda copy: str(folder.absolute() / copy)),

@@ -6,7 +6,6 @@ import traceback
 from dataclasses import dataclass
 from pathlib import Path
 
-import cluster
 from cluster.simulated.runs.availability import Availability
 from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.service_measures import ServiceMeasures
@@ -67,7 +66,7 @@ class RunOutcome:
         return not self.violations and self.failure is None
 
 
-_PROJECT = Path(cluster.__file__).parent.parent
+_PROJECT = Path(__file__).parents[3]
 
 
 def failure_of(error: BaseException, at_s: float) -> RunFailure:

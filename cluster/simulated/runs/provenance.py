@@ -11,8 +11,6 @@ from importlib import metadata, resources
 from pathlib import Path
 from typing import Any
 
-import cluster
-import fusion
 from cluster.runtime.policies.loading import all_sources
 from fusion.spec import Datacenter, Trace
 
@@ -65,11 +63,11 @@ def current_origin(inputs: Sequence[dict[str, str]] = ()) -> Provenance:
 def code_hash() -> str:
     """Return the SHA-256 of the code that this process imports, wherever that is installed."""
     digest = hashlib.sha256()
-    for package in (fusion, cluster):
-        folder = Path(str(package.__file__)).parent
+    for package in ("fusion", "cluster"):
+        folder = Path(str(resources.files(package)))
         for file in sorted(each for each in folder.rglob("*") if each.suffix in _SUFFIXES):
             content = hashlib.sha256(file.read_bytes()).hexdigest()
-            digest.update(f"{package.__name__}/{file.relative_to(folder)} {content}\n".encode())
+            digest.update(f"{package}/{file.relative_to(folder)} {content}\n".encode())
     return digest.hexdigest()
 
 

@@ -10,9 +10,11 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import math
 import sys
 from collections import Counter, deque
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Sequence
+from contextlib import nullcontext
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, NoReturn, TypeVar, final
@@ -49,9 +51,12 @@ class Stuck(Exception):
 
 
 class VirtualLoop(asyncio.AbstractEventLoop):
-    """An event loop whose clock is ``now_s``: emulated seconds since its creation."""
+    """An event loop whose clock is ``now_s``: emulated seconds since its creation.
 
-    def __init__(self) -> None:
+    Code in a loop that is not ``guarded`` may use real clocks and entropy.
+    """
+
+    def __init__(self, *, guarded: bool = True) -> None:
         self.now_s = 0.0
         self.callbacks = 0  # run so far, as of the last stop or periodic check
         #: Called at the end of every instant, before time advances, to check its outcome.
@@ -59,6 +64,8 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         #: Owns the tasks that no other party owns.
         self.world = Party("world")
         self._guard = Guard(self.time, self.fail)
+        self._guarded = guarded
+        self._dropped: list[AsyncGenerator[Any, Any]] = []  # while the loop did not run
         #: Instant of the last periodic check, and the first callback count seen in that instant.
         self._checked_s = -1.0
         self._instant_began = 0
@@ -72,6 +79,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._instants: list[float] = []
         self._timers: dict[float, list[Step | Timer]] = {}
         self._sweep_in = FEW_TIMERS  # cancelled timers until the next sweep
+        self._last_s = math.inf  # beyond which time does not advance
         self._running = False
         self._stopping = False
         self._closed = False
@@ -193,6 +201,21 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._run()
         self._raise_failure()
 
+    def finish_instant(self) -> None:
+        """Run all that is due now. The state afterwards is the same however time came here."""
+        self._last_s = self.now_s
+        try:
+            while self._ready or self.next_instant_s <= self.now_s:
+                self._run()
+                self._raise_failure()
+        finally:
+            self._last_s = math.inf
+
+    @property
+    def next_instant_s(self) -> float:
+        """Instant of the next timer, which may have been cancelled; infinite without one."""
+        return self._instants[0] if self._instants else math.inf
+
     def drain(self) -> None:
         """Run what is ready without letting time pass, so that cancelled tasks end."""
         self.call_at(self.now_s, self.stop)
@@ -225,7 +248,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         sys.set_asyncgen_hooks(finalizer=self._finalise)
         asyncio._set_running_loop(self)
         try:
-            with self._guard:
+            with self._guard if self._guarded else nullcontext():
                 self._turn()
         finally:
             asyncio._set_running_loop(None)
@@ -264,7 +287,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self.after_instant()
         ready, instants = self._ready, self._instants
         while not ready:  # unless a check scheduled work
-            if not instants:
+            if not instants or instants[0] > self._last_s:
                 return False
             when_s = heappop(instants)
             for timer in self._timers.pop(when_s):
@@ -280,6 +303,8 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._collecting = True
         gc.collect(1 if ran % COLLECT_ALL_EVERY else 2)
         self._collecting = False
+        while self._dropped:
+            self._finalise(self._dropped.pop(0))
         if self.now_s > self._checked_s:
             self._checked_s, self._instant_began = self.now_s, ran
         elif ran - self._instant_began >= LIVELOCK:
@@ -363,7 +388,10 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._stopping = True
 
     def _finalise(self, generator: AsyncGenerator[Any, Any]) -> None:
-        self.create_task(generator.aclose())
+        if asyncio._get_running_loop() is self:
+            self.create_task(generator.aclose())
+        else:  # a collection between two steps must not decide when its end happens
+            self._dropped.append(generator)
 
     # --- the rest of the interface of an event loop
 
@@ -381,7 +409,12 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._ready.clear()
         self._timers.clear()
         self._instants.clear()
+        self._dropped.clear()
         self.after_instant.clear()
+        self.release()
+
+    def release(self) -> None:
+        """Restore real clocks and garbage collection, until the loop runs again."""
         self._guard.lift()
         if self._resume_gc:
             self._resume_gc = False

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from cluster.api.worlds.remote import connect
 from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
-from cluster.cli.terminal.client import connect
 from cluster.live.run.run_state import find
 from cluster.live.servers.alarm_forwarder import forward_all
 from cluster.rpc.v1 import alarms_pb2 as pb

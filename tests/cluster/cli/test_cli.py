@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.cli.terminal import client
+from cluster.api import connection
 from cluster.rpc.convert import workload_to_message
 from cluster.rpc.v1 import common_pb2
 from fusion.spec import Bursts, Constant, Sine, Step, Trace, Workload
@@ -371,7 +371,7 @@ def test_several_running_need_a_name(served: ServedVrm, tmp_path: Path, fusion: 
 def test_a_launch_under_way_is_no_failure_of_the_vrm(
     served: ServedVrm, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fusion: Fusion
 ) -> None:
-    monkeypatch.setattr(client, "CONNECT_TIMEOUT_S", 0.1)
+    monkeypatch.setattr(connection, "CONNECT_TIMEOUT_S", 0.1)
     served.stop()
     replace(a_run("demo", served.port, tmp_path), phase="launching").save()
     said = fusion("status")
@@ -382,7 +382,7 @@ def test_a_launch_under_way_is_no_failure_of_the_vrm(
 def test_a_vrm_that_does_not_answer(
     served: ServedVrm, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fusion: Fusion
 ) -> None:
-    monkeypatch.setattr(client, "CONNECT_TIMEOUT_S", 0.1)
+    monkeypatch.setattr(connection, "CONNECT_TIMEOUT_S", 0.1)
     served.stop()
     said = fusion("status", "--json")
     assert said.code == 1

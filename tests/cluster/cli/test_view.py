@@ -9,10 +9,10 @@ import pytest
 from rich.console import Console
 from rich.text import Text
 
+from cluster.api.operations.events import event_row
 from cluster.cli.launch.launch_display import LaunchDisplay
 from cluster.cli.terminal.live_feed import ReceivedState
 from cluster.cli.terminal.live_view import frame
-from cluster.cli.terminal.rows import event_row
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.timing.clock import LiveClock
 from cluster.rpc.enumerations import HOST_STATES

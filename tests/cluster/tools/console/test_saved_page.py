@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from cluster.api.errors import Unreachable
 from cluster.cli.chaos.run_page import run_page
 from cluster.cli.terminal.console_page import saved_page
-from cluster.cli.terminal.exits import Unreachable
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.tools.console.app import build
 from cluster.tools.console.single_file import saved

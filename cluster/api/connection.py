@@ -1,0 +1,275 @@
+"""Connection of an operator to a datacenter of either world."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from itertools import count
+from typing import Any, TypeVar
+
+import grpc
+from google.protobuf.field_mask_pb2 import FieldMask
+
+from cluster.api.errors import Unreachable
+from cluster.live.run.run_state import launched_by_other_version
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import agent_pb2 as agent
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.services_pb2 import ListServicesRequest, Service
+from cluster.rpc.v1.services_pb2_grpc import ServicesStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network
+from cluster.runtime.parties import VRM
+from fusion.errors import FusionError, InvalidInput, NotFound
+
+#: A VRM that was killed answers again after about 1.5 s.
+CONNECT_TIMEOUT_S = 2.0
+
+
+#: The largest response, 10,000 VMs, takes well under a second.
+CALL_TIMEOUT_S = 10.0
+
+
+#: Time for which a stream waits for a VRM that stopped answering.
+STREAM_PATIENCE_S = 15.0
+
+
+Result = TypeVar("Result")
+
+
+class Connection:
+    """An operator's way to the parties of the datacenter ``name``.
+
+    All calls raise ``FusionError`` with a message for operators. ``clock`` measures how long they
+    wait. Ids of requests begin with ``sender``, which no other connection may have.
+    """
+
+    def __init__(self, name: str, network: Network, clock: Clock, sender: str) -> None:
+        self.name = name
+        self.network = network
+        self.clock = clock
+        #: Channel to the VRM, for the stubs of its services.
+        self.channel = network.channel(VRM)
+        self._stub = VrmStub(self.channel)
+        self._ids = (f"{sender}-{number}" for number in count(1))
+
+    def request_id(self) -> str:
+        """Return a new id, by which the VRM recognises a request that is sent again."""
+        return next(self._ids)
+
+    async def status(self) -> vrm.Status:
+        return await self.call(self._stub.GetStatus, vrm.GetStatusRequest())
+
+    async def services(self) -> list[Service]:
+        """Return the services of the datacenter file; none, if the VRM is of an older version."""
+        try:
+            answer = await self.call(ServicesStub(self.channel).ListServices, ListServicesRequest())
+        except FusionError:
+            return []
+        return list(answer.services)
+
+    async def clusters(self, names: Sequence[str] = ()) -> list[vrm.Cluster]:
+        request = vrm.ListClustersRequest(names=names)
+        return list((await self.call(self._stub.ListClusters, request)).clusters)
+
+    async def hosts(
+        self, names: Sequence[str] = (), cluster: str = "", *, shared_memory: bool = False
+    ) -> list[vrm.Host]:
+        request = vrm.ListHostsQuery(names=names, cluster=cluster, shared_memory=shared_memory)
+        return list((await self.call(self._stub.ListHosts, request)).hosts)
+
+    async def host_memory(self, host: str) -> agent.HostMemory:
+        request = agent.GetHostMemoryRequest(host=host)
+        return await self.call(self._stub.GetHostMemory, request)
+
+    async def host_numa(self, host: str) -> agent.HostNuma:
+        request = agent.GetHostNumaRequest(host=host)
+        return await self.call(self._stub.GetHostNuma, request)
+
+    async def host_processors(self, host: str) -> agent.HostProcessors:
+        request = agent.GetHostProcessorsRequest(host=host)
+        return await self.call(self._stub.GetHostProcessors, request)
+
+    async def vms(
+        self,
+        vms: Sequence[str] = (),
+        cluster: str = "",
+        host: str = "",
+        *,
+        shared_memory: bool = False,
+    ) -> list[vrm.Vm]:
+        request = vrm.ListVmsQuery(vms=vms, cluster=cluster, host=host, shared_memory=shared_memory)
+        return list((await self.call(self._stub.ListVms, request)).vms)
+
+    async def tasks(self, ids: Sequence[str] = ()) -> list[vrm.Task]:
+        request = vrm.ListTasksQuery(ids=ids)
+        return list((await self.call(self._stub.ListTasks, request)).tasks)
+
+    async def failovers(self) -> list[vrm.Failover]:
+        request = vrm.ListFailoversQuery()
+        return list((await self.call(self._stub.ListFailovers, request)).failovers)
+
+    async def datastores(self) -> list[vrm.Datastore]:
+        request = vrm.ListDatastoresQuery()
+        return list((await self.call(self._stub.ListDatastores, request)).datastores)
+
+    async def create_vm(self, spec: common.VmSpec, start: bool) -> vrm.Task:
+        request = vrm.CreateVmRequest(request_id=self.request_id(), spec=spec, start=start)
+        return await self.call(self._stub.CreateVm, request)
+
+    async def change_vm_state(
+        self,
+        operation: str,
+        vm: str,
+        mode: common.StopMode.ValueType = common.STOP_MODE_SAFE,
+        host: str = "",
+    ) -> vrm.Task:
+        """Request ``operation``: start, stop, reboot, pause, resume or delete."""
+        method = {
+            "start": self._stub.StartVm,
+            "stop": self._stub.StopVm,
+            "reboot": self._stub.RebootVm,
+            "pause": self._stub.PauseVm,
+            "resume": self._stub.ResumeVm,
+            "delete": self._stub.DeleteVm,
+        }[operation]
+        order = vrm.VmOrder(request_id=self.request_id(), vm=vm, mode=mode, host=host)
+        return await self.call(method, order)
+
+    async def reconfigure_vm(
+        self, vm: str, values: common.VmSpec, fields: Sequence[str], *, at_restart: bool = False
+    ) -> vrm.Task:
+        """Change ``fields`` of a VM, such as ``cpu.limit_mhz``, to those of ``values``."""
+        request = vrm.ReconfigureVmOrder(
+            request_id=self.request_id(),
+            vm=vm,
+            spec=values,
+            mask=FieldMask(paths=fields),
+            at_restart=at_restart,
+        )
+        return await self.call(self._stub.ReconfigureVm, request)
+
+    async def power_host(
+        self,
+        host: str,
+        action: vrm.PowerAction.ValueType,
+        vms: vrm.VmsOfHost.ValueType = vrm.VMS_OF_HOST_REFUSE,
+    ) -> vrm.Task:
+        request = vrm.PowerHostOrder(
+            request_id=self.request_id(), host=host, action=action, vms=vms
+        )
+        return await self.call(self._stub.PowerHost, request)
+
+    async def enter_maintenance(self, host: str, vms: vrm.VmsOfHost.ValueType) -> vrm.Task:
+        request = vrm.MaintenanceOrder(request_id=self.request_id(), host=host, vms=vms)
+        return await self.call(self._stub.EnterMaintenance, request)
+
+    async def exit_maintenance(self, host: str, bring_back: bool) -> vrm.Task:
+        request = vrm.MaintenanceOrder(
+            request_id=self.request_id(), host=host, bring_back=bring_back
+        )
+        return await self.call(self._stub.LeaveMaintenance, request)
+
+    async def migrate_vm(
+        self, vm: str, host: str, settings: common.MigrationSettings, together: Sequence[str] = ()
+    ) -> vrm.Task:
+        """Migrate to ``host``, or to the best one; the cluster's settings are the defaults.
+
+        Rules take account of the VMs that are migrated ``together`` with it.
+        """
+        request = vrm.MigrateVmOrder(
+            request_id=self.request_id(), vm=vm, host=host, settings=settings, together=together
+        )
+        return await self.call(self._stub.MigrateVm, request)
+
+    async def plan_migration(
+        self, vm: str, host: str, settings: common.MigrationSettings, together: Sequence[str] = ()
+    ) -> vrm.MigrationPlan:
+        request = vrm.MigrateVmOrder(vm=vm, host=host, settings=settings, together=together)
+        return await self.call(self._stub.PlanMigration, request)
+
+    async def migrations(self, vm: str = "") -> list[vrm.MigrationRecord]:
+        request = vrm.ListMigrationsQuery(vm=vm)
+        return list((await self.call(self._stub.ListMigrations, request)).migrations)
+
+    async def cancel_task(self, task_id: str) -> vrm.Task:
+        return await self.call(self._stub.CancelTask, vrm.CancelTaskRequest(id=task_id))
+
+    async def watch_task(self, task_id: str) -> AsyncIterator[vrm.Task]:
+        """Yield the current state of the task and every change, until it has ended."""
+        while True:
+            try:
+                request = vrm.WatchTaskRequest(id=task_id)
+                async for task in self._stub.WatchTask(request, wait_for_ready=True):
+                    yield task
+                return
+            except grpc.aio.AioRpcError as failure:
+                await self._wait_after(failure)
+
+    async def events(self, last: int, follow: bool) -> AsyncIterator[vrm.Event]:
+        """Yield the ``last`` events (0: all of them); with ``follow``, new ones until cancelled."""
+        seen = 0
+        while True:
+            try:
+                # A broken stream resumes after the last event received.
+                request = vrm.WatchEventsRequest(
+                    after=seen, last=0 if seen else last, follow=follow
+                )
+                async for event in self._stub.WatchEvents(request, wait_for_ready=True):
+                    seen = event.number
+                    yield event
+                return
+            except grpc.aio.AioRpcError as failure:
+                await self._wait_after(failure)
+
+    async def call(self, method: Callable[..., Awaitable[Result]], request: Any) -> Result:
+        """Call ``method``, and retry once if the connection broke; request ids prevent repeats."""
+        try:
+            return await method(request, timeout=CALL_TIMEOUT_S)
+        except grpc.aio.AioRpcError as failure:
+            if failure.code() is not grpc.StatusCode.UNAVAILABLE:
+                raise self.error_of(failure) from failure
+        try:
+            await self.wait_until_ready(CONNECT_TIMEOUT_S)
+            return await method(request, timeout=CALL_TIMEOUT_S)
+        except grpc.aio.AioRpcError as failure:
+            raise self.error_of(failure) from failure
+
+    async def wait_until_ready(self, patience_s: float) -> None:
+        """Wait until the VRM answers. Raises ``Unreachable`` after ``patience_s``."""
+        try:
+            request = vrm.ListClustersRequest()
+            await self._stub.ListClusters(request, timeout=patience_s, wait_for_ready=True)
+        except grpc.aio.AioRpcError as failure:
+            raise self.error_of(failure) from failure
+
+    async def _wait_after(self, failure: grpc.aio.AioRpcError) -> None:
+        """Wait for the VRM if ``failure`` is a broken connection; otherwise raise it."""
+        if failure.code() is not grpc.StatusCode.UNAVAILABLE:
+            raise self.error_of(failure) from failure
+        await self.clock.sleep(0.2)
+        await self.wait_until_ready(STREAM_PATIENCE_S)
+
+    def error_of(self, failure: grpc.aio.AioRpcError) -> FusionError:
+        """Return the failure of a call as an error for operators."""
+        match failure.code():
+            case code if code in NO_ANSWER:
+                return self.unreachable()
+            case grpc.StatusCode.ALREADY_EXISTS | grpc.StatusCode.OUT_OF_RANGE:
+                return InvalidInput(failure.details() or "it exists already")
+            case grpc.StatusCode.UNIMPLEMENTED:
+                return launched_by_other_version(self.name)
+            case _:
+                return error_of(failure)
+
+    def unreachable(self) -> FusionError:
+        """Return the error for a VRM that does not answer, with the reason if one is known."""
+        return Unreachable(f"the VRM of {self.name} does not answer")
+
+
+def only(found: Sequence[Result], what: str, name: str) -> Result:
+    """Return the only element of ``found``. Raises ``NotFound`` where it is empty."""
+    if not found:
+        raise NotFound(f"there is no {what} {name}")
+    return found[0]

@@ -1,0 +1,25 @@
+"""Errors of the library, besides those of the model."""
+
+from __future__ import annotations
+
+from fusion.errors import FusionError
+
+
+class Unreachable(FusionError):
+    """The VRM or the gateway does not answer."""
+
+
+class TaskFailed(FusionError):
+    """An order was accepted, and its task has failed or was cancelled."""
+
+
+class Closed(FusionError):
+    """The datacenter was closed, so neither it nor its handles can be used."""
+
+
+class WaitTimeout(FusionError, TimeoutError):
+    """A condition has not become true in time; the message has what was read last."""
+
+
+class SimulationFailed(FusionError, AssertionError):
+    """An invariant of a simulated datacenter was violated, or a role raised an exception."""

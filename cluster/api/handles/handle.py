@@ -1,0 +1,124 @@
+"""Handles, which read the present state at each access, and their collections."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from fnmatch import fnmatchcase
+from typing import ClassVar, Generic, TypeVar
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.handles.records import Fields, Json, Records
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.driver import Driver
+from fusion.base.names import closest
+from fusion.errors import InvalidInput, NotFound
+
+
+class Driven:
+    """An object that sends its requests through the driver of its datacenter."""
+
+    def __init__(self, driver: Driver) -> None:
+        self._driver = driver
+
+
+class Handle(Driven, Fields):
+    """A part of a datacenter. Each attribute is read when it is used, so it is never stale."""
+
+    #: Key of its rows that identifies it.
+    _identity: ClassVar[str] = "name"
+
+    def __init__(self, driver: Driver, row: Row) -> None:
+        super().__init__(driver)
+        self._key: str = row[self._identity]
+        self._name: str = row.get("name") or self._key
+
+    @property
+    def name(self) -> str:
+        """Its name, under which its collection has it."""
+        return self._name
+
+    async def _read(self, connection: Connection) -> Row:
+        """Return its present row. Raises ``NotFound`` if it exists no longer."""
+        raise NotImplementedError
+
+    def _row(self) -> Row:
+        return self._driver.read(self._read)
+
+    def _field(self, name: str) -> object:
+        value = super()._field(name)
+        self._driver.note_read(f"{self._name}.{name}", value)
+        return value
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Handle):
+            return NotImplemented
+        return (type(other), other._driver, other._key) == (type(self), self._driver, self._key)
+
+    def __hash__(self) -> int:
+        return hash(self._key)
+
+    def __str__(self) -> str:
+        return self._name
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self._name}>"
+
+
+H = TypeVar("H", bound=Handle)
+
+
+class Collection(Driven, Generic[H]):
+    """All parts of one kind. Names are its keys, and a loop over it gives handles."""
+
+    _handle: type[H]
+    #: The kind in messages, such as ``VM``.
+    _noun: ClassVar[str]
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        """Return the rows of all."""
+        raise NotImplementedError
+
+    async def _find(self, connection: Connection, name: str) -> Row:
+        """Return the row of ``name``. Raises ``NotFound``."""
+        rows = await self._read(connection)
+        for row in rows:
+            if name in (row.get("name"), row[self._handle._identity]):
+                return row
+        close = closest(name, [row.get("name") or row[self._handle._identity] for row in rows])
+        hint = f"; did you mean {close}?" if close else ""
+        raise NotFound(f"there is no {self._noun} {name!r}{hint}")
+
+    def __getitem__(self, name: str) -> H:
+        wanted = values.text(name, self._noun)
+        return self._handle(self._driver, self._driver.read(lambda it: self._find(it, wanted)))
+
+    def __iter__(self) -> Iterator[H]:
+        return (self._handle(self._driver, row) for row in self._driver.read(self._read))
+
+    def __len__(self) -> int:
+        return len(self._driver.read(self._read))
+
+    def __contains__(self, wanted: object) -> bool:
+        return any(wanted in (each, each.name) for each in self)
+
+    def matching(self, pattern: str) -> Records[H]:
+        """Return those whose names match a pattern such as ``web-*``."""
+        values.text(pattern, "pattern")
+        return Records(each for each in self if fnmatchcase(each.name, pattern))
+
+    def to_dicts(self) -> list[dict[str, Json]]:
+        """Return all as their command lists them with ``--json``, from one request."""
+        return list(self._driver.read(self._read))
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} of {self._driver.name}>"
+
+
+def name_of(given: object, kind: type[Handle], place: str) -> str:
+    """Return the identity of a handle of ``kind``, or a name. Raises ``InvalidInput``."""
+    if isinstance(given, kind):
+        return given._key
+    if isinstance(given, Handle):
+        raise InvalidInput(f"{place}: {given!r} is no {kind.__name__}")
+    return values.text(given, place)

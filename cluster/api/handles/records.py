@@ -1,0 +1,110 @@
+"""Bases of all objects of the library: rows of JSON behind typed attributes."""
+
+from __future__ import annotations
+
+import copy
+import types
+from collections.abc import Iterable, Mapping
+from enum import StrEnum
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    TypeAlias,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+    get_type_hints,
+)
+
+from cluster.api.operations.rows import Row
+
+#: A value of JSON.
+Json: TypeAlias = "str | int | float | bool | list[Json] | dict[str, Json] | None"
+
+_FIELDS: dict[type, dict[str, Any]] = {}
+
+
+class Fields:
+    """An object whose annotated attributes are keys of a row. They cannot be set."""
+
+    def _row(self) -> Row:
+        raise NotImplementedError
+
+    def to_dict(self) -> dict[str, Json]:
+        """Return it as its command prints it with ``--json``."""
+        return copy.deepcopy(self._row())
+
+    def _field(self, name: str) -> object:
+        return _converted(self._row().get(name), fields_of(type(self))[name])
+
+    if not TYPE_CHECKING:  # otherwise a type checker would accept every name
+
+        def __getattr__(self, name: str) -> object:
+            if name.startswith("_") or name not in fields_of(type(self)):
+                kind = type(self).__name__
+                raise AttributeError(f"{kind!r} has no attribute {name!r}", name=name, obj=self)
+            return self._field(name)
+
+        def __setattr__(self, name: str, value: object) -> None:
+            if not name.startswith("_"):
+                raise AttributeError(f"{name!r} cannot be set; methods change a datacenter")
+            object.__setattr__(self, name, value)
+
+    def __dir__(self) -> Iterable[str]:
+        return [*super().__dir__(), *fields_of(type(self))]
+
+
+class Record(Fields):  # noqa: PLW1641 - its values are lists and dictionaries
+    """An answer as it was when it was read."""
+
+    def __init__(self, row: Row) -> None:
+        self._values = row
+
+    def _row(self) -> Row:
+        return self._values
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Record) and (type(other), other._values) == (
+            type(self),
+            self._values,
+        )
+
+    def __repr__(self) -> str:
+        shown = ", ".join(f"{name}={self._values.get(name)!r}" for name in fields_of(type(self)))
+        return f"{type(self).__name__}({shown})"
+
+
+Item = TypeVar("Item", bound=Fields)
+
+
+class Records(list[Item]):
+    """A list of objects of the library."""
+
+    def to_dicts(self) -> list[dict[str, Json]]:
+        """Return a dictionary for each object, for example for ``pandas.DataFrame``."""
+        return [each.to_dict() for each in self]
+
+
+def fields_of(kind: type) -> Mapping[str, Any]:
+    """Return the types of the attributes of a class of ``Fields``."""
+    if kind not in _FIELDS:
+        hints = get_type_hints(kind)
+        _FIELDS[kind] = {name: hint for name, hint in hints.items() if not name.startswith("_")}
+    return _FIELDS[kind]
+
+
+def _converted(value: Any, hint: Any) -> object:
+    """Return a value of JSON as the type ``hint``: with members of enumerations, and records."""
+    origin, inner = get_origin(hint), get_args(hint)
+    if value is None:
+        return None
+    if origin in (Union, types.UnionType):
+        return _converted(value, inner[0])
+    if origin in (list, Records):
+        return origin(_converted(each, inner[0]) for each in value)
+    if origin is dict:
+        return {key: _converted(each, inner[1]) for key, each in value.items()}
+    if isinstance(hint, type) and issubclass(hint, StrEnum | Record):
+        return hint(value)
+    return value

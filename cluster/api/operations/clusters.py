@@ -1,0 +1,27 @@
+"""Clusters of hosts."""
+
+from __future__ import annotations
+
+from cluster.api.operations.rows import Row
+from cluster.rpc.v1 import vrm_pb2 as vrm
+
+
+def cluster_row(cluster: vrm.Cluster) -> Row:
+    return {
+        "name": cluster.name,
+        "placement": cluster.placement,
+        "ha": cluster.ha,
+        "drs": cluster.drs,
+        "memory_overcommit": cluster.memory_overcommit,
+        "cpu_baseline": cluster.cpu_baseline or None,
+        "hosts": cluster.hosts,
+        "hosts_normal": cluster.hosts_normal,
+        "hosts_standby": cluster.hosts_standby,
+        "vms": cluster.vms,
+        "vms_running": cluster.vms_running,
+        "vms_unknown": cluster.vms_unknown,
+        "cpu_capacity_mhz": cluster.cpu_capacity_mhz,
+        "cpu_used_mhz": cluster.cpu_used_mhz,
+        "memory_bytes": cluster.memory_bytes,
+        "memory_used_bytes": cluster.memory_used_bytes,
+    }

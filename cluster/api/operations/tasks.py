@@ -1,0 +1,60 @@
+"""Tasks: orders that take time."""
+
+from __future__ import annotations
+
+from cluster.api.connection import Connection
+from cluster.api.operations.rows import Row
+from cluster.rpc.pauses import paused_s
+from cluster.rpc.v1 import agent_pb2 as agent
+from cluster.rpc.v1 import vrm_pb2 as vrm
+
+#: Final states of tasks.
+ENDED = frozenset({"succeeded", "failed", "cancelled"})
+
+
+def task_row(task: vrm.Task) -> Row:
+    row = {
+        "id": task.id,
+        "kind": task.kind,
+        "entity": task.entity,
+        "entity_name": task.entity_name or task.entity,
+        "status": task_status(task),
+        "progress_percent": task.progress_percent,
+        "reason": task.reason or None,
+        "started_s": task.started_s,
+        "ended_s": task.ended_s if task.ended_s >= 0 else None,
+        "cancellable": task.cancellable,
+    }
+    if task.HasField("migration"):
+        row["migration"] = progress_row(task.migration)
+    return row
+
+
+def progress_row(progress: agent.MigrationProgress) -> Row:
+    """Return the progress of a migration; all sizes but ``wire_bytes`` are uncompressed."""
+    phase = agent.MigrationPhase.Name(progress.phase).removeprefix("MIGRATION_PHASE_")
+    return {
+        "phase": phase.lower().replace("_", "-"),
+        "round": progress.round,
+        "raw_bytes": progress.raw_bytes,
+        "wire_bytes": progress.wire_bytes,
+        "remaining_bytes": progress.remaining_bytes,
+        "rate_bytes_s": progress.rate_bytes_s,
+        "dirty_bytes_s": progress.dirty_bytes_s,
+        "throttle_share": progress.throttle_share,
+        "elapsed_s": progress.elapsed_s,
+        "left_s": progress.left_s if progress.left_s >= 0 else None,
+        "downtime_s": paused_s(progress),
+        "zero_pages": progress.zero_pages,
+        "checked_pages": progress.checked_pages,
+    }
+
+
+def task_status(task: vrm.Task) -> str:
+    return vrm.TaskStatus.Name(task.status).removeprefix("TASK_STATUS_").lower()
+
+
+async def until_ended(connection: Connection, task_id: str) -> vrm.Task:
+    """Return the final state of a task."""
+    *_, last = [task async for task in connection.watch_task(task_id)]
+    return last

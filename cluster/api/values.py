@@ -1,0 +1,82 @@
+"""Values that callers give: numbers in the project's units, or texts such as ``"5m"``.
+
+Each function raises ``InvalidInput`` that begins with ``place``, the name of a parameter or option.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import timedelta
+from enum import StrEnum
+from typing import TypeAlias, TypeVar
+
+from fusion.errors import InvalidInput
+from fusion.units import parse_byte_rate, parse_duration, parse_frequency, parse_size
+
+T = TypeVar("T")
+Word = TypeVar("Word", bound=StrEnum)
+
+#: Emulated seconds, or a text such as ``"5m"``.
+Duration: TypeAlias = float | str | timedelta
+#: Bytes, or a text such as ``"4GiB"``.
+Size: TypeAlias = int | str
+#: MHz, or a text such as ``"2.6GHz"``.
+Frequency: TypeAlias = float | str
+
+
+def duration(value: Duration, place: str) -> float:
+    """Return seconds."""
+    given = value.total_seconds() if isinstance(value, timedelta) else value
+    return parsed(parse_duration, given, place)
+
+
+def size(value: Size, place: str) -> int:
+    """Return bytes."""
+    return parsed(parse_size, value, place)
+
+
+def frequency(value: Frequency, place: str) -> float:
+    """Return MHz."""
+    return parsed(parse_frequency, value, place)
+
+
+def byte_rate(value: float | str, place: str) -> float:
+    """Return bytes a second."""
+    return parsed(parse_byte_rate, value, place)
+
+
+def text(value: object, place: str) -> str:
+    """Return a text that is not empty."""
+    if not isinstance(value, str) or not value:
+        raise InvalidInput(f"{place}: {value!r} is not a name; write a text")
+    return value
+
+
+def whole(value: object, place: str, least: int, most: int) -> int:
+    """Return a whole number within bounds."""
+    if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
+        raise InvalidInput(f"{place}: {value!r} is not a whole number from {least} to {most}")
+    return value
+
+
+def switch(value: object, place: str) -> bool:
+    """Return True or False. Other values are refused, since ``"no"`` would count as true."""
+    if not isinstance(value, bool):
+        raise InvalidInput(f"{place}: {value!r} is neither True nor False")
+    return value
+
+
+def word(kind: type[Word], value: object, place: str) -> Word:
+    """Return the member of ``kind`` that ``value`` names."""
+    for member in kind:
+        if isinstance(value, str) and member == value.lower():
+            return member
+    raise InvalidInput(f"{place}: {value!r} is not one of {', '.join(kind)}")
+
+
+def parsed(parse: Callable[[object], T], value: object, place: str) -> T:
+    """Return the result of a parser of ``fusion.units``."""
+    try:
+        return parse(value)
+    except InvalidInput as mistake:
+        raise InvalidInput(f"{place}: {mistake}") from None

@@ -1,0 +1,49 @@
+"""Settings of the process while a simulated world runs in it, which are undone afterwards."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+import structlog
+
+from cluster.simulated.runs.journal import NullLogger
+from cluster.simulated.time.loop import VirtualLoop
+
+#: Clocks, garbage collection and logging belong to the whole process, so worlds take turns.
+TURN = threading.RLock()
+
+
+@contextmanager
+def taking_turn(*loops: VirtualLoop) -> Iterator[None]:
+    """Let ``loops`` run in this thread, which may have an event loop of its own."""
+    with TURN, _roles_silenced():
+        outer = asyncio._get_running_loop()
+        asyncio._set_running_loop(None)
+        try:
+            yield
+        finally:
+            for loop in loops:
+                loop.release()
+            asyncio._set_running_loop(outer)
+
+
+@contextmanager
+def _roles_silenced() -> Iterator[None]:
+    """Drop the log lines of this thread; other threads keep theirs."""
+    before, was_configured = structlog.get_config(), structlog.is_configured()
+    thread, theirs = threading.get_ident(), before["wrapper_class"]
+
+    def logger(*args: Any, **options: Any) -> Any:
+        return (NullLogger if threading.get_ident() == thread else theirs)(*args, **options)
+
+    wrapper: Any = logger
+    structlog.configure(wrapper_class=wrapper, cache_logger_on_first_use=False)
+    try:
+        yield
+    finally:
+        structlog.configure(**before)
+        structlog._config._CONFIG.is_configured = was_configured

@@ -1,0 +1,53 @@
+"""Network of readers that must leave no trace in a simulated run."""
+
+from __future__ import annotations
+
+from typing import Any, NoReturn
+
+import grpc
+
+from cluster.api.errors import Unreachable
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM, at_site
+from cluster.simulated.runs.present_vrm import PresentVrm
+from cluster.simulated.world.world import SimulatedWorld
+
+
+class PresentNetwork:
+    """Has the VRMs of both sites only. They answer in the same step, from their own records."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._vrms = {
+            VRM if site is world else at_site(VRM, site.datacenter.name): _PresentVrm(site)
+            for site in world.sites
+        }
+
+    def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
+        return self._vrms[peer]
+
+    async def serve(self, *_: Any, **__: Any) -> NoReturn:
+        raise NotImplementedError("readers serve nothing")
+
+
+class _PresentVrm(PresentVrm):
+    """Follows the incarnations of a VRM by itself. One that hangs gives no answer either."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        super().__init__()
+        self._world = world
+
+    def unary_unary(self, method: str, *_: Any, **__: Any) -> Any:
+        return self._checked(super().unary_unary(method))
+
+    def unary_stream(self, method: str, *_: Any, **__: Any) -> Any:
+        return self._checked(super().unary_stream(method))
+
+    def _checked(self, call: Any) -> Any:
+        def checked(request: Any, **options: Any) -> Any:
+            world, process = self._world, self._world.vrm_process
+            if not (process and process.alive and world.vrm_facts) or process.party.frozen:
+                raise Unreachable(f"the VRM of {world.datacenter.name} does not answer")
+            self.follow(world)
+            return call(request, **options)
+
+        return checked

@@ -1,0 +1,77 @@
+"""Calls from outside into a simulated world, in a form that a record repeats exactly."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from typing import Any, TypeAlias
+
+import grpc
+
+from cluster.simulated.network.direct import failure
+from cluster.simulated.runs.changes import CallHead, CallStep
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.errors import NotFound
+
+#: Sender on the network. Its links are its own, so that its messages delay no others.
+SENDER = "outside"
+
+#: A message, the failure of a call, or None for its regular end.
+Answer: TypeAlias = "bytes | grpc.aio.AioRpcError | None"
+
+
+class OutsideCalls:
+    """Carries calls as bytes: on the wire, every call is a stream in each direction.
+
+    Steps are taken only when all of their instant is done. So their effect does not depend on how
+    the caller has advanced time. ``answered`` gets the number of a call with each ``Answer``.
+    """
+
+    def __init__(
+        self, world: SimulatedWorld, answered: Callable[[int, Answer], None] = lambda *_: None
+    ) -> None:
+        self._world = world
+        self._network = world.network(SENDER)
+        self._answered = answered
+        self._open: dict[int, tuple[asyncio.Task[None], asyncio.Queue[bytes | None]]] = {}
+
+    def take(self, step: CallStep) -> None:
+        """Take ``step`` now, from outside of the loop. Raises the failure of the run."""
+        loop = self._world.loop
+        loop.finish_instant()
+        if step.head is not None:
+            inbox = asyncio.Queue[bytes | None]()
+            task = self._world.spawn(self._call(step.call, step.head, inbox))
+            self._open[step.call] = task, inbox
+        if step.call in self._open:
+            task, inbox = self._open[step.call]
+            for message in (*step.messages, *([None] if step.closes else [])):
+                inbox.put_nowait(message)
+            if step.cancels:
+                task.cancel()
+        loop.finish_instant()
+
+    async def _call(self, number: int, head: CallHead, inbox: asyncio.Queue[bytes | None]) -> None:
+        async def sent() -> AsyncIterator[bytes]:
+            while (message := await inbox.get()) is not None:
+                yield message
+
+        call: Any = None
+        try:
+            call = self._network.channel(head.party).stream_stream(head.method)(
+                sent(),
+                timeout=head.time_limit_s,
+                metadata=head.metadata,
+                wait_for_ready=head.wait_for_ready,
+            )
+            async for message in call:
+                self._answered(number, message)
+            self._answered(number, None)
+        except grpc.aio.AioRpcError as error:
+            self._answered(number, error)
+        except NotFound as error:
+            self._answered(number, failure(grpc.StatusCode.NOT_FOUND, str(error)))
+        finally:
+            del self._open[number]
+            if call is not None:
+                call.cancel()
