@@ -10,7 +10,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
-from cluster.api import values
+from cluster.api import sources, values
 from cluster.api.errors import Unreachable, WaitTimeout
 from cluster.api.handles.faults import WithFaults
 from cluster.api.handles.hosts import WithHosts
@@ -18,12 +18,12 @@ from cluster.api.handles.networks import WithNetworks
 from cluster.api.handles.serving import WithServing
 from cluster.api.handles.storage import WithStorage
 from cluster.api.handles.vms import WithVms
+from cluster.api.sources import Source
 from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.silence import find_living
 from cluster.api.worlds.simulation import Simulation
-from cluster.files.datacenter import load
 from cluster.simulated.runs.provenance import current_origin
 from cluster.simulated.runs.record import record
 from cluster.simulated.world.world import SimulatedWorld
@@ -39,9 +39,9 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         self._close = weakref.finalize(self, driver.close)
 
     @classmethod
-    def simulate(cls, source: str | PathLike[str] = "demo", *, seed: int | None = None) -> Self:
+    def simulate(cls, source: Source = "demo", *, seed: int | None = None) -> Self:
         """Start a datacenter in this process and in virtual time; return when its VMs run."""
-        spec = load(str(source))
+        spec = sources.described(source)
         spec = replace(spec, faults=None, seed=spec.seed if seed is None else seed)
         driver = Simulation(SimulatedWorld(spec, spec.seed))
         while (facts := driver.world.vrm_facts) is None or facts.deploying:

@@ -40,6 +40,9 @@ from fusion.spec import Datacenter
 #: long to check.
 MAX_FILE_BYTES = 16 << 20
 
+#: Source of a datacenter that has no file: all its keys are those that ``load`` gets as replaced.
+NO_FILE = "<dictionary>"
+
 #: Beginnings of workbooks, in the present form and in that before 2007.
 _WORKBOOKS = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
 
@@ -187,6 +190,8 @@ def is_path(source: str) -> bool:
 
 def _read(source: str) -> tuple[str, Path | None]:
     """Return the text of ``source`` and its folder, if it has one."""
+    if source == NO_FILE:
+        return "datacenter: datacenter", None
     path = Path(source)
     try:
         if is_path(source):

@@ -1,0 +1,14 @@
+"""One script that uses every method of the library, in a module for each kind of part.
+
+Each module has ``tour(dc)``. It returns outcomes that depend on neither the world nor timing, and
+leaves the datacenter whole.
+"""
+
+HOST = {"sockets": 2, "cores": 8, "mhz": 2600, "memory": "64GiB"}
+VM = {"vcpus": 1, "mhz": 2000, "memory": "1GiB", "boot": "1s", "shutdown": "1s"}
+
+FILE: dict[str, object] = {
+    "datacenter": "tour",
+    "hosts": [{"name": "cna-{}", "count": 3, **HOST}],
+    "vms": [{"name": "web-{}", "count": 3, **VM}],
+}
