@@ -11,6 +11,7 @@ from cluster.api import connection
 from cluster.api.errors import Unreachable
 from cluster.api.worlds.silence import find_living, killed, remedy_of_silence
 from cluster.live.network.network import LiveNetwork
+from cluster.live.network.tls import Tls
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.clock import LiveClock
@@ -47,7 +48,7 @@ class RemoteConnection(connection.Connection):
 async def opened(run: RunState) -> AsyncIterator[RemoteConnection]:
     """Yield a connection to ``run``, whether its VRM answers or not. Raises ``NothingRuns``."""
     addresses = {**run.addresses, VRM: run.vrm_address}
-    network = LiveNetwork(addresses.__getitem__)
+    network = LiveNetwork(addresses.__getitem__, tls=Tls.recorded(run.tls))
     try:
         yield RemoteConnection(run, network)
     finally:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import ssl
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,6 +25,11 @@ class Tls:
     ca: str
     certificate: str
     key: str
+
+    @classmethod
+    def recorded(cls, files: Mapping[str, str]) -> Tls | None:
+        """Return the files in the state of a run; None for one that is on this machine alone."""
+        return cls(**files) if files else None
 
     def channel_credentials(self) -> grpc.ChannelCredentials:
         return grpc.ssl_channel_credentials(

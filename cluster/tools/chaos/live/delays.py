@@ -31,7 +31,7 @@ async def delays_of_processes(state: RunState) -> dict[str, Delays]:
     """Return the delays of all processes that answer, each by the name of one of its parties."""
     ours = {at: name for name, at in reversed(state.addresses.items()) if name not in state.nodes}
     names = [name for name in ours.values() if name not in (ARBITER, BMC)]
-    network = LiveNetwork(state.addresses.__getitem__, tls=Tls(**state.tls) if state.tls else None)
+    network = LiveNetwork(state.addresses.__getitem__, tls=Tls.recorded(state.tls))
 
     async def ask(name: str) -> Delays:
         try:

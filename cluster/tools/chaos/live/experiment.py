@@ -10,6 +10,7 @@ from pathlib import Path
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
+from cluster.live.network.tls import Tls
 from cluster.live.run.observer_record import observers_of
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.calendar import calendar_of
@@ -88,7 +89,7 @@ async def carry_out(
     """
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
     clock = clock_of(run)
-    network = LiveNetwork(AddressBook(run.file, run.addresses), clock)
+    network = LiveNetwork(AddressBook(run.file, run.addresses), clock, Tls.recorded(run.tls))
     # Otherwise its faults would last longer than planned while this process is starved or stopped.
     precision = Precision(loaded.experiment, clock)
     membership = clock.join("the experiment", MemberKind.EXPERIMENT, precision.silence_s)

@@ -96,7 +96,7 @@ async def _ask_all(
 
     With several machines, arrays are asked for their black boxes too: the files are elsewhere.
     """
-    tls = Tls(**state.tls) if state.tls else None
+    tls = Tls.recorded(state.tls)
     network = LiveNetwork(state.addresses.__getitem__, tls=tls)
 
     async def ask(name: str) -> dict[str, Any] | str:
