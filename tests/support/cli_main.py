@@ -1,6 +1,6 @@
 """The command line with a launcher that needs no Ray."""
 
-from cluster.cli.launch import launcher_process
+from cluster.api.worlds import launcher_process
 from cluster.cli.main import main
 
 if __name__ == "__main__":

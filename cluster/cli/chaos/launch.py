@@ -11,11 +11,10 @@ from itertools import count, groupby
 from pathlib import Path
 from typing import Any
 
+from cluster.api.worlds.launcher_process import LauncherProcess, launcher_arguments
 from cluster.api.worlds.silence import find_living
+from cluster.api.worlds.site_launcher import SiteLaunchers
 from cluster.cli.chaos.by_hand import injecting
-from cluster.cli.launch.launcher_process import LauncherProcess
-from cluster.cli.launch.site_launcher import SiteLaunchers
-from cluster.cli.launch.up import launcher_arguments
 from cluster.cli.observe import observing
 from cluster.cli.terminal import output
 from cluster.cli.terminal.time_rows import noting_pauses
@@ -217,7 +216,8 @@ async def _datacenter(
     replaced = {**loaded.replaced, "clients": client_entries(loaded.datacenter.clients)}
     if place.why:
         replaced |= {"datacenter": name, "first_port": None}
-    launcher = SiteLaunchers([*arguments, "--replace", json.dumps(replaced)], detached=False)
+    arguments += ["--replace", json.dumps(replaced)]
+    launcher = SiteLaunchers(arguments, detached=False, warn=output.warning)
     try:
         yield await _launched(launcher, interrupted)
     finally:

@@ -16,9 +16,9 @@ from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED, task_status
 from cluster.api.values import duration
 from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.worlds.remote_sites import Sites, site_status, sites_call
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.site_client import Sites, site_status, sites_call
 from cluster.cli.terminal.site_rows import recovery_lines, recovery_row
 from cluster.cli.terminal.submission import (
     Send,

@@ -14,10 +14,10 @@ import typer
 from cluster.api.operations.rows import Row
 from cluster.api.values import duration
 from cluster.api.worlds.remote import connect
+from cluster.api.worlds.remote_sites import Sites, pair_sites, site_status, sites_call
 from cluster.cli.resources import site_recovery
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.site_client import Sites, pair_sites, site_status, sites_call
 from cluster.cli.terminal.site_rows import (
     group_columns,
     group_remarks,

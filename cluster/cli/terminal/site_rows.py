@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote_sites import Sites
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
-from cluster.cli.terminal.site_client import Sites
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.base.names import some_of

@@ -23,8 +23,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.cli.launch import launcher_process
-from cluster.cli.launch.launcher_process import LauncherProcess
+from cluster.api.worlds import launcher_process
+from cluster.api.worlds.launcher_process import LauncherProcess
 from cluster.live.run import processes, run_state
 from cluster.live.run.run_state import RecordedProcess, RunState
 from fusion.errors import Refused

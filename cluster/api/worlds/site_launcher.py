@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from cluster.cli.launch.launcher_process import LauncherProcess
-from cluster.cli.terminal import output
-from cluster.cli.terminal.site_client import pair_sites, site_status
+from cluster.api.worlds.launcher_process import LauncherProcess
+from cluster.api.worlds.remote_sites import pair_sites, site_status
 from cluster.live.launch.site_launch import SECOND_SITE, groups_at, waiting_site
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState, running
@@ -34,8 +33,11 @@ class SiteLaunchers(LauncherProcess):
     A datacenter whose other site has gone on without it is paired with that again.
     """
 
-    def __init__(self, arguments: Sequence[str], detached: bool) -> None:
+    def __init__(
+        self, arguments: Sequence[str], detached: bool, warn: Callable[[str], None]
+    ) -> None:
         super().__init__(arguments, detached)
+        self._warn = warn
         self._second_arguments = [*_without(arguments, _FIRST_ONLY), SECOND_SITE]
         self._is_second = SECOND_SITE in arguments
         self._second_detached = detached
@@ -69,7 +71,7 @@ class SiteLaunchers(LauncherProcess):
         own = {vm.spec.name for vm in datacenter.vms}
         earlier = [each.name for each in await groups_at(other) if own.isdisjoint(each.vms)]
         if earlier:
-            output.warning(
+            self._warn(
                 f"{other.datacenter} has {', '.join(earlier)} from before this launch, whose VMs "
                 f"{run.datacenter} does not create; see 'fusion site status'"
             )
@@ -81,7 +83,11 @@ class SiteLaunchers(LauncherProcess):
         line = asdict(datacenter.second_site.line)
         update_site_record(other.folder, other=run.datacenter, **line)
         wanted = {group.name for group in datacenter.site_groups} - set(earlier)
-        await _until_protected(run, wanted)
+        try:
+            async with asyncio.timeout(PROTECTED_S):
+                await _until_protected(run, wanted)
+        except TimeoutError:
+            self._warn(f"not all groups are protected yet; see 'fusion events -d {run.datacenter}'")
 
     async def shut_down(self) -> None:
         second = [] if self._second is None else [self._second.shut_down()]
@@ -112,28 +118,16 @@ async def _pair_again(run: RunState, other: RunState, *, second: bool) -> None:
 
 async def _until_protected(run: RunState, groups: set[str]) -> None:
     """Wait until the VRM has paired the sites of its file, and has protected ``groups``."""
-    try:
-        async with asyncio.timeout(PROTECTED_S):
-            while True:
-                status = await site_status(run.datacenter, ask=True)
-                if status.answers and groups <= {group.name for group in status.groups}:
-                    return
-                await asyncio.sleep(POLL_S)
-    except TimeoutError:
-        output.warning(f"not all groups are protected yet; see 'fusion events -d {run.datacenter}'")
+    while True:
+        status = await site_status(run.datacenter, ask=True)
+        if status.answers and groups <= {group.name for group in status.groups}:
+            return
+        await asyncio.sleep(POLL_S)
 
 
 def _without(arguments: Sequence[str], options: Sequence[str]) -> list[str]:
     pairs = zip(("", *arguments), arguments, strict=False)
     return [word for before, word in pairs if before not in options and word not in options]
-
-
-def announce_sites(run: RunState) -> None:
-    """Print the other site of a datacenter that is up, if it has one."""
-    if other := other_site(run.folder):
-        print(f"  other site   {other}: fusion site status", flush=True)
-    if second_site_of(run) is not None:
-        print("  both end     fusion down", flush=True)
 
 
 def second_site_of(run: RunState) -> RunState | None:

@@ -1,4 +1,4 @@
-"""Requests of the command line to the VRMs of two sites, of which one may be dead."""
+"""Requests to the VRMs of two launched sites, of which one may be dead."""
 
 from __future__ import annotations
 

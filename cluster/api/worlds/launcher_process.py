@@ -1,4 +1,4 @@
-"""Control of the launcher process by the command line that started it."""
+"""Control of the launcher process by the program that started it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import sys
 import tempfile
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
+from pathlib import Path
 
 from cluster.live.run import processes, run_state
 from cluster.live.run.progress import LaunchProgress, LaunchStep
@@ -138,3 +139,44 @@ class LauncherProcess:
 
 def _exit_text(code: int) -> str:
     return f"killed by signal {-code}" if code < 0 else f"exit code {code}"
+
+
+def launcher_arguments(
+    source: str,
+    *,
+    speed: float | None,
+    ray_address: str | None,
+    datasets: Path | None,
+    policy: str | None,
+    observe: bool,
+    netns: bool,
+    detach: bool,
+    api: bool = False,
+    console_address: str | None = None,
+    libvirt: bool = False,
+    libvirt_tcp: bool = False,
+) -> list[str]:
+    arguments = [source]
+    if speed is not None:
+        arguments += ["--speed", repr(speed)]
+    if ray_address is not None:
+        arguments += ["--ray-address", ray_address]
+    if datasets is not None:
+        arguments += ["--datasets", str(datasets)]
+    if policy is not None:
+        arguments += ["--policy", policy]
+    if observe:
+        arguments.append("--observe")
+    if api:
+        arguments.append("--api")
+    if console_address is not None:
+        arguments += ["--console-address", console_address]
+    if libvirt:
+        arguments.append("--libvirt")
+    if libvirt_tcp:
+        arguments.append("--libvirt-tcp")
+    if netns:
+        arguments.append("--netns")
+    if detach:
+        arguments.append("--detach")
+    return arguments
