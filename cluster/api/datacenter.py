@@ -2,56 +2,116 @@
 
 from __future__ import annotations
 
-import weakref
+import atexit
+import inspect
 from collections.abc import Callable
-from dataclasses import replace
+from enum import StrEnum
 from os import PathLike
 from pathlib import Path
 from types import TracebackType
-from typing import Self
+from typing import TYPE_CHECKING, Self, cast
 
-from cluster.api import sources, values
+from cluster.api import values
 from cluster.api.errors import Unreachable, WaitTimeout
 from cluster.api.handles.faults import WithFaults
 from cluster.api.handles.hosts import WithHosts
 from cluster.api.handles.networks import WithNetworks
+from cluster.api.handles.notebook import map_html
 from cluster.api.handles.serving import WithServing
 from cluster.api.handles.storage import WithStorage
 from cluster.api.handles.vms import WithVms
-from cluster.api.sources import Source
+from cluster.api.sources import Beginning, Source
 from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.silence import find_living
-from cluster.api.worlds.simulation import Simulation
-from cluster.simulated.runs.provenance import current_origin
-from cluster.simulated.runs.record import record
-from cluster.simulated.world.world import SimulatedWorld
-from fusion.errors import InvalidInput
+from fusion.errors import FusionError, InvalidInput
 from fusion.units import format_duration
+
+if TYPE_CHECKING:
+    from cluster.api.worlds.simulation import Simulation
+
+__all__ = ["Datacenter", "World"]
+
+_SHORTEST_LOOK_S = 0.001
+_READS_SHOWN = 12
+
+
+class World(StrEnum):
+    """Where a datacenter runs."""
+
+    #: In one process and in virtual time.
+    SIMULATED = "simulated"
+    #: In real processes, which Ray starts.
+    LIVE = "live"
 
 
 class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, WithServing):
-    """A datacenter of either world. ``simulate``, ``launch`` and ``connect`` give one."""
+    """A datacenter of either world. ``simulate``, ``launch`` and ``connect`` give one.
+
+    It is closed at the end of a ``with`` block, by ``close``, or at the exit of Python.
+    """
 
     def __init__(self, driver: Driver) -> None:
+        if not isinstance(driver, Driver):
+            raise InvalidInput("write Datacenter.simulate(…), .launch(…) or .connect(…)")
         super().__init__(driver)
-        self._close = weakref.finalize(self, driver.close)
+        atexit.register(driver.close)
 
     @classmethod
-    def simulate(cls, source: Source = "demo", *, seed: int | None = None) -> Self:
-        """Start a datacenter in this process and in virtual time; return when its VMs run."""
-        spec = sources.described(source)
-        spec = replace(spec, faults=None, seed=spec.seed if seed is None else seed)
-        driver = Simulation(SimulatedWorld(spec, spec.seed))
-        while (facts := driver.world.vrm_facts) is None or facts.deploying:
-            driver.run(0.25)
-        return cls(driver)
+    def simulate(
+        cls,
+        source: Source = "demo",
+        *,
+        seed: int | None = None,
+        name: str | None = None,
+        policy: str | None = None,
+        datasets: str | PathLike[str] | None = None,
+    ) -> Self:
+        """Start a datacenter in this process and in virtual time, and return when its VMs run.
+
+        ``seed`` and ``name`` replace those of the file. ``policy`` and ``datasets`` are those of
+        ``fusion up``. As there, the ``faults`` of the file are not injected.
+        """
+        from cluster.api.worlds.simulating import simulated  # others need none of the roles
+
+        beginning = Beginning.of(source, seed=seed, name=name, policy=policy, datasets=datasets)
+        return cls(simulated(beginning))
+
+    @classmethod
+    def launch(
+        cls,
+        source: Source = "demo",
+        *,
+        seed: int | None = None,
+        name: str | None = None,
+        policy: str | None = None,
+        datasets: str | PathLike[str] | None = None,
+        speed: float | None = None,
+        ray_address: str | None = None,
+        observe: bool = False,
+    ) -> Self:
+        """Launch a datacenter in real processes, as ``fusion up`` does, and return when it is up.
+
+        It ends when it is closed, or with this process, even if that is killed.
+        """
+        from cluster.api.worlds.launching import launched
+
+        return cls(
+            launched(
+                Beginning.of(source, seed=seed, name=name, policy=policy, datasets=datasets),
+                speed=None if speed is None else values.positive(speed, "speed"),
+                ray_address=None
+                if ray_address is None
+                else values.text(ray_address, "ray_address"),
+                observe=values.switch(observe, "observe"),
+            )
+        )
 
     @classmethod
     def connect(cls, name: str | None = None) -> Self:
-        """Connect to a running datacenter, which goes on afterwards."""
-        return cls(RemoteDriver(find_living(name)))
+        """Connect to the running datacenter ``name``, or to the only one. It goes on afterwards."""
+        return cls(RemoteDriver(find_living(None if name is None else values.text(name, "name"))))
 
     @property
     def name(self) -> str:
@@ -59,18 +119,38 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         return self._driver.name
 
     @property
+    def world(self) -> World:
+        """Where it runs."""
+        driver = self._driver
+        if not isinstance(driver, RemoteDriver):
+            return World.SIMULATED
+        return World(getattr(driver.state, "world", World.LIVE))
+
+    @property
+    def seed(self) -> int:
+        """Seed of all its random numbers."""
+        if (simulation := self._simulation) is not None:
+            return simulation.world.seed
+        from cluster.live.run.saved_datacenter import load_datacenter
+
+        assert isinstance(self._driver, RemoteDriver)
+        return load_datacenter(Path(self._driver.state.folder)).seed
+
+    @property
     def now(self) -> float:
         """Emulated seconds since the launch."""
         return self._driver.now()
 
     @property
-    def digest(self) -> str:
-        """Hash of all that has happened."""
-        assert isinstance(self._driver, Simulation)
-        return self._driver.world.trace.digest
+    def digest(self) -> str | None:
+        """Hash of all that has happened, which the same script and seed repeat. None unless it is
+        simulated in this process.
+        """
+        simulation = self._simulation
+        return None if simulation is None else simulation.world.trace.digest
 
     def run(self, duration: Duration) -> None:
-        """Let emulated time pass."""
+        """Let emulated time pass; a simulated datacenter does so as fast as it can."""
         self._driver.run(values.duration(duration, "duration"))
 
     def wait_until(
@@ -86,36 +166,51 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         that it has read last.
         """
         timeout_s, every_s = values.duration(timeout, "timeout"), values.duration(every, "every")
-        if not callable(condition) or not every_s:
-            mistake = "condition: write a function, such as lambda: vm.state == 'running'"
-            raise InvalidInput(mistake if every_s else "every: write a time above 0")
-        driver, began_s = self._driver, self.now
-        while True:
-            seen: dict[str, object] = {}
-            driver.last_read = seen
+        if not callable(condition) or inspect.iscoroutinefunction(condition):
+            raise InvalidInput("condition: write a function, such as lambda: vm.state == 'running'")
+        if every_s < _SHORTEST_LOOK_S:
+            raise InvalidInput("every: write 1ms or more")
+        began_s = self.now
+        while (last := self._why_false(condition)) is not None:
+            if (left_s := began_s + timeout_s - self.now) < _SHORTEST_LOOK_S / 2:
+                raise WaitTimeout(f"not true after {format_duration(timeout_s)}: {last}")
+            self._driver.run(min(every_s, left_s))
+        return self.now - began_s
+
+    def _why_false(self, condition: Callable[[], object]) -> str | None:
+        """Return what a ``condition`` has read, unless it is true."""
+        with self._driver.noting_reads() as seen:
             try:
                 if result := condition():
-                    return self.now - began_s
-                last = ", ".join(f"{what} was {value}" for what, value in seen.items())
-                last = last or f"it returned {result!r}"
+                    return None
             except Unreachable as silence:
-                last = str(silence)
-            finally:
-                driver.last_read = None
-            if (left_s := began_s + timeout_s - self.now) <= 0:
-                raise WaitTimeout(f"not true after {format_duration(timeout_s)}: {last}")
-            driver.run(min(every_s, left_s))
+                return str(silence)
+        read = [f"{what} was {value}" for what, value in seen.items()]
+        return ", ".join(read[-_READS_SHOWN:]) or f"it returned {result!r}"
 
     def write_run(self, folder: str | PathLike[str]) -> None:
-        """Write the run up to now, for ``fusion console`` and ``fusion replay``."""
-        assert isinstance(self._driver, Simulation)
-        record(self._driver.request, Path(folder), current_origin())
+        """Write the run up to now to a new folder, for ``fusion console`` and ``fusion replay``.
+
+        A simulation is repeated for that, which takes about twice as long as it has taken.
+        """
+        self._driver.write_run(values.path(folder, "folder"))
+
+    def check(self) -> None:
+        """Raise ``SimulationFailed`` for an invariant that is checked only at the end of a run.
+
+        The end of a ``with`` block calls it. Only simulations in this process have invariants.
+        """
+        self._driver.check_open()
+        if (simulation := self._simulation) is not None and not simulation.has_failed:
+            simulation.check_end()
 
     def close(self) -> None:
         """End a datacenter that was simulated or launched, or the connection to another one."""
-        self._close()
+        atexit.unregister(self._driver.close)
+        self._driver.close()
 
     def __enter__(self) -> Self:
+        self._driver.check_open()
         return self
 
     def __exit__(
@@ -124,4 +219,25 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        self.close()
+        try:
+            if error is None and not self._driver.closed:
+                self.check()
+        finally:
+            self.close()
+
+    def __repr__(self) -> str:
+        state = "closed" if self._driver.closed else f"at {format_duration(round(self.now))}"
+        return f"<Datacenter {self.name}, {self.world}, {state}>"
+
+    def _repr_html_(self) -> str | None:
+        try:
+            return map_html(self.name, self.now, self.hosts.to_dicts(), self.vms.to_dicts())
+        except FusionError:
+            return None  # the notebook shows its repr
+
+    @property
+    def _simulation(self) -> Simulation | None:
+        return None if isinstance(self._driver, RemoteDriver) else cast("Simulation", self._driver)
+
+
+COMMANDS = {"up": "Datacenter.launch", "down": "Datacenter.close"}

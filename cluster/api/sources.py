@@ -1,26 +1,100 @@
-"""Sources of a datacenter: a file, a packaged scenario, or the keys of a file as a dictionary."""
+"""Sources of a datacenter: a file, a packaged scenario, the keys of a file, or a saved state."""
 
 from __future__ import annotations
 
 import json
 import os
 from collections.abc import Mapping
-from typing import TypeAlias
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, TypeAlias
 
-from cluster.files.datacenter.loader import NO_FILE, load
-from fusion.errors import InvalidInput
-from fusion.spec import Datacenter
+from cluster.api import values
+from fusion.errors import InvalidInput, Refused
 
-#: A path, the name of a packaged scenario, or a dictionary with the keys of a datacenter file.
+if TYPE_CHECKING:
+    from fusion.spec import Datacenter
+
+#: A path, the name of a packaged scenario, a dictionary with the keys of a datacenter file, or the
+#: folder of a saved state.
 Source: TypeAlias = str | os.PathLike[str] | Mapping[str, object]
 
 
-def described(source: Source) -> Datacenter:
-    """Return the datacenter that ``source`` describes. Raises ``InvalidInput``."""
-    if not isinstance(source, Mapping):
-        return load(os.fspath(source))
+@dataclass(frozen=True, slots=True)
+class Beginning:
+    """Checked arguments of ``simulate`` and ``launch``. ``replaced`` has keys of the file."""
+
+    source: str | Mapping[str, object]
+    replaced: Mapping[str, object]
+    policy: str | None
+    datasets: Path | None
+
+    @classmethod
+    def of(
+        cls, source: object, *, seed: object, name: object, policy: object, datasets: object
+    ) -> Beginning:
+        """Raise ``FusionError`` for an argument that is wrong, or that a saved state refuses."""
+        replaced: dict[str, object] = {}
+        if seed is not None:
+            replaced["seed"] = values.whole(seed, "seed", 0, 2**63 - 1)
+        if name is not None:  # it runs beside one with the name and the ports of the file
+            replaced |= {"datacenter": values.text(name, "name"), "first_port": None}
+        beginning = cls(
+            _keys(source) if isinstance(source, Mapping) else _path_or_name(source),
+            replaced,
+            None if policy is None else values.text(policy, "policy"),
+            None if datasets is None else values.path(datasets, "datasets"),
+        )
+        if beginning.saved_state is not None:
+            for place, given in {"seed": seed, "name": name, "policy": policy}.items():
+                if given is not None:
+                    raise Refused(f"{place}: a saved state cannot be changed; leave it out")
+        return beginning
+
+    @property
+    def saved_state(self) -> Path | None:
+        """The folder of the state that it continues, if any."""
+        from cluster.files.datacenter import scenarios
+
+        if not isinstance(self.source, str) or self.source in scenarios():
+            return None
+        return Path(self.source).absolute() if Path(self.source).is_dir() else None
+
+    def described(self) -> Datacenter:
+        """Return the datacenter of a source that is no saved state. Raises ``InvalidInput``."""
+        from cluster.files.datacenter.loader import NO_FILE, load
+
+        source, keys = (self.source, {}) if isinstance(self.source, str) else (NO_FILE, self.source)
+        replaced = {**keys, **self.replaced}
+        return load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
+
+
+def _path_or_name(source: object) -> str:
+    if not isinstance(source, str | os.PathLike):
+        raise InvalidInput(f"source: {source!r} is no path, name of a scenario or dictionary")
+    if isinstance(source, str) and "\n" in source:
+        raise InvalidInput("source: give the path of the file, or its keys as a dictionary")
+    path = values.path(source, "source")
+    # A path is never the name of a scenario.
+    return source if isinstance(source, str) else str(path.absolute())
+
+
+def _keys(source: Mapping[str, object]) -> dict[str, object]:
+    """Return a copy with only the types that a file has."""
+
+    def plain(value: object) -> object:
+        if isinstance(value, os.PathLike):
+            return os.fspath(value)
+        if isinstance(value, Mapping):
+            return dict(value)
+        if hasattr(value, "tolist"):  # numbers and arrays of numpy
+            return value.tolist()
+        raise TypeError(f"it has a {type(value).__name__}")
+
     try:
-        keys = json.loads(json.dumps(dict(source), default=os.fspath))
-    except (TypeError, ValueError) as error:
-        raise InvalidInput(f"source: a file cannot have this value ({error})") from None
-    return load(NO_FILE, replaced=keys)
+        keys: dict[str, object] = json.loads(json.dumps(source, default=plain))
+    except (TypeError, ValueError, RecursionError) as error:
+        raise InvalidInput(
+            f"source: write texts, numbers, lists and dictionaries; {error}"
+        ) from None
+    return keys

@@ -5,9 +5,13 @@ Each function raises ``InvalidInput`` that begins with ``place``, the name of a 
 
 from __future__ import annotations
 
+import math
+import os
 from collections.abc import Callable
 from datetime import timedelta
 from enum import StrEnum
+from numbers import Integral, Real
+from pathlib import Path
 from typing import TypeAlias, TypeVar
 
 from fusion.errors import InvalidInput
@@ -52,11 +56,30 @@ def text(value: object, place: str) -> str:
     return value
 
 
+def path(value: object, place: str) -> Path:
+    """Return a path."""
+    given = os.fspath(value) if isinstance(value, os.PathLike) else value
+    if not isinstance(given, str) or not given or "\0" in given:
+        raise InvalidInput(f"{place}: {value!r} is not a path")
+    return Path(given)
+
+
+def positive(value: object, place: str) -> float:
+    """Return a finite number above 0."""
+    if isinstance(value, bool) or not isinstance(value, Real) or not 0 < float(value) < math.inf:
+        raise InvalidInput(f"{place}: {value!r} is not a number above 0")
+    return float(value)
+
+
 def whole(value: object, place: str, least: int, most: int) -> int:
     """Return a whole number within bounds."""
-    if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
+    if (
+        isinstance(value, bool)
+        or not isinstance(value, Integral)
+        or not least <= int(value) <= most
+    ):
         raise InvalidInput(f"{place}: {value!r} is not a whole number from {least} to {most}")
-    return value
+    return int(value)
 
 
 def switch(value: object, place: str) -> bool:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from pathlib import Path
 from typing import Any, TypeAlias, TypeVar
 
 from cluster.api.connection import Connection
@@ -13,6 +16,8 @@ T = TypeVar("T")
 
 Operation: TypeAlias = Callable[[Connection], Coroutine[Any, Any, T]]
 
+_READ = ContextVar[dict[str, object] | None]("read", default=None)
+
 
 class Driver(ABC):
     """Runs the operations on the datacenter ``name``, and blocks until they have ended."""
@@ -20,8 +25,6 @@ class Driver(ABC):
     def __init__(self, name: str) -> None:
         self.name = name
         self.closed = False
-        #: Attributes that handles have read, while a condition is evaluated.
-        self.last_read: dict[str, object] | None = None
 
     @abstractmethod
     def do(self, operation: Operation[T]) -> T:
@@ -43,6 +46,10 @@ class Driver(ABC):
         """Return when ``duration_s`` emulated seconds have passed."""
 
     @abstractmethod
+    def write_run(self, folder: Path) -> None:
+        """Write the run up to now to the new ``folder``."""
+
+    @abstractmethod
     def close(self) -> None:
         """Free all that it holds; it may be called again."""
 
@@ -50,6 +57,16 @@ class Driver(ABC):
         if self.closed:
             raise Closed(f"datacenter {self.name} was closed")
 
+    @contextmanager
+    def noting_reads(self) -> Iterator[dict[str, object]]:
+        """Yield the attributes that handles read in this thread during the block."""
+        seen: dict[str, object] = {}
+        token = _READ.set(seen)
+        try:
+            yield seen
+        finally:
+            _READ.reset(token)
+
     def note_read(self, what: str, value: object) -> None:
-        if self.last_read is not None:
-            self.last_read[what] = value
+        if (seen := _READ.get()) is not None:
+            seen[what] = value

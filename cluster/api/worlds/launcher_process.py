@@ -131,6 +131,15 @@ class LauncherProcess:
         elif recorded is not None:
             await asyncio.to_thread(processes.remove_leftovers, recorded)
 
+    def end(self) -> None:
+        """Shut it down without an event loop or a thread, as is needed at the exit of Python."""
+        with self._errors, self._process:
+            recorded = self.run()
+            if recorded is None:
+                self._process.terminate()
+            else:
+                processes.shut_down(recorded, _END_GRACE_S)
+
     @property
     def exit_text(self) -> str:
         """The signal or the exit code that ended the process, for a message."""

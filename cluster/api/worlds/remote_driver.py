@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-import threading
-from collections.abc import Callable, Coroutine
-from contextlib import AsyncExitStack
-from typing import Any, TypeVar
+from collections.abc import Callable
+from contextlib import AsyncExitStack, closing
+from pathlib import Path
+from typing import TypeVar
 
 from cluster.api.worlds.driver import Driver, Operation
+from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote import opened
 from cluster.api.worlds.silence import killed, why_time_waits
 from cluster.live.run import processes
+from cluster.live.run.run_copy import copy_run
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
-from fusion.errors import NothingRuns, Refused
+from fusion.errors import FusionError, NothingRuns, Refused
 
 T = TypeVar("T")
 
@@ -34,15 +36,13 @@ class RemoteDriver(Driver):
         self.state = run
         self._end = end
         self._clock = clock_of(run)
-        self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._loop.run_forever, name="fusion", daemon=True)
-        self._thread.start()
+        self._thread = LoopThread()
         self._held = AsyncExitStack()
-        self._connection = self._await(self._held.enter_async_context(opened(run)))
+        self._connection = self._thread.run(self._held.enter_async_context(opened(run)))
 
     def do(self, operation: Operation[T]) -> T:
         self.check_open()
-        return self._await(operation(self._connection))
+        return self._thread.run(operation(self._connection))
 
     def now(self) -> float:
         self.check_open()
@@ -57,24 +57,24 @@ class RemoteDriver(Driver):
                 raise killed(self.state)
             if status_of(self._clock).paused:
                 raise Refused(why_time_waits(self.state))
-            self._await(asyncio.sleep(min(_LOOK_S, left_s / self._clock.speed)))
+            self._thread.run(asyncio.sleep(min(_LOOK_S, left_s / self._clock.speed)))
 
     def close(self) -> None:
         if self.closed:
             return
         self.closed = True
         try:
-            self._await(self._held.aclose())
-            self._await(self._loop.shutdown_default_executor())
+            with closing(self._thread):
+                self._thread.run(self._held.aclose())
         finally:
-            self._loop.call_soon_threadsafe(self._loop.stop)
-            self._thread.join()
-            self._loop.close()
             self._end()
 
-    def _await(self, work: Coroutine[Any, Any, T]) -> T:
-        future = asyncio.run_coroutine_threadsafe(work, self._loop)
+    def write_run(self, folder: Path) -> None:
+        from cluster.simulated.runs.record import new_folder
+
+        now_s = self.now()
+        new_folder(folder)
         try:
-            return future.result()
-        finally:
-            future.cancel()  # after Ctrl-C
+            copy_run(Path(self.state.folder), folder, now_s)
+        except OSError as error:
+            raise FusionError(f"{folder} is not complete: {error.strerror or error}") from error

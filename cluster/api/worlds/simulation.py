@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from contextvars import Context
 from dataclasses import replace
 from itertools import count
+from pathlib import Path
 from typing import TypeVar
 
 from cluster.api.connection import Connection
@@ -116,6 +117,13 @@ class Simulation(Driver):
                     self.closed = True
                     self._loop.close()
                     self.world.close()
+
+    def write_run(self, folder: Path) -> None:
+        from cluster.api.worlds.recording import write_record  # few need the tables and the history
+
+        with self.turn():
+            digest = None if self.has_failed else self.world.trace.digest
+            write_record(self.request, folder, digest)
 
     def check_end(self) -> None:
         """Raise ``SimulationFailed`` if an invariant does not hold that is checked at the end."""

@@ -93,6 +93,13 @@ class SiteLaunchers(LauncherProcess):
         second = [] if self._second is None else [self._second.shut_down()]
         await asyncio.gather(super().shut_down(), *second)
 
+    def end(self) -> None:
+        try:
+            if self._second is not None:
+                self._second.end()
+        finally:
+            super().end()
+
 
 def _datacenter_of_site(run: RunState) -> Datacenter | None:
     """Return the datacenter of ``run`` if it has another site; others need not be read."""

@@ -1,0 +1,63 @@
+"""Launch of a datacenter in real processes, which ends with its driver or with this process."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from collections.abc import Sequence
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+from cluster.api.sources import Beginning
+from cluster.api.worlds.launcher_process import launcher_arguments
+from cluster.api.worlds.loop_thread import LoopThread
+from cluster.api.worlds.remote_driver import RemoteDriver
+from cluster.api.worlds.site_launcher import SiteLaunchers
+from cluster.files.datacenter.resolved import resolved_text
+from fusion.errors import FusionError
+
+
+def launched(
+    beginning: Beginning, *, speed: float | None, ray_address: str | None, observe: bool
+) -> RemoteDriver:
+    """Return the driver of a new datacenter once that is up. Raises ``FusionError``."""
+    notes: list[str] = []
+    with ExitStack() as held:
+        source, further = _source(beginning, held)
+        arguments = launcher_arguments(
+            source,
+            speed=speed,
+            ray_address=ray_address,
+            datasets=beginning.datasets,
+            policy=beginning.policy if isinstance(beginning.source, str) else None,
+            observe=observe,
+            netns=False,
+            detach=False,
+            api=True,
+            libvirt=True,
+        )
+        launcher = SiteLaunchers([*arguments, *further], detached=False, warn=notes.append)
+        held.callback(launcher.end)
+        with closing(LoopThread()) as thread:
+            thread.run(_until_up(launcher))
+        if (run := launcher.run()) is None:
+            raise FusionError("the datacenter was shut down at the end of its launch")
+        return RemoteDriver(run, held.pop_all().close)
+
+
+def _source(beginning: Beginning, held: ExitStack) -> tuple[str, Sequence[str]]:
+    """Return the launcher's source, and its options that belong to that."""
+    if beginning.saved_state is not None:
+        return "", [f"--resume={beginning.saved_state}"]
+    datacenter = beginning.described()  # mistakes are raised before a process starts
+    if isinstance(beginning.source, str):
+        return beginning.source, ["--replace", json.dumps(beginning.replaced)]
+    folder = held.enter_context(tempfile.TemporaryDirectory(prefix="fusion-"))
+    file = Path(folder) / f"{datacenter.name}.yaml"
+    file.write_text(resolved_text(datacenter), encoding="utf-8")
+    return str(file), []
+
+
+async def _until_up(launcher: SiteLaunchers) -> None:
+    async for _ in launcher.progress():
+        pass

@@ -1,0 +1,22 @@
+"""Record of a simulation, which is made by repeating its calls."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster.simulated.runs.provenance import current_origin
+from cluster.simulated.runs.record import record
+from cluster.simulated.runs.run import RunRequest
+from fusion.errors import FusionError
+
+
+def write_record(request: RunRequest, folder: Path, digest: str | None) -> None:
+    """Write the run of ``request``. Raises ``FusionError``, also unless it has this ``digest``."""
+    outcome = record(request, folder, current_origin())
+    if outcome.unwritten:
+        raise FusionError(outcome.unwritten)
+    if digest not in (None, outcome.digest):
+        raise FusionError(
+            f"{folder} has another run than this one, although both have the same seed and calls; "
+            "does a policy use the clock, or random numbers of its own?"
+        )

@@ -1,0 +1,39 @@
+"""Copy of the folder of a running datacenter, which reads like that of one that has ended."""
+
+from __future__ import annotations
+
+import shutil
+import sqlite3
+from contextlib import closing, suppress
+from pathlib import Path
+
+from cluster.live.run.credentials import CREDENTIALS
+from cluster.live.run.ending import save_end
+from cluster.live.run.permissions import create_private
+
+_STORE = ".sqlite"
+_JOURNALS = (".sqlite-wal", ".sqlite-shm", ".sqlite-journal")
+
+
+def copy_run(run: Path, target: Path, now_s: float) -> None:
+    """Copy all files but keys and logins into the empty ``target``. Raises ``OSError``."""
+    for file in sorted(run.rglob("*")):
+        name = file.relative_to(run)
+        if not file.is_file() or name.as_posix() in CREDENTIALS or file.suffix in _JOURNALS:
+            continue
+        (target / name).parent.mkdir(parents=True, exist_ok=True)
+        with suppress(FileNotFoundError):  # a draft, or a log that has been rotated
+            (_copy_store if file.suffix == _STORE else shutil.copy2)(file, target / name)
+    save_end(target, now_s)
+
+
+def _copy_store(file: Path, target: Path) -> None:
+    create_private(target)
+    try:
+        with (
+            closing(sqlite3.connect(f"{file.absolute().as_uri()}?mode=ro", uri=True)) as store,
+            closing(sqlite3.connect(target)) as copy,
+        ):
+            store.backup(copy)
+    except sqlite3.Error as error:
+        raise OSError(f"{file.name}: {error}") from error
