@@ -3,17 +3,28 @@
 This package adds time, messages, processes and files to the pure model in ``fusion``. Each entry is
 a layer, and imports point one way: from ``cli`` down to ``runtime``. Start with ``runtime``, whose
 interfaces let the code in ``roles`` run unchanged in both worlds, ``live`` and ``simulated``.
+
+``from cluster import Datacenter`` gives the library of ``api``, which is imported only then.
 """
 
 TYPE_CHECKING = False  # typing takes long to import
 
 if TYPE_CHECKING:
-    from cluster.api.datacenter import Datacenter as Datacenter
+    from cluster.api.public import *  # noqa: F403
 else:
 
     def __getattr__(name: str) -> object:
-        if name != "Datacenter":
-            raise AttributeError(f"module 'cluster' has no attribute {name!r}")
-        from cluster.api.datacenter import Datacenter
+        if name == "__all__":
+            return list(_public())
+        # The import of a subpackage asks for its name first, and must not load the library.
+        if name[0].isupper() and name in _public():
+            return _public()[name]
+        raise AttributeError(f"module 'cluster' has no attribute {name!r}")
 
-        return Datacenter
+    def __dir__() -> list[str]:
+        return [*globals(), *_public()]
+
+    def _public() -> dict[str, object]:
+        from cluster.api import public
+
+        return {name: value for name, value in vars(public).items() if name[0].isupper()}

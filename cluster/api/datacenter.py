@@ -149,6 +149,11 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         simulation = self._simulation
         return None if simulation is None else simulation.world.trace.digest
 
+    @property
+    def closed(self) -> bool:
+        """Whether it was closed."""
+        return self._driver.closed
+
     def run(self, duration: Duration) -> None:
         """Let emulated time pass; a simulated datacenter does so as fast as it can."""
         self._driver.run(values.duration(duration, "duration"))
@@ -220,13 +225,13 @@ class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, With
         traceback: TracebackType | None,
     ) -> None:
         try:
-            if error is None and not self._driver.closed:
+            if error is None and not self.closed:
                 self.check()
         finally:
             self.close()
 
     def __repr__(self) -> str:
-        state = "closed" if self._driver.closed else f"at {format_duration(round(self.now))}"
+        state = "closed" if self.closed else f"at {format_duration(round(self.now))}"
         return f"<Datacenter {self.name}, {self.world}, {state}>"
 
     def _repr_html_(self) -> str | None:

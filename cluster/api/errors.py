@@ -2,7 +2,20 @@
 
 from __future__ import annotations
 
-from fusion.errors import FusionError
+from fusion.errors import FusionError, InvalidInput, NotFound, NothingRuns, Refused
+
+__all__ = [
+    "Closed",
+    "FusionError",
+    "InvalidInput",
+    "NotFound",
+    "NothingRuns",
+    "Refused",
+    "SimulationFailed",
+    "TaskFailed",
+    "Unreachable",
+    "WaitTimeout",
+]
 
 
 class Unreachable(FusionError):

@@ -15,6 +15,8 @@ from fusion.errors import InvalidInput, Refused
 if TYPE_CHECKING:
     from fusion.spec import Datacenter
 
+__all__ = ["Source"]
+
 #: A path, the name of a packaged scenario, a dictionary with the keys of a datacenter file, or the
 #: folder of a saved state.
 Source: TypeAlias = str | os.PathLike[str] | Mapping[str, object]

@@ -17,6 +17,8 @@ from typing import TypeAlias, TypeVar
 from fusion.errors import InvalidInput
 from fusion.units import parse_byte_rate, parse_duration, parse_frequency, parse_size
 
+__all__ = ["Duration", "Frequency", "Size"]
+
 T = TypeVar("T")
 Word = TypeVar("Word", bound=StrEnum)
 
@@ -99,6 +101,8 @@ def word(kind: type[Word], value: object, place: str) -> Word:
 
 def parsed(parse: Callable[[object], T], value: object, place: str) -> T:
     """Return the result of a parser of ``fusion.units``."""
+    if isinstance(value, Real) and not isinstance(value, int | float):  # a number of numpy
+        value = int(value) if isinstance(value, Integral) else float(value)
     try:
         return parse(value)
     except InvalidInput as mistake:

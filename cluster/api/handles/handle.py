@@ -14,6 +14,8 @@ from cluster.api.worlds.driver import Driver
 from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound
 
+__all__ = ["Collection", "Handle"]
+
 
 class Driven:
     """An object that sends its requests through the driver of its datacenter."""

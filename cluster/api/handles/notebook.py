@@ -15,8 +15,8 @@ _MOST_HOSTS, _MOST_VMS = 200, 40
 _GOOD, _BUSY, _BAD, _OFF = "#2e9e5b", "#d9930d", "#d64545", "#8a8f98"
 _COLOURS = {
     **dict.fromkeys(("running", "normal"), _GOOD),
-    **dict.fromkeys(("faulty", "failed", "unknown", "lost"), _BAD),
-    **dict.fromkeys(("stopped", "off", "powered_off", "hibernated", "paused"), _OFF),
+    **dict.fromkeys(("faulty", "isolated", "unknown"), _BAD),
+    **dict.fromkeys(("stopped", "powered-off", "hibernated", "paused"), _OFF),
 }
 
 
@@ -38,7 +38,7 @@ def map_html(name: str, now_s: float, hosts: Sequence[Row], vms: Sequence[Row]) 
     if len(hosts) > _MOST_HOSTS:
         parts.append(f"<div>and {len(hosts) - _MOST_HOSTS} more hosts</div>")
     if on_host[None]:
-        parts.append(_row([_box("on no host", "off", on_host[None])]))
+        parts.append(_row([_box("on no host", "stopped", on_host[None])]))
     return f'<div style="font:13px system-ui,sans-serif">{"".join(parts)}</div>'
 
 

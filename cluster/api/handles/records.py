@@ -19,6 +19,8 @@ from typing import (
 
 from cluster.api.operations.rows import Row
 
+__all__ = ["Json", "Record", "Records"]
+
 #: A value of JSON.
 Json: TypeAlias = "str | int | float | bool | list[Json] | dict[str, Json] | None"
 
