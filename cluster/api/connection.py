@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from functools import cached_property
 from itertools import count
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
@@ -22,6 +23,9 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.errors import FusionError, InvalidInput, NotFound
+
+if TYPE_CHECKING:
+    from cluster.runtime.faults import FaultControl
 
 #: A VRM that was killed answers again after about 1.5 s.
 CONNECT_TIMEOUT_S = 2.0
@@ -53,6 +57,13 @@ class Connection:
         self.channel = network.channel(VRM)
         self._stub = VrmStub(self.channel)
         self._ids = (f"{sender}-{number}" for number in count(1))
+
+    @cached_property
+    def faults(self) -> FaultControl:
+        """Control of faults, which needs no VRM."""
+        from cluster.rpc.faults import FaultClient  # most commands do without
+
+        return FaultClient(self.network)
 
     def request_id(self) -> str:
         """Return a new id, by which the VRM recognises a request that is sent again."""

@@ -4,6 +4,8 @@
 
 from cluster.api.datacenter import *
 from cluster.api.errors import *
+from cluster.api.handles.faults import *
+from cluster.api.handles.forecasts import *
 from cluster.api.handles.handle import *
 from cluster.api.handles.hosts import *
 from cluster.api.handles.records import *

@@ -18,11 +18,11 @@ import pytest
 from cluster.cli.chaos.launch import carry_out_live, client_entries
 from cluster.cli.terminal.exits import ExitCode
 from cluster.files import datacenter as datacenter_file
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.process_table import alive
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.live.experiment import carry_out, difference
-from cluster.tools.chaos.live.injector import LiveInjector
 from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run, World
 from fusion.chaos.faults.kinds import FaultKind
@@ -92,7 +92,7 @@ hypotheses:
 #: Hangs a host and is killed before it can end the fault.
 KILLED_RUNNER = """
 import asyncio, os, signal
-from cluster.tools.chaos.live.injector import LiveInjector
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import find
 from fusion.chaos.faults.schedule import Fault, FaultKind
@@ -374,7 +374,7 @@ def test_what_a_runner_left_that_was_killed_the_next_one_heals(up: Launched) -> 
         (left,) = injector.under_way()
         assert left.left_behind
         (healed,) = await injector.heal_left()
-        assert (healed.written, healed.failure) == (left, "")
+        assert (healed.name, healed.fault, healed.failure) == (left.name, left.fault, "")
         assert injector.under_way() == []
 
     with_injector(up, play)

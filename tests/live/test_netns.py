@@ -54,7 +54,7 @@ clients:
 #: Cuts a host off from all others and is killed before it can end the fault.
 KILLED_RUNNER = """
 import asyncio, os, signal
-from cluster.tools.chaos.live.injector import LiveInjector
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import find
 from fusion.chaos.faults.kinds import FaultKind

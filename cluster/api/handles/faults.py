@@ -2,8 +2,229 @@
 
 from __future__ import annotations
 
-from cluster.api.handles.handle import Driven
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from datetime import timedelta
+from glob import escape
+from types import TracebackType
+from typing import Self, TypeAlias, TypedDict, Unpack
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.errors import SimulationFailed, Unreachable
+from cluster.api.handles.forecasts import Forecast
+from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.operations import faults
+from cluster.api.operations.rows import Row
+from cluster.api.values import Duration
+from cluster.api.worlds.driver import Driver
+from fusion.chaos.faults import schedule
+from fusion.chaos.faults.given import kind_of
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.errors import FusionError, InvalidInput
+
+__all__ = ["Fault", "FaultKind", "FaultOptions", "Faults", "Targets"]
+
+#: A name, a pattern such as ``web-*``, a handle, or several of them.
+Targets: TypeAlias = str | Handle | Iterable[str | Handle]
+
+
+class FaultOptions(TypedDict, total=False):
+    """Parameters of faults, named as the options of ``fusion chaos inject``."""
+
+    #: Faults of links: their other ends; by default all other parties.
+    peers: Targets
+    #: Faults of links: management, storage, migration or service; by default all.
+    planes: str | Iterable[str]
+    #: Faults of links: both, out (from the targets to the peers) or in.
+    direction: str
+    #: ``slow_link``: delay of each message.
+    latency: Duration
+    #: ``slow_link``: mean additional delay.
+    jitter: Duration
+    #: ``lossy_link``: share of calls that are lost, such as 0.05 or ``"5%"``.
+    loss: float | str
+    #: ``lossy_link``: share of calls that are sent twice.
+    duplication: float | str
+    #: Added load, lost capacity, or the level of a datastore.
+    percent: float | str
+    #: ``bandwidth``: remaining bits a second, or a text such as ``"10Mbit/s"``.
+    bandwidth: float | str
+    #: Flapping: time for which links are down.
+    down: Duration
+    #: Flapping: time for which links are up.
+    up: Duration
+    #: ``guest_memory_hog``: bytes written a second; ``guest_network_hog``: bits sent.
+    rate: float | str
+    #: ``clock_offset``: time ahead, or behind if negative.
+    offset: Duration
+    #: ``late_ports``: time until ports work.
+    delay: Duration
+    #: ``wrong_vlan``: VLAN of the ports.
+    vlan: int
+
+
+class Fault(Handle):
+    """A fault that has begun. A ``with`` block heals it at its end, also after an exception.
+
+    It can still be read after its end.
+    """
+
+    _identity = "id"
+
+    id: str
+    kind: FaultKind
+    targets: list[str]
+    #: Whether an effect is measured now.
+    acting: bool
+    #: The effect, or why there is none; after its end, the last one that was read.
+    detail: str
+    #: Process that will heal a live fault with a duration.
+    owner_pid: int | None
+
+    def __init__(self, driver: Driver, row: Row) -> None:
+        super().__init__(driver, row)
+        self._last = row
+
+    async def _read(self, connection: Connection) -> Row:
+        found = (row for row in await faults.active_faults(connection) if row["id"] == self._key)
+        self._last = next(found, {**self._last, "acting": False, "owner_pid": None})
+        return self._last
+
+    @property
+    def healed(self) -> bool:
+        """Whether it has ended. One without a duration, such as ``reboot``, ends at once."""
+        active = self._driver.read(lambda it: it.faults.under_way(examined=False))
+        healed = all(each.name != self._key for each in active)
+        self._driver.note_read(f"{self._name}.healed", healed)
+        return healed
+
+    def heal(self) -> None:
+        """End it, unless it has ended. Hosts and roles that it has stopped are started again."""
+        if not self.healed:
+            self._driver.do(lambda it: it.faults.end(self._key))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        if self._driver.closed:
+            return
+        try:
+            self.heal()
+        except FusionError as failure:
+            if error is None:
+                raise
+            if not isinstance(error, SimulationFailed):  # the first error is the one to report
+                error.add_note(f"{self._name} was not healed: {failure}")
+
+
+class Faults(Collection[Fault]):
+    """The active faults of a datacenter, by their ids, whoever has started them."""
+
+    _handle, _noun = Fault, "active fault"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await faults.active_faults(connection)
+
+    def heal(self) -> None:
+        """End all of them. If one cannot be healed, the others are, before the error is raised."""
+        healed = self._driver.do(faults.heal)
+        if failed := [f"{faults.label(each)}: {each.failure}" for each in healed if each.failure]:
+            raise FusionError("; ".join(failed))
 
 
 class WithFaults(Driven):
     """Part of ``Datacenter``."""
+
+    @property
+    def faults(self) -> Faults:
+        """Its active faults."""
+        return Faults(self._driver)
+
+    def fault(
+        self,
+        kind: FaultKind | str,
+        *targets: Targets,
+        duration: Duration | None = None,
+        **options: Unpack[FaultOptions],
+    ) -> Fault:
+        """Start a fault, and return once it has its first effect. The VRM need not answer.
+
+        It lasts until its ``with`` block ends, until it is healed, or for its ``duration``. Faults
+        of VRM and gateway need no ``targets``. In a live datacenter this process keeps the
+        duration, so closing the datacenter heals such a fault early.
+        """
+        wanted = _wanted(self._driver, kind, targets, duration, options)
+        started = self._driver.do(lambda it: faults.inject(it, wanted))
+        return Fault(self._driver, faults.status_row(started))
+
+    def forecast(
+        self,
+        kind: FaultKind | str,
+        *targets: Targets,
+        duration: Duration | None = None,
+        **options: Unpack[FaultOptions],
+    ) -> Forecast:
+        """Return what ``fault`` would do to VMs and services now, without starting it.
+
+        Another process simulates that, which takes some seconds.
+        """
+        from cluster.api.worlds.forecasting import forecast  # seldom needed
+
+        wanted = _wanted(self._driver, kind, targets, duration, options)
+        return Forecast(forecast(self._driver, wanted))
+
+
+def _wanted(
+    driver: Driver,
+    kind: object,
+    targets: object,
+    duration: Duration | None,
+    options: Mapping[str, object],
+) -> schedule.Fault:
+    """Return the fault of a caller's arguments. Raises ``InvalidInput``."""
+    driver.check_open()
+    found = kind_of(kind, "kind")
+    lasts_s = 0.0 if duration is None else values.duration(duration, "duration")
+    if duration is not None and not found.spec.has_duration:
+        raise InvalidInput(f"duration: {found} has none; leave it out")
+    if duration is not None and not lasts_s:
+        raise InvalidInput("duration: write a time above 0, or leave it out")
+    given = {
+        key: value.total_seconds() if isinstance(value, timedelta) else value
+        for key, value in options.items()
+    }
+    for key in ("peers", "planes"):
+        if given.get(key) is not None:
+            given[key] = tuple(_patterns(driver, given[key], key))
+            if not given[key]:
+                raise InvalidInput(f"{key}: name some, or leave it out for all")
+    return faults.wanted_fault(found, _patterns(driver, targets, "targets"), lasts_s, given)
+
+
+def _patterns(driver: Driver, given: object, place: str) -> list[str]:
+    """Return a pattern for each name and handle in ``given``."""
+    if isinstance(given, Handle):
+        if given._driver is not driver:
+            raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
+        if given._key != given.name:  # after its deletion, another one may have its name
+            with suppress(Unreachable):
+                return [escape(given._row().get("name") or given.name)]
+        return [escape(given.name)]
+    if isinstance(given, Iterable) and not isinstance(given, str | bytes):
+        return [pattern for each in given for pattern in _patterns(driver, each, place)]
+    return [values.text(given, place)]
+
+
+COMMANDS = {
+    "chaos inject": "Datacenter.fault",
+    "chaos heal": "Fault.heal",
+    "chaos status": "Datacenter.faults",
+    "host crash": "Host.crash",
+}

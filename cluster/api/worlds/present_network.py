@@ -8,21 +8,25 @@ import grpc
 
 from cluster.api.errors import Unreachable
 from cluster.runtime.network import Plane
-from cluster.runtime.parties import VRM, at_site
+from cluster.runtime.parties import BMC, VRM, at_site
+from cluster.simulated.network.direct import DirectChannel
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 
 
 class PresentNetwork:
-    """Has the VRMs of both sites only. They answer in the same step, from their own records."""
+    """Has only the VRMs of both sites, and the service of faults. They answer in the same step."""
 
     def __init__(self, world: SimulatedWorld) -> None:
+        self._world = world
         self._vrms = {
             VRM if site is world else at_site(VRM, site.datacenter.name): _PresentVrm(site)
             for site in world.sites
         }
 
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
+        if peer == BMC:
+            return DirectChannel(self._world.fabric.services[BMC].handlers, {})
         return self._vrms[peer]
 
     async def serve(self, *_: Any, **__: Any) -> NoReturn:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import uuid
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
+from functools import cached_property
+from typing import TYPE_CHECKING
 
 from cluster.api import connection
 from cluster.api.errors import Unreachable
@@ -18,6 +20,9 @@ from cluster.live.timing.clock import LiveClock
 from cluster.runtime.parties import VRM
 from fusion.errors import FusionError, NothingRuns
 
+if TYPE_CHECKING:
+    from cluster.runtime.faults import FaultControl
+
 
 class RemoteConnection(connection.Connection):
     """Connection to ``run``. It waits by the wall clock, so that a pause does not hang it."""
@@ -25,6 +30,19 @@ class RemoteConnection(connection.Connection):
     def __init__(self, run: RunState, network: LiveNetwork) -> None:
         super().__init__(run.datacenter, network, LiveClock(run.launched_at, 1.0), uuid.uuid4().hex)
         self.run = run
+        #: What has to end with the connection.
+        self.held = AsyncExitStack()
+
+    @cached_property
+    def faults(self) -> FaultControl:
+        from cluster.api.worlds.fault_control import fault_control  # most commands do without
+        from cluster.live.network.beside import network_beside
+
+        network = network_beside(self.run)
+        self.held.push_async_callback(network.close)
+        control = fault_control(self.run, network)
+        self.held.push_async_callback(control.close)
+        return control
 
     async def wait_until_ready(self, patience_s: float) -> None:
         try:
@@ -50,7 +68,9 @@ async def opened(run: RunState) -> AsyncIterator[RemoteConnection]:
     addresses = {**run.addresses, VRM: run.vrm_address}
     network = LiveNetwork(addresses.__getitem__, tls=Tls.recorded(run.tls))
     try:
-        yield RemoteConnection(run, network)
+        found = RemoteConnection(run, network)
+        async with found.held:
+            yield found
     finally:
         await network.close()
 

@@ -4,22 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Sequence
-from typing import Any
 
+from cluster.api.operations.present_state import checked_fault
+from cluster.api.worlds.remote import opened
 from cluster.api.worlds.silence import find_living
-from cluster.cli.chaos.by_hand import faults_of
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.text import paragraph
+from cluster.tools.fault_forecast.document import document_of
 from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.forecast import Forecast, forecast
 from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.running import read_running
 from fusion.base.names import format_names
-from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.units import format_duration
 
@@ -30,25 +28,15 @@ NAMED = 5
 SHOWN_SPREAD_S = 0.5
 
 
-def show_forecast(
-    datacenter: str | None,
-    kind: FaultKind,
-    targets: Sequence[str],
-    lasts_s: float,
-    parameters: Parameters,
-    *,
-    json: bool,
-) -> int:
-    """Print what a fault of ``kind`` would do now, without starting it."""
+def show_forecast(datacenter: str | None, wanted: Fault, *, json: bool) -> int:
+    """Print what a fault would do now, without starting it."""
     run = find_living(datacenter)
 
-    async def read() -> tuple[Present, Fault]:
-        async with faults_of(run) as faults:
-            fault = await faults.plan(kind, targets, lasts_s, parameters)
-            await faults.check_guests(fault)
-            return await read_running(run), fault
+    async def read() -> tuple[Fault, Present]:
+        async with opened(run) as connection:
+            return await checked_fault(connection, wanted), await read_running(run)
 
-    present, fault = asyncio.run(read())
+    fault, present = asyncio.run(read())
     found = forecast(present, fault)
     if json:
         output.document(document_of(found))
@@ -104,46 +92,3 @@ def _seconds(value_s: float | None) -> str:
     if value_s is None:
         return "-"
     return "until healed" if math.isinf(value_s) else f"{value_s:.1f} s"
-
-
-def document_of(found: Forecast) -> dict[str, Any]:
-    """Return the JSON document of a forecast. Times without an end are null."""
-    fault = found.fault
-    return {
-        "forecast": True,
-        "kind": fault.kind.value,
-        "targets": list(fault.targets),
-        "lasts_s": fault.lasts_s or None,
-        "vms": [_vm_row(each) for each in found.vms],
-        "services": [
-            {
-                "service": each.service,
-                "down_until_healed": math.isinf(each.lost_s),
-                "lost_s": _finite(each.lost_s),
-                "degraded_s": each.degraded_s,
-                "reason": each.reason,
-                "down_already": each.already,
-            }
-            for each in found.services
-        ],
-        "spread_s": round(found.spread_s, 3),
-        "notes": list(found.notes),
-    }
-
-
-def _vm_row(effect: VmEffect) -> dict[str, Any]:
-    return {
-        "vm": effect.vm,
-        "host": effect.host,
-        "restarts_on": effect.to_host or None,
-        "runs_after_s": effect.runs_after_s,
-        "silent_until_healed": effect.silent_s == math.inf,
-        "silent_s": _finite(effect.silent_s),
-        "why_down": effect.why or None,
-        "down_already": effect.already,
-    }
-
-
-def _finite(value_s: float | None) -> float | None:
-    """Return a number that JSON has; null stands for no end."""
-    return None if value_s is None or math.isinf(value_s) else round(value_s, 3)

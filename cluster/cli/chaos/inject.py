@@ -7,12 +7,11 @@ from typing import Annotated
 import typer
 
 from cluster.api.values import duration
-from cluster.cli.chaos.parameters import parameters
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json, percentage
+from fusion.chaos.faults.given import kind_of
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction
-from fusion.errors import InvalidInput
 
 chaos_live = typer.Typer(no_args_is_help=True)
 
@@ -112,9 +111,10 @@ def inject(
     With --for, the command waits and heals the fault at the end of that time or on Ctrl-C. With
     --forecast, it only prints which VMs and services the fault would affect, and for how long.
     """
+    from cluster.api.operations.faults import wanted_fault
     from cluster.cli.chaos import by_hand
 
-    kind = _kind(fault)
+    kind = kind_of(fault, "FAULT")
     given = {
         "peers": tuple(peer) if peer else None,
         "direction": direction,
@@ -132,18 +132,15 @@ def inject(
         "delay": delay,
         "vlan": vlan,
     }
-    targets = targets or ([kind.spec.only_target] if kind.spec.only_target else [])
-    if not targets:
-        raise InvalidInput(f"TARGET: {kind} needs one; name a {kind.spec.targets[0]}")
     lasts_s = duration(lasts, "--for") if lasts else 0.0
     if lasts_s and not kind.spec.has_duration:
         output.note(f"--for: left out, since {kind} has no duration")
-    wanted = parameters(kind, given)
+    wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast
 
-        return show_forecast(datacenter, kind, targets, lasts_s, wanted, json=json)
-    return by_hand.inject(datacenter, kind, targets, lasts_s, wanted, json=json)
+        return show_forecast(datacenter, wanted, json=json)
+    return by_hand.inject(datacenter, wanted, json=json)
 
 
 @chaos_live.command()
@@ -169,11 +166,6 @@ def status(datacenter: DatacenterName = None, json: Json = False) -> int:
     return by_hand.status(datacenter, json=json)
 
 
-def _kind(text: str) -> FaultKind:
-    try:
-        return FaultKind(text.replace("-", "_"))
-    except ValueError:
-        kinds = ", ".join(FaultKind)
-        raise InvalidInput(
-            f"FAULT: {text!r} is not a kind of fault; write one of {kinds}"
-        ) from None
+def option_of(key: str) -> str:
+    """Return the name of a fault's ``key`` on the command line."""
+    return {"targets": "TARGET", "peers": "--peer", "planes": "--plane"}.get(key, f"--{key}")

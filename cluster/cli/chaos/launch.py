@@ -14,12 +14,14 @@ from typing import Any
 from cluster.api.worlds.launcher_process import LauncherProcess, launcher_arguments
 from cluster.api.worlds.silence import find_living
 from cluster.api.worlds.site_launcher import SiteLaunchers
-from cluster.cli.chaos.by_hand import injecting
+from cluster.cli.chaos.by_hand import report_left
 from cluster.cli.observe import observing
 from cluster.cli.terminal import output
 from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.files import datacenter as datacenter_file
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.launch import ray_address
+from cluster.live.network.beside import network_beside
 from cluster.live.run import processes
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.launch_record import launch_record
@@ -154,7 +156,7 @@ def carry_out_live(
         async with (
             _datacenter(loaded, speed, netns, interrupted=interrupted, note=note) as run,
             observing(run) if observe else nullcontext(),
-            injecting(run) as injector,
+            _injecting(run) as injector,
         ):
             there = load_datacenter(Path(run.folder)).clients
             choice = choose_clients(loaded.datacenter.clients, there, loaded.experiment.name)
@@ -268,3 +270,15 @@ async def _launched(launcher: LauncherProcess, interrupted: Callable[[], bool]) 
     if run is None:
         raise FusionError("the launcher reports that it is up, but there is no record of the run")
     return run
+
+
+@asynccontextmanager
+async def _injecting(run: RunState) -> AsyncIterator[LiveInjector]:
+    """Yield an injector of ``run``, after healing the faults that killed commands left there."""
+    network = network_beside(run)
+    try:
+        injector = LiveInjector(run, network)
+        report_left(await injector.heal_left())
+        yield injector
+    finally:
+        await network.close()

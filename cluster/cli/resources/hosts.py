@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated
 
-import grpc
 import typer
 
 from cluster.api.connection import only
 from cluster.api.operations.hosts import host_details, host_row, host_state
 from cluster.api.operations.tasks import ENDED, task_status
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.host_black_box import show_black_box
+from cluster.cli.resources.host_crash import crash
 from cluster.cli.resources.host_gpus import show_gpus
 from cluster.cli.resources.host_memory import show_memory
 from cluster.cli.resources.host_numa import show_numa
@@ -29,24 +28,16 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.task_lines import took
-from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.live.run.run_state import RunState
-from cluster.rpc.errors import error_of
-from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.runtime.network import Plane
-from cluster.runtime.parties import BMC
 from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.units import format_mhz, format_rate, format_size
 
 hosts = typer.Typer(help="Physical hosts.", no_args_is_help=True)
 maintenance = typer.Typer(help="Take hosts out of service, and back.", no_args_is_help=True)
-
-#: Time limit for the process of a host to end.
-POWER_CUT_S = 30.0
 
 Hosts = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of hosts.")]
 Migrate = Annotated[
@@ -170,28 +161,7 @@ def reboot(
     _power(names, vrm.POWER_ACTION_REBOOT, _vms_of_host(migrate, shut_down, force), options)
 
 
-@hosts.command("crash")
-def crash(names: Hosts, datacenter: DatacenterName = None) -> None:
-    """Cut the power of hosts without notifying the VRM, which has to detect the failure."""
-
-    async def cut_power() -> None:
-        async with connect(datacenter) as client:
-            for name in names:
-                only(await client.hosts([name]), "host", name)  # its error suggests similar names
-            address = client.run.addresses[BMC]
-        network = LiveNetwork(lambda _: address)
-        try:
-            stub = power_pb2_grpc.PowerStub(network.channel(BMC, Plane.BMC))
-            for name in names:
-                request = power_pb2.PowerRequest(host=name, by_operator=True)
-                await stub.Off(request, timeout=POWER_CUT_S)
-                print(f"{name}: power cut; the VRM was not notified")
-        except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
-        finally:
-            await network.close()
-
-    asyncio.run(cut_power())
+hosts.command("crash")(crash)
 
 
 @maintenance.command("enter")

@@ -117,7 +117,8 @@ def _earliest_sending_s(scene: Scene, usual_s: float) -> float:
     A fault of a link that ends releases what it has held back, also beyond the time limits.
     """
     now_s = scene.world.loop.now_s
-    ended = (each for each in scene.world.faults if usual_s <= (each.ends_s or -1.0) <= now_s)
+    spans = scene.world.faults
+    ended = (each for each in spans if usual_s <= (each.ended_s or each.ends_s or -1.0) <= now_s)
     return min([usual_s, *(each.began_s for each in ended if each.fault.kind.spec.of_links)])
 
 

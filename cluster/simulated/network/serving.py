@@ -55,7 +55,7 @@ class ServedMethods:
         self.name = name
         self.node = node
         self._fabric = fabric
-        self._handlers = handlers
+        self.handlers = handlers
         self._context: Context = copy_context()  # so that handlers hang and die with the party
         self.party = self._context.get(PARTY)
         #: Accepted calls without a response.
@@ -83,9 +83,9 @@ class ServedMethods:
         loop.start_task(exchange.task, self.party)
 
     async def _answer(self, exchange: Exchange) -> None:
-        handler: Any = self._handlers.methods.get(exchange.method)
+        handler: Any = self.handlers.methods.get(exchange.method)
         if handler is None:
-            handler = self._handlers.find(exchange.method, exchange.metadata)
+            handler = self.handlers.find(exchange.method, exchange.metadata)
         if handler is None:
             exchange.server_finish(_NO_METHOD)
             return

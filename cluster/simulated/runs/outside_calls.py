@@ -10,6 +10,7 @@ import grpc
 
 from cluster.simulated.network.direct import failure
 from cluster.simulated.runs.changes import CallHead, CallStep
+from cluster.simulated.runs.outside_services import serve_outside
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import NotFound
 
@@ -33,6 +34,7 @@ class OutsideCalls:
         self._world = world
         self._network = world.network(SENDER)
         self._answered = answered
+        serve_outside(world)
         self._open: dict[int, tuple[asyncio.Task[None], asyncio.Queue[bytes | None]]] = {}
 
     def take(self, step: CallStep) -> None:

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
+from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
-from cluster.tools.chaos.injector import Health, Injector
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, select

@@ -8,11 +8,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from cluster.runtime.clock import Clock
+from cluster.runtime.injector import Health, Injector
 from cluster.runtime.network import Network
 from cluster.tools.chaos.active_members import ActiveMembers
 from cluster.tools.chaos.collection import collect_run
 from cluster.tools.chaos.faults import RunFaults, all_planned_faults
-from cluster.tools.chaos.injector import Health, Injector
 from cluster.tools.chaos.observer import Observer
 from cluster.tools.chaos.orders import Orders
 from cluster.tools.chaos.retries import retry_until_answered

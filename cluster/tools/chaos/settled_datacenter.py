@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from cluster.simulated.chaos.chaos import check_nodes
+from cluster.simulated.chaos.injector import SimulatedInjector
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.outcome import failure_of
@@ -27,7 +28,6 @@ from cluster.tools.chaos.runner import (
     settle,
     wait_for_random_phase,
 )
-from cluster.tools.chaos.simulated_injector import SimulatedInjector
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import FusionError

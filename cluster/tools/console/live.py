@@ -43,7 +43,7 @@ class LiveState:
         about: dict[str, Any],
         recorder: Recorder,
         now_s: Callable[[], float],
-        beside: Callable[[Patch], None] | None = None,
+        beside: Callable[[Patch], Awaitable[None]] | None = None,
         without_power: Callable[[], Awaitable[Collection[str]]] | None = None,
         *,
         time_facts: Callable[[], dict[str, Any]] | None = None,
@@ -89,7 +89,7 @@ class LiveState:
             return
         sample = await self._recorder.look(now_s)
         if self._beside:
-            self._beside(sample.patch)
+            await self._beside(sample.patch)
         has_news = bool(sample.patch)
         for name, read in self._facts.items():
             if read and (facts := read()) != self._tables.facts.get(name):

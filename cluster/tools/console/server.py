@@ -17,6 +17,7 @@ from typing import Any
 
 import uvicorn
 
+from cluster.api.worlds.fault_control import fault_control
 from cluster.frontends.accounts.users import Accounts
 from cluster.live.actors import logs
 from cluster.live.actors.power import LivePower
@@ -37,7 +38,6 @@ from cluster.runtime.parties import GATEWAY, VRM
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
 from cluster.telemetry.state_history.sections.clients import Clients
 from cluster.telemetry.state_history.sections.section import MakeSection
-from cluster.tools.chaos.live.fault_service import FaultService
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
 from cluster.tools.console.dashboards import dashboards
@@ -69,7 +69,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     datacenter, control = load_datacenter(folder), TimeControl(run)
     clock, everybody = clock_of(run), network_beside(run)
     vrm = everybody.channel(VRM)
-    faults = FaultRequests(FaultService(run, everybody), clock)
+    faults = FaultRequests(fault_control(run, everybody), clock)
     parties = LiveParties(run, everybody)
     switchovers = PartyRequests(
         datacenter, everybody, Patience(clock), parties.site, parties.continue_clients

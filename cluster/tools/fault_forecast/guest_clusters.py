@@ -5,25 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-import grpc
-
-from cluster.rpc.v1 import guest_clusters_pb2 as pb
-from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
-from fusion.availability.guest_clusters.roles import Role
 from fusion.spec import Datacenter, PlannedVm
-
-
-async def read_active(channel: grpc.aio.Channel, limit_s: float) -> Sequence[str]:
-    """Return the active members; none from an older VRM, which has no guest clusters."""
-    try:
-        stub, request = GuestClustersStub(channel), pb.ListGuestClustersRequest()
-        reply = await stub.ListGuestClusters(request, timeout=limit_s)
-    except grpc.aio.AioRpcError as failure:
-        if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
-            return ()
-        raise
-    members = (member for cluster in reply.guest_clusters for member in cluster.members)
-    return [member.vm for member in members if member.role == Role.ACTIVE]
 
 
 def with_active(datacenter: Datacenter, active: Sequence[str]) -> Datacenter:

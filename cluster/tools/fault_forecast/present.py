@@ -7,6 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from cluster.api.operations.present_state import Reading
 from cluster.rpc import convert
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.layouts import with_layout
@@ -14,7 +15,6 @@ from cluster.rpc.v1 import network_pb2, registry_pb2, vrm_pb2
 from cluster.tools.fault_forecast.guest_clusters import with_active
 from cluster.tools.fault_forecast.loads import later
 from cluster.tools.fault_forecast.members import with_members
-from cluster.tools.fault_forecast.reading import Reading
 from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
 from fusion.base.names import format_names

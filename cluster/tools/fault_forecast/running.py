@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
+from cluster.api.operations.present_state import Reading, read
+from cluster.api.worlds.fault_control import fault_control
 from cluster.live.network.beside import network_beside
-from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
-from cluster.live.timing.shared_clock import clock_of
+from cluster.runtime.faults import StartedFault
 from cluster.tools.fault_forecast.present import ActiveFault, Present, present
-from cluster.tools.fault_forecast.reading import read
+from fusion.spec import Datacenter
 
 
 async def read_running(run: RunState) -> Present:
@@ -22,11 +24,13 @@ async def read_running(run: RunState) -> Present:
     network = network_beside(run)
     try:
         reading = await read(network, switched=launched.network is not None)
+        faults = await fault_control(run, network).under_way(examined=False)
     finally:
         await network.close()
-    now_s = clock_of(run).now()
-    lasting = [
-        ActiveFault(each.fault, now_s - each.fault.at_s, each.until_s - now_s)
-        for each in FaultRegistry.of(run).active(now_s)
-    ]
+    return present_with(launched, reading, faults)
+
+
+def present_with(launched: Datacenter, reading: Reading, faults: Sequence[StartedFault]) -> Present:
+    """Return the present state, in which those of ``faults`` last that are not over."""
+    lasting = [ActiveFault(it.fault, it.age_s, it.left_s) for it in faults if it.left_s > 0]
     return present(launched, reading, lasting)

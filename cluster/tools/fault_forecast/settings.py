@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from cluster.api.operations.present_state import Reading
 from cluster.rpc import networks
 from cluster.rpc.balancing import rule_from_message
 from cluster.rpc.clusters import cluster_from_message
 from cluster.rpc.v1 import network_pb2 as pb
-from cluster.tools.fault_forecast.reading import Reading
 from fusion.networks.card_numbers import by_number
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import NetworkConfig

@@ -3,7 +3,7 @@
 Each kind is stated once, as a member of ``FaultKind``. Derived from it are the keys of datacenter
 and experiment files, the checks of ``fusion chaos inject``, stored schedules and random faults. A
 new kind needs a member here and its effect. Kinds of one ``FaultSort`` share the code that carries
-them out in each world (``cluster.simulated.chaos`` and ``cluster.tools.chaos.live``).
+them out in each world (``cluster.simulated.chaos`` and ``cluster.live.chaos``).
 """
 
 from __future__ import annotations

@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from cluster.cli.chaos.forecast import document_of, show
+from cluster.cli.chaos.forecast import show
+from cluster.tools.fault_forecast.document import document_of
 from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.forecast import Forecast
 from fusion.chaos.faults.kinds import FaultKind

@@ -15,12 +15,12 @@ from typing import TypeVar
 
 import pytest
 
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
-from cluster.tools.chaos.live.injector import LiveInjector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault

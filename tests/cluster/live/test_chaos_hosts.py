@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 
 from cluster.live.actors.host_faults import HostFaults
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.process_table import look_up, myself, parent
@@ -21,7 +22,6 @@ from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, power_pb2, power_pb2_grpc
 from cluster.runtime.network import Plane
-from cluster.tools.chaos.live.injector import LiveInjector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import ClockOffset, StolenCpu
 from fusion.chaos.faults.schedule import Fault

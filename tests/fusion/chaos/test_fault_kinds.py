@@ -1,13 +1,15 @@
 """The table of fault kinds: every reader and writer that is derived from it agrees with it."""
 
 import pickle
+from functools import partial
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cluster.cli.chaos.parameters import parameters
+from cluster.cli.chaos.inject import option_of
 from cluster.files.datacenter.schema.fault_schema import ENTRIES
+from fusion.chaos.faults import given as written
 from fusion.chaos.faults.distributions import Exponential, Fixed
 from fusion.chaos.faults.hosts import HOST_EFFECTS, total
 from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind, FaultSort
@@ -21,6 +23,8 @@ from fusion.errors import InvalidInput
 KINDS = st.sampled_from(list(FaultKind))
 #: Allowed values of every quantity.
 NUMBERS = st.floats(0.001, 1.0)
+
+parameters = partial(written.parameters, named=option_of)
 
 
 @given(KINDS, st.data())

@@ -13,9 +13,9 @@ from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.hosts.checks import HostChecks
 from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Plane
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.simulated_injector import SimulatedInjector
+from cluster.simulated.chaos.injector import SimulatedInjector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused

@@ -7,6 +7,7 @@ from dataclasses import replace
 import grpc
 import pytest
 
+from cluster.api.operations.present_state import read
 from cluster.roles.storage.layout_service import LayoutService
 from cluster.roles.storage.layout_store import LayoutStore
 from cluster.roles.vrm.agents.datastore_log import DatastoreLog
@@ -22,7 +23,6 @@ from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.runtime.network import Plane
 from cluster.simulated.chaos import FaultRunner
 from cluster.tools.fault_forecast.present import present
-from cluster.tools.fault_forecast.reading import read
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill
 from fusion.chaos.faults.schedule import Fault

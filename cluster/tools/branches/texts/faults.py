@@ -9,9 +9,9 @@ from typing import Any
 from cluster.simulated.chaos.chaos import check_nodes
 from cluster.simulated.runs.changes import AddedFault, LeftOutFault
 from cluster.tools.branches.texts.scene import Scene
-from cluster.tools.chaos.chosen_fault import chosen_fault
-from cluster.tools.chaos.fault_parameters import OF_LINKS, parameters
 from fusion.base.names import format_names
+from fusion.chaos.experiment.chosen_fault import chosen_fault
+from fusion.chaos.faults.given import OF_LINKS, parameters
 from fusion.chaos.faults.kinds import ENDS, FaultKind
 from fusion.chaos.faults.parameters import Direction
 from fusion.chaos.faults.schedule import Fault

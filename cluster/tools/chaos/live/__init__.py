@@ -1,7 +1,5 @@
-"""Experiments and faults in the live world.
+"""Experiments in the live world.
 
-Live faults kill or suspend real processes, and the command that began one may itself die. So every
-fault is recorded before it begins, and can be ended by another command. Start with ``injector``;
-``experiment`` runs a whole experiment, and ``fault_service`` handles single faults that people
-start.
+``experiment`` runs one in a launched datacenter, with the faults of ``cluster.live.chaos``. The
+other modules check what only real processes can get wrong, such as delays on a busy machine.
 """

@@ -18,11 +18,11 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.runtime.injector import Injector
 from cluster.simulated.runs import provenance
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.blast_radius import blast_radius
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.chaos.injector import Injector
 from cluster.tools.chaos.live.clients import (
     ClientChoice,
     added_clients,

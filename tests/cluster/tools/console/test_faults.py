@@ -17,7 +17,7 @@ from fusion.chaos.faults.reach import RunningVm, reach
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from tests.browser.datacenters import halle
-from tests.browser.orders import dispatcher_of
+from tests.browser.orders import dispatcher_of, outside
 
 
 @pytest.fixture
@@ -61,6 +61,8 @@ def test_every_kind_can_be_started_with_its_examples(doubled: SimulatedWorld) ->
             assert (await faults.reach(dict(document)))["hosts"] >= 0
             answer = await faults.start({**document, "lasts": "10s", "request": kind["kind"]})
             assert answer["fault"]
+            await faults.end({"fault": answer["fault"]})
+            outside(lambda: doubled.run_until(doubled.loop.now_s + 6))  # its target is back
 
     asyncio.run(started())
 
@@ -75,7 +77,7 @@ def test_a_repeated_request_starts_one_fault(world: SimulatedWorld) -> None:
 
     asyncio.run(both())
     patch = Patch()
-    faults.read(patch)
+    asyncio.run(faults.read(patch))
     (row,) = patch.tables["faults"].values()
     assert (row["kind"], row["targets"], row["ends"]) == ("host_crash", ["cna-02"], None)
 
@@ -86,13 +88,13 @@ def test_the_table_has_the_end_of_a_fault(world: SimulatedWorld) -> None:
     async def ended() -> None:
         document = {"kind": "slow_link", "targets": ["cna-03"], "latency": "300ms"}
         name = (await faults.start(document))["fault"]
-        faults.read(Patch())
+        await faults.read(Patch())
         await faults.end({"fault": name})
         await faults.end({"fault": name})  # two people at once
 
     asyncio.run(ended())
     patch = Patch()
-    faults.read(patch)
+    asyncio.run(faults.read(patch))
     (row,) = patch.tables["faults"].values()
     assert row["with"] == "latency 300ms"
     assert row["ended"] is not None
@@ -120,7 +122,7 @@ def test_wrong_faults_are_refused_with_the_field(
         asyncio.run(faults.start(document))
     assert reason in str(refusal.value)
     patch = Patch()
-    faults.read(patch)
+    asyncio.run(faults.read(patch))
     assert not patch
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from cluster.api.operations.present_state import read
 from cluster.files import datacenter as datacenter_file
 from cluster.tools.fault_forecast.present import ActiveFault, Present, present
-from cluster.tools.fault_forecast.reading import read
 from fusion.spec import Datacenter
 from tests.support.site import Site
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from cluster.rpc.v1 import vrm_pb2 as pb
-from cluster.tools.chaos.simulated_injector import SimulatedInjector
+from cluster.simulated.chaos.injector import SimulatedInjector
 from cluster.tools.fault_forecast.forecast import Forecast, forecast
 from cluster.tools.fault_forecast.present import ActiveFault
 from fusion.chaos.faults.kinds import FaultKind as K

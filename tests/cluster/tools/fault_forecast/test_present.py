@@ -15,9 +15,9 @@ from cluster.rpc.v1 import network_pb2 as network
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub, PlacementRulesStub
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
+from cluster.simulated.chaos.injector import SimulatedInjector
 from cluster.simulated.operators.operations import MIXES, Operations
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.chaos.simulated_injector import SimulatedInjector
 from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.survey_start import survey_start

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Protocol
 
+from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
+
+#: Limit of the peers that a message names.
+MOST_PEERS = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +34,16 @@ def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:
     hit = ", ".join(target for target in fault.targets if target in struck)
     but = f", but {', '.join(missed)} {why}" if missed else ""
     return Health(True, f"{fault.kind} of {hit}{but}", missed)
+
+
+def effect_of(fault: Fault) -> str:
+    """Return the text of ``fault``; many peers are shown as their number."""
+    what, parameters = f"{fault.kind} of {', '.join(fault.targets)}", fault.parameters
+    if not isinstance(parameters, LinkFault):
+        return f"{what} {parameters}"
+    if len(parameters.peers) > MOST_PEERS:
+        parameters = replace(parameters, peers=(f"{len(parameters.peers)} others",))
+    return f"{what} {LinkFault.__str__(parameters)}"
 
 
 #: Reason why a fault has no effect on a VM.

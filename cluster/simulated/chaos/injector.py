@@ -1,14 +1,14 @@
-"""Injects the faults of an experiment into the simulated world."""
+"""Injects the faults of experiments and operators into the simulated world."""
 
 from __future__ import annotations
 
 import asyncio
 from dataclasses import dataclass
 
-from cluster.simulated.chaos import FaultRunner
+from cluster.runtime.injector import NO_WORKING_GUEST, Health, health_of
+from cluster.simulated.chaos.chaos import FaultRunner
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.chaos.injector import NO_WORKING_GUEST, Health, health_of
 from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
@@ -26,7 +26,7 @@ class _UnderWay:
     end: asyncio.Event
 
 
-_HANGS = (
+HANGS = (
     FaultKind.HOST_HANG,
     FaultKind.VRM_HANG,
     FaultKind.ARRAY_HANG,
@@ -37,11 +37,11 @@ _HANGS = (
 
 
 class SimulatedInjector:
-    """``cluster.tools.chaos.injector.Injector`` for the simulated world."""
+    """``cluster.runtime.injector.Injector`` for the simulated world."""
 
-    def __init__(self, world: SimulatedWorld) -> None:
+    def __init__(self, world: SimulatedWorld, runner: FaultRunner | None = None) -> None:
         self._world = world
-        self._chaos = FaultRunner(world, ())
+        self.runner = runner or FaultRunner(world, ())
         self._under_way: dict[str, _UnderWay] = {}
         self._count = 0
 
@@ -58,15 +58,20 @@ class SimulatedInjector:
         return name
 
     async def heal(self, name: str) -> None:
-        under_way = self._under_way.pop(name)
+        under_way = self._under_way[name]
         under_way.end.set()
-        await under_way.task
+        await asyncio.shield(under_way.task)  # it goes on if the caller gives up
+        del self._under_way[name]
+
+    def is_ending(self, name: str) -> bool:
+        """Return whether the active fault called ``name`` is being healed."""
+        return self._under_way[name].end.is_set()
 
     async def health(self, name: str) -> Health:
         under_way = self._under_way[name]
         fault = under_way.fault
         if fault.kind.spec.sort is FaultSort.GUEST:
-            return health_of(fault, self._chaos.guests.struck_by(fault), NO_WORKING_GUEST)
+            return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
         struck = [target for target in fault.targets if self._is_struck(under_way, target)]
         return health_of(fault, struck, "shows no effect")
 
@@ -75,7 +80,7 @@ class SimulatedInjector:
     ) -> None:
         """Start and end ``fault`` in one task, as its context managers require."""
         try:
-            async with self._chaos.active(fault):
+            async with self.runner.active(fault):
                 begun.set_result(None)
                 await end.wait()
         except FusionError as refusal:
@@ -87,20 +92,20 @@ class SimulatedInjector:
         """Return whether the state of ``target`` shows the effect of the fault."""
         world, kind = self._world, under_way.fault.kind
         if kind.spec.sort is FaultSort.UPLINK:
-            return self._chaos.uplinks.has_effect(under_way.fault, target)
+            return self.runner.uplinks.has_effect(under_way.fault, target)
         if kind.spec.sort is FaultSort.PORT:
-            return self._chaos.ports.has_effect(target)
+            return self.runner.ports.has_effect(target)
         if kind.spec.sort is FaultSort.HOST:
-            return self._chaos.hosts.has_effect(kind, target)
-        if self._chaos.sites is not None and kind.spec.sort is FaultSort.SITE:
-            return self._chaos.sites.has_effect(kind, target)
+            return self.runner.hosts.has_effect(kind, target)
+        if self.runner.sites is not None and kind.spec.sort is FaultSort.SITE:
+            return self.runner.sites.has_effect(kind, target)
         if kind.spec.targets == (PartyRole.ARRAY,) and target in world.storage.pairs:
             pair = world.storage.pairs[target]  # its other node may have taken over
-            return any(map(_hangs, pair.processes.values())) if kind in _HANGS else not pair.all_up
-        if kind in _HANGS:
-            return _hangs(self._process(kind, target))
+            return any(map(_hangs, pair.processes.values())) if kind in HANGS else not pair.all_up
+        if kind in HANGS:
+            return _hangs(self.process(kind, target))
         if kind in ROLE_CRASHES:
-            process = self._process(kind, target)
+            process = self.process(kind, target)
             return process is None or not process.alive
         match kind:
             case FaultKind.HOST_CRASH | FaultKind.POWER_OFF | FaultKind.NODE_LOSS:
@@ -114,7 +119,7 @@ class SimulatedInjector:
                 return self._has_ballast(target)
         return True  # faults of links always have an effect
 
-    def _process(self, kind: FaultKind, target: str) -> SimulatedProcess | None:
+    def process(self, kind: FaultKind, target: str) -> SimulatedProcess | None:
         """Return the process that a crash or hang of ``kind`` strikes."""
         world = self._world
         match kind:

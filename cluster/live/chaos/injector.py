@@ -4,10 +4,29 @@ end.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from cluster.live.chaos.active_standby import PairNodeLosses
+from cluster.live.chaos.machines import (
+    FaultHandler,
+    LiveHangs,
+    LiveHostCrashes,
+    LiveRoleCrashes,
+)
+from cluster.live.chaos.network_faults import UplinkFaultHandler
+from cluster.live.chaos.nodes import NodeLosses
+from cluster.live.chaos.process_faults import (
+    ACKNOWLEDGED_S,
+    GuestFaultHandler,
+    HostFaultHandler,
+    LinkFaultHandler,
+    RoleFaultHandler,
+)
+from cluster.live.chaos.process_lookup import ProcessLookup
+from cluster.live.chaos.reboots import Reboots
+from cluster.live.chaos.site_faults import SiteFaults
 from cluster.live.run.disk import full_disk, has_room
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
@@ -16,27 +35,9 @@ from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.live.timing.clock import POLL_S
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
+from cluster.runtime.faults import HealResult
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.live.active_standby import PairNodeLosses
-from cluster.tools.chaos.live.machines import (
-    FaultHandler,
-    LiveHangs,
-    LiveHostCrashes,
-    LiveRoleCrashes,
-)
-from cluster.tools.chaos.live.network_faults import UplinkFaultHandler
-from cluster.tools.chaos.live.nodes import NodeLosses
-from cluster.tools.chaos.live.process_faults import (
-    ACKNOWLEDGED_S,
-    GuestFaultHandler,
-    HostFaultHandler,
-    LinkFaultHandler,
-    RoleFaultHandler,
-)
-from cluster.tools.chaos.live.process_lookup import ProcessLookup
-from cluster.tools.chaos.live.reboots import Reboots
-from cluster.tools.chaos.live.site_faults import SiteFaults
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, NotFound
@@ -45,16 +46,8 @@ from fusion.errors import FusionError, NotFound
 GRACE_S = 5.0
 
 
-@dataclass(frozen=True, slots=True)
-class HealResult:
-    """Result of healing a fault; ``failure`` is the reason of a failure, or empty."""
-
-    written: WrittenFault
-    failure: str = ""
-
-
 class LiveInjector:
-    """``cluster.tools.chaos.injector.Injector`` for the processes of a running datacenter.
+    """``cluster.runtime.injector.Injector`` for the processes of a running datacenter.
 
     Its faults belong to this process, unless it is ``ownerless``: when this process is gone,
     ``heal_left`` of another one ends them.
@@ -178,8 +171,8 @@ class LiveInjector:
         try:
             await self.heal(written.name)
         except FusionError as failure:
-            return HealResult(written, str(failure))
-        return HealResult(written)
+            return HealResult(written.name, written.fault, str(failure))
+        return HealResult(written.name, written.fault)
 
     def _others(self, written: WrittenFault) -> list[WrittenFault]:
         """Return the other faults of the same handler, including those whose owners are gone."""

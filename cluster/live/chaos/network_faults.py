@@ -7,11 +7,11 @@ from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 
+from cluster.live.chaos.process_faults import RecordedFaultHandler
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.saved_datacenter import load_datacenter
-from cluster.tools.chaos.injector import Health, health_of
-from cluster.tools.chaos.live.process_faults import RecordedFaultHandler
+from cluster.runtime.injector import Health, health_of
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.uplinks import Uplink, struck_hosts, uplinks_of
 from fusion.errors import Refused

@@ -10,13 +10,13 @@ from typing import Protocol
 import grpc
 
 from cluster.live.actors.power import LivePower
+from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import alive, send, stopped
 from cluster.live.run.run_state import RecordedProcess
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.live.process_lookup import ProcessLookup
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused

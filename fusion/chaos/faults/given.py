@@ -1,4 +1,4 @@
-"""Parameters of faults that operators start, by a command or on a page."""
+"""Kinds and parameters of faults as operators give them: to a command, a page or the library."""
 
 from __future__ import annotations
 
@@ -6,12 +6,23 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import PLANES, Key, Parameters, key_of
+from fusion.chaos.faults.parameters import PLANES, Direction, Key, Parameters, key_of
 from fusion.chaos.faults.validation import find_problem
 from fusion.errors import InvalidInput
 
 #: Parameters of faults of links that are no numbers.
 OF_LINKS = ("peers", "direction", "planes")
+
+
+def kind_of(given: object, place: str) -> FaultKind:
+    """Return the kind that is called ``given``. Raises ``InvalidInput``."""
+    try:
+        return FaultKind(given.replace("-", "_") if isinstance(given, str) else "")
+    except ValueError:
+        kinds = ", ".join(FaultKind)
+        raise InvalidInput(
+            f"{place}: {given!r} is not a kind of fault; write one of {kinds}"
+        ) from None
 
 
 def parameters(
@@ -36,11 +47,7 @@ def parameters(
             values[keys[name].field] = _parsed(keys[name], value, named)
         else:
             values[name] = value
-    for plane in values.get("planes", ()):
-        if plane not in PLANES:
-            raise InvalidInput(
-                f"{named('planes')}: {plane!r} is no plane; there are {', '.join(PLANES)}"
-            )
+    _check_links(values, named)
     if spec.parameters is None:
         return None
     for key in spec.keys:
@@ -63,3 +70,19 @@ def _parsed(key: Key, value: object, named: Callable[[str], str]) -> float:
         return key.quantity.parse(value)
     except InvalidInput as mistake:
         raise InvalidInput(f"{named(key.name)}: {mistake}") from None
+
+
+def _check_links(values: dict[str, Any], named: Callable[[str], str]) -> None:
+    """Check the planes among ``values``, and convert the direction."""
+    for plane in values.get("planes", ()):
+        if plane not in PLANES:
+            raise InvalidInput(
+                f"{named('planes')}: {plane!r} is no plane; there are {', '.join(PLANES)}"
+            )
+    if "direction" in values:
+        if values["direction"] not in list(Direction):
+            raise InvalidInput(
+                f"{named('direction')}: {values['direction']!r} is not one of "
+                f"{', '.join(Direction)}"
+            )
+        values["direction"] = Direction(values["direction"])

@@ -17,9 +17,9 @@ from cluster.live.run.site_record import other_site
 from cluster.live.timing.clock import POLL_S
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
 from cluster.runtime.site_loss import faults_of_parts
-from cluster.tools.chaos.injector import Health
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault

@@ -5,21 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.cabling import CABLES
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import stopped
 from cluster.live.run.run_state import RecordedProcess
-from cluster.tools.chaos.injector import NO_WORKING_GUEST, Health, health_of
-from cluster.tools.chaos.live.process_lookup import ProcessLookup
+from cluster.runtime.injector import NO_WORKING_GUEST, Health, effect_of, health_of
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
 
 #: Wall time until all affected processes that do not hang have applied a fault.
 ACKNOWLEDGED_S = 15.0
-
-#: Limit of the peers that a message names.
-MOST_PEERS = 3
 
 
 class RecordedFaultHandler:
@@ -46,7 +43,7 @@ class RecordedFaultHandler:
         """Do nothing: deleting the record ends the fault."""
 
     def _pending(self, fault: Fault) -> str:
-        return f"not all processes have applied the {_shown(fault)}"
+        return f"not all processes have applied the {effect_of(fault)}"
 
     def _is_applied(self, written: WrittenFault) -> bool:
         names = self._parties(written.fault)
@@ -66,7 +63,7 @@ class LinkFaultHandler(RecordedFaultHandler):
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
         if not any(map(self._lookup.process, self._parties(fault))):
-            raise Refused(f"{_shown(fault)}: none of them has a living process on this machine")
+            raise Refused(f"{effect_of(fault)}: none of them has a living process on this machine")
         return ()
 
     async def health(self, written: WrittenFault) -> Health:
@@ -76,7 +73,7 @@ class LinkFaultHandler(RecordedFaultHandler):
             return Health(True, f"{written.fault.kind}: the cable of {names} is pulled out")
         if not applied:
             return Health(False, "no process has applied it")
-        return Health(True, _shown(written.fault))
+        return Health(True, effect_of(written.fault))
 
     def _is_applied(self, written: WrittenFault) -> bool:
         if self._isolated(written.fault):
@@ -108,7 +105,7 @@ class HostFaultHandler(RecordedFaultHandler):
         missed = tuple(each for each in targets if not applied & self._lookup.sharing(each))
         if len(missed) == len(targets):
             return Health(False, f"{', '.join(targets)} is not under it", missed)
-        return Health(True, _shown(written.fault), missed)
+        return Health(True, effect_of(written.fault), missed)
 
 
 class GuestFaultHandler(RecordedFaultHandler):
@@ -153,13 +150,3 @@ def awake_processes(lookup: ProcessLookup, names: Sequence[str]) -> frozenset[st
     found = map(lookup.process, names)
     awake = (process for process in found if process is not None and not stopped(process))
     return frozenset(process.what for process in awake)
-
-
-def _shown(fault: Fault) -> str:
-    """Return the text of ``fault``; many peers are shown as their number."""
-    what, parameters = f"{fault.kind} of {', '.join(fault.targets)}", fault.parameters
-    if not isinstance(parameters, LinkFault):
-        return f"{what} {parameters}"
-    if len(parameters.peers) > MOST_PEERS:
-        parameters = replace(parameters, peers=(f"{len(parameters.peers)} others",))
-    return f"{what} {LinkFault.__str__(parameters)}"

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import grpc
 
+from cluster.live.chaos.machines import ANSWER_S, LiveRoleCrashes
+from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.live.machines import ANSWER_S, LiveRoleCrashes
-from cluster.tools.chaos.live.process_lookup import ProcessLookup
 
 
 class PairNodeLosses(LiveRoleCrashes):

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Sequence
 
 from cluster.live.actors.power import LivePower
+from cluster.live.chaos.machines import is_on
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.run_state import RecordedProcess
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.live.machines import is_on
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
 

@@ -1,4 +1,4 @@
-"""Reads the present state of a running datacenter from its VRM. Nothing is changed."""
+"""Reads the present state of a running datacenter from its VRM, for forecasts."""
 
 from __future__ import annotations
 
@@ -8,15 +8,20 @@ from dataclasses import dataclass
 
 import grpc
 
+from cluster.api.connection import Connection
+from cluster.roles.faults.inventory import Inventory
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
+from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
+from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
-from cluster.tools.fault_forecast.guest_clusters import read_active
+from fusion.availability.guest_clusters.roles import Role
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 
 #: Time limit of each question, in emulated seconds. A busy VRM needs some of them.
@@ -39,6 +44,13 @@ class Reading:
     active: Sequence[str] = ()  # members of guest clusters
 
 
+async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
+    """Return the fault that ``wanted`` would start now, after the checks of a start."""
+    fault = await connection.faults.plan(wanted)
+    await Inventory(connection.network).check_guests(fault)
+    return fault
+
+
 async def read(network: Network, *, switched: bool) -> Reading:
     """Return the present state. Raises ``FusionError`` if the VRM does not answer."""
     channel = network.channel(VRM)
@@ -51,16 +63,18 @@ async def read(network: Network, *, switched: bool) -> Reading:
             rules.ListRules(balancing_pb2.ListRulesRequest(), timeout=ANSWER_S),
             vrm.ListFailovers(pb.ListFailoversQuery(), timeout=ANSWER_S),
             _layouts(channel),
-            read_active(channel, ANSWER_S),
+            _active(channel),
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
         if not switched:
-            return Reading(status, ruled.rules, failovers, layouts=layouts, active=active)
+            return Reading(status, list(ruled.rules), failovers, layouts=layouts, active=active)
         config, ports = await asyncio.gather(
             switch.GetNetwork(network_pb2.GetNetworkRequest(), timeout=ANSWER_S),
             switch.ListPorts(network_pb2.ListPortsRequest(), timeout=ANSWER_S),
         )
-        return Reading(status, ruled.rules, failovers, config, ports.ports, layouts, active)
+        return Reading(
+            status, list(ruled.rules), failovers, config, list(ports.ports), layouts, active
+        )
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(
@@ -79,3 +93,16 @@ async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:
             return ()
         raise
     return list(answer.arrays)
+
+
+async def _active(channel: grpc.aio.Channel) -> Sequence[str]:
+    """Return the active members; none from an older VRM, which has no guest clusters."""
+    try:
+        stub, request = GuestClustersStub(channel), ListGuestClustersRequest()
+        reply = await stub.ListGuestClusters(request, timeout=ANSWER_S)
+    except grpc.aio.AioRpcError as failure:
+        if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
+            return ()
+        raise
+    members = (member for cluster in reply.guest_clusters for member in cluster.members)
+    return [member.vm for member in members if member.role == Role.ACTIVE]

@@ -7,14 +7,14 @@ import signal
 from collections.abc import Iterator, Sequence
 
 from cluster.live.actors.power import LivePower
+from cluster.live.chaos.machines import GONE_S
+from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.process_table import alive, parent, send
 from cluster.live.run.run_state import RecordedProcess
+from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
-from cluster.tools.chaos.injector import Health
-from cluster.tools.chaos.live.machines import GONE_S
-from cluster.tools.chaos.live.process_lookup import ProcessLookup
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 

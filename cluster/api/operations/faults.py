@@ -1,0 +1,109 @@
+"""Faults that operators start by hand, and cuts of power past the VRM."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from glob import escape
+from typing import Any
+
+import grpc
+
+from cluster.api.connection import Connection, only
+from cluster.api.errors import Unreachable
+from cluster.api.operations.rows import Row
+from cluster.rpc.errors import error_of
+from cluster.rpc.v1 import power_pb2, power_pb2_grpc
+from cluster.runtime.faults import HealResult, StartedFault
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import BMC
+from fusion.chaos.faults.given import parameters
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, InvalidInput, NotFound
+
+#: Time limit for the process of a host to end.
+POWER_CUT_S = 30.0
+
+
+def wanted_fault(
+    kind: FaultKind,
+    targets: Sequence[str],
+    lasts_s: float,
+    given: Mapping[str, Any],
+    named: Callable[[str], str] = lambda key: key,
+) -> Fault:
+    """Return a fault with patterns as targets, and with the parameters that are ``given`` by key.
+
+    Raises ``InvalidInput``, which calls a key what ``named`` returns.
+    """
+    targets = targets or ([kind.spec.only_target] if kind.spec.only_target else [])
+    if not targets:
+        raise InvalidInput(f"{named('targets')}: {kind} needs one; name a {kind.spec.targets[0]}")
+    return Fault(kind, 0.0, lasts_s, tuple(map(str, targets)), parameters(kind, given, named))
+
+
+async def inject(connection: Connection, wanted: Fault) -> StartedFault:
+    """Start a fault, and return its first effect. One with a duration ends by itself."""
+    return await connection.faults.start(wanted, connection.request_id())
+
+
+async def active_faults(connection: Connection) -> list[Row]:
+    """Return the active faults with their effects, whoever has started them."""
+    return [status_row(each) for each in await connection.faults.under_way()]
+
+
+async def heal(connection: Connection, name: str = "") -> list[HealResult]:
+    """End the fault called ``name``, or all. Raises ``NotFound`` for an unknown name."""
+    control = connection.faults
+    wanted = [each for each in await control.under_way(examined=False) if name in ("", each.name)]
+    if name and not wanted:
+        raise NotFound(f"there is no active fault {name!r}; see 'fusion chaos status'")
+    failures: dict[str, str] = {}
+    # A host cannot come on while its process hangs, so hangs end first.
+    for each in sorted(wanted, key=lambda each: each.fault.kind is not FaultKind.HOST_HANG):
+        try:
+            await control.end(each.name)
+        except FusionError as failure:
+            failures[each.name] = str(failure)
+    return [HealResult(each.name, each.fault, failures.get(each.name, "")) for each in wanted]
+
+
+async def check_hosts(connection: Connection, hosts: Sequence[str]) -> None:
+    """Raise ``NotFound`` unless all ``hosts`` exist, also while the VRM is dead."""
+    try:
+        for host in hosts:
+            only(await connection.hosts([host]), "host", host)  # its error suggests similar names
+    except Unreachable:
+        await connection.faults.plan(
+            wanted_fault(FaultKind.POWER_OFF, [*map(escape, hosts)], 0, {})
+        )
+
+
+async def crash_host(connection: Connection, host: str) -> None:
+    """Cut the power of ``host`` without notifying the VRM. It stays off until it is powered on."""
+    stub = power_pb2_grpc.PowerStub(connection.network.channel(BMC, Plane.BMC))
+    try:
+        await stub.Off(power_pb2.PowerRequest(host=host, by_operator=True), timeout=POWER_CUT_S)
+    except grpc.aio.AioRpcError as failure:
+        raise error_of(failure) from failure
+
+
+def fault_row(started: StartedFault) -> Row:
+    health = started.health
+    return {**_identity(started), "acting": health.acting, "detail": health.detail}
+
+
+def status_row(started: StartedFault) -> Row:
+    return {**fault_row(started), "owner_pid": started.owner_pid}
+
+
+def healed_row(healed: HealResult) -> Row:
+    return {**_identity(healed), "failure": healed.failure}
+
+
+def label(healed: HealResult) -> str:
+    return f"{healed.name} ({healed.fault.kind} of {', '.join(healed.fault.targets)})"
+
+
+def _identity(named: StartedFault | HealResult) -> Row:
+    return {"id": named.name, "kind": named.fault.kind.value, "targets": list(named.fault.targets)}

@@ -1,0 +1,49 @@
+"""Forecasts of faults. Another process simulates them, since it has to make copies of itself."""
+
+from __future__ import annotations
+
+import json
+import pickle
+import subprocess
+import sys
+from pathlib import Path
+
+from cluster.api.connection import Connection
+from cluster.api.operations.present_state import checked_fault, read
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.driver import Driver
+from cluster.api.worlds.remote_driver import RemoteDriver
+from cluster.api.worlds.simulation import Simulation
+from cluster.live.run.saved_datacenter import load_datacenter
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+_PROGRAM = "cluster.tools.fault_forecast.program"
+
+
+def forecast(driver: Driver, wanted: Fault) -> Row:
+    """Return what ``wanted`` would do now, as ``chaos inject --forecast --json`` prints it."""
+
+    async def question(connection: Connection) -> bytes:
+        launched, fault = _launched(driver), await checked_fault(connection, wanted)
+        reading = await read(connection.network, switched=launched.network is not None)
+        active = await connection.faults.under_way(examined=False)
+        return pickle.dumps((launched, reading, active, fault))
+
+    command = [sys.executable, "-m", _PROGRAM]
+    done = subprocess.run(command, input=driver.do(question), capture_output=True, check=False)
+    if done.returncode:
+        last = done.stderr.decode(errors="replace").strip().rpartition("\n")[2]
+        raise FusionError(f"the forecast has failed: {last or f'exit code {done.returncode}'}")
+    document: Row = json.loads(done.stdout.splitlines()[-1])
+    if "error" in document:
+        raise FusionError(document["error"])
+    return document
+
+
+def _launched(driver: Driver) -> Datacenter:
+    if isinstance(driver, Simulation):
+        return driver.world.datacenter
+    assert isinstance(driver, RemoteDriver)
+    return load_datacenter(Path(driver.state.folder))

@@ -1,0 +1,29 @@
+"""``host crash``: a cut of power that the VRM has to detect."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Annotated
+
+import typer
+
+from cluster.api.worlds.remote import opened
+from cluster.api.worlds.silence import find_living
+from cluster.cli.terminal.options import DatacenterName
+
+
+def crash(
+    names: Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of hosts.")],
+    datacenter: DatacenterName = None,
+) -> None:
+    """Cut the power of hosts without notifying the VRM, which has to detect the failure."""
+    from cluster.api.operations.faults import check_hosts, crash_host
+
+    async def cut_power() -> None:
+        async with opened(find_living(datacenter)) as connection:
+            await check_hosts(connection, names)
+            for name in names:
+                await crash_host(connection, name)
+                print(f"{name}: power cut; the VRM was not notified")
+
+    asyncio.run(cut_power())

@@ -1,0 +1,80 @@
+"""Targets of faults that only the VRM has: VMs and datastores come and go."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+import grpc
+
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.datastores_pb2 import ListLayoutsQuery
+from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Network
+from cluster.runtime.parties import VRM
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.faults.kinds import FaultSort, PartyRole
+from fusion.chaos.faults.reach import RunningVm
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, Refused
+
+#: Time limit of questions to the VRM. Faults begin without its answer, too.
+ANSWER_S = 5.0
+
+
+class Inventory:
+    """Asks the VRM on ``network``."""
+
+    def __init__(self, network: Network) -> None:
+        self._vrm = VrmStub(network.channel(VRM))
+        self._datastores = DatastoresStub(network.channel(VRM))
+        self._running: list[RunningVm] | None = None
+
+    async def updated(self, parties: Parties, roles: Sequence[PartyRole]) -> Parties:
+        """Return ``parties`` with the present names of ``roles``; without the VRM, unchanged."""
+        names = dict(parties.names)
+        with suppress(grpc.aio.AioRpcError):
+            if PartyRole.VM in roles:
+                states = await self._vrm.GetStates(vrm.GetStatesRequest(), timeout=ANSWER_S)
+                names[PartyRole.VM] = tuple(states.vm)
+            if PartyRole.DATASTORE in roles:
+                layouts = await self._datastores.ListLayouts(ListLayoutsQuery(), timeout=ANSWER_S)
+                stores = (each for array in layouts.arrays for each in array.datastores)
+                names[PartyRole.DATASTORE] = tuple(each.name for each in stores)
+        return replace(parties, names=names)
+
+    async def check_guests(self, fault: Fault) -> None:
+        """Raise ``Refused`` where a VM is on no host, so that it has no guest to affect."""
+        if fault.kind.spec.sort is not FaultSort.GUEST:
+            return
+        try:
+            answer = await self._vrm.ListVms(vrm.ListVmsQuery(vms=fault.targets), timeout=ANSWER_S)
+        except grpc.aio.AioRpcError as failure:
+            if failure.code() in NO_ANSWER:
+                return  # the hosts check it as well
+            raise error_of(failure) from failure
+        for vm in answer.vms:
+            if not vm.host:
+                state = common.VmState.Name(vm.state).removeprefix("VM_STATE_").lower()
+                raise Refused(f"VM {vm.spec.name} is {state.replace('_', '-')}; start it first")
+
+    async def running_vms(self) -> list[RunningVm]:
+        """Return the VMs that are on hosts; without the VRM, by its last answer.
+
+        Raises ``FusionError`` if there was none.
+        """
+        with suppress(grpc.aio.AioRpcError):
+            answer = await self._vrm.ListVms(vrm.ListVmsQuery(without_use=True), timeout=ANSWER_S)
+            self._running = [_running(vm) for vm in answer.vms if vm.host]
+        if self._running is None:
+            raise FusionError("the VRM does not answer")
+        return self._running
+
+
+def _running(vm: vrm.Vm) -> RunningVm:
+    stores = (name for each in vm.spec.volumes for name in (each.datastore, each.array))
+    return RunningVm(vm.spec.name, vm.host, frozenset(stores))

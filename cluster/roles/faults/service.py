@@ -1,0 +1,167 @@
+"""Starts, lists and ends the faults of operators, in either world."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Coroutine
+from contextlib import AbstractContextManager, suppress
+from dataclasses import replace
+from typing import Any, Protocol
+
+from cluster.roles.faults.inventory import Inventory
+from cluster.runtime.clock import Clock
+from cluster.runtime.faults import HealResult, Offer, StartedFault
+from cluster.runtime.injector import Health
+from cluster.runtime.network import Network
+from fusion.chaos.experiment.chosen_fault import check_switch, chosen_fault
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.reach import Reach, reach
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Attempts to end a fault whose time is over, and the time between them.
+ATTEMPTS = 10
+PAUSE_S = 3.0
+
+
+class FaultWorld(Protocol):
+    """Gives faults their effects. ``clock`` has the emulated time."""
+
+    clock: Clock
+
+    def datacenter(self) -> Datacenter: ...
+
+    def parties(self) -> Parties: ...
+
+    def offers(self, kind: FaultKind) -> bool: ...
+
+    async def inject(self, fault: Fault, request: str) -> tuple[str, Health]:
+        """Start ``fault``; return its name and first effect. Raises ``FusionError``."""
+
+    async def heal(self, name: str) -> None:
+        """End a fault, unless it has ended. Raises ``FusionError``."""
+
+    async def health(self, name: str) -> Health: ...
+
+    def under_way(self) -> list[StartedFault]:
+        """Return the active faults, without their health."""
+
+    async def heal_left(self) -> list[HealResult]: ...
+
+    def holding_time(self) -> AbstractContextManager[object]:
+        """Return a context in which time waits for this process, so that faults end on time."""
+
+
+class FaultService:
+    """``cluster.runtime.faults.FaultControl`` of ``world``, whose VRM is on ``network``."""
+
+    def __init__(self, world: FaultWorld, network: Network) -> None:
+        self._world = world
+        self._inventory = Inventory(network)
+        self._durations: dict[str, asyncio.Task[None]] = {}
+        self._healing: dict[str, asyncio.Task[str]] = {}
+        self._tasks: set[asyncio.Task[Any]] = set()  # the loop keeps no strong references
+
+    async def offer(self) -> Offer:
+        parties = self._world.parties()
+        kinds = (
+            kind
+            for kind in FaultKind
+            if self._world.offers(kind)
+            and (parties.switched or not kind.spec.of_network)
+            and parties.all_of(kind.spec.targets)
+        )
+        return Offer(tuple(kinds), parties.names)
+
+    async def plan(self, wanted: Fault) -> Fault:
+        kind, parties = wanted.kind, self._world.parties()
+        check_switch(kind, parties)
+        parties = await self._inventory.updated(parties, kind.spec.targets)
+        return chosen_fault(kind, wanted.targets, wanted.lasts_s, wanted.parameters, parties)
+
+    async def reach(self, wanted: Fault) -> Reach:
+        fault = await self.plan(wanted)
+        return reach(fault, self._world.datacenter(), await self._inventory.running_vms())
+
+    async def start(self, wanted: Fault, request: str = "") -> StartedFault:
+        for earlier in self._world.under_way() if request else ():
+            if earlier.request == request:
+                return await self._examined(earlier)
+        fault = await self.plan(wanted)
+        await self._inventory.check_guests(fault)
+        name, health = await self._world.inject(fault, request)
+        if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
+            await self.end(name)
+            raise FusionError(f"{health.detail}; 'fusion status' shows what runs")
+        listed = (each for each in self._world.under_way() if each.name == name)
+        started = replace(next(listed, StartedFault(name, fault)), health=health)
+        if not fault.kind.spec.has_duration:
+            await self.end(name)
+        elif fault.lasts_s:
+            self._durations[name] = self._spawn(self._last(name, fault.lasts_s))
+        return started
+
+    async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
+        found = self._world.under_way()
+        return [await self._examined(each) for each in found] if examined else found
+
+    async def wait(self, name: str) -> None:
+        if name in self._durations:
+            with self._world.holding_time():
+                await asyncio.wait([self._durations[name]])
+
+    async def end(self, name: str) -> None:
+        if name not in self._healing:  # its duration and an operator may end it at once
+            self._healing[name] = self._spawn(self._heal(name))
+        if failure := await asyncio.shield(self._healing[name]):
+            raise FusionError(failure)
+
+    async def end_left(self) -> list[HealResult]:
+        return await self._world.heal_left()
+
+    async def close(self) -> None:
+        for name in dict.fromkeys([*self._durations, *self._healing]):
+            with suppress(FusionError):  # the next command heals it, as one that was left
+                await self.end(name)
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    async def _heal(self, name: str) -> str:
+        """Return the reason of a failure, or nothing."""
+        try:
+            await self._world.heal(name)
+        except FusionError as failure:
+            return str(failure)
+        finally:
+            del self._healing[name]
+        if (duration := self._durations.pop(name, None)) is not None:
+            duration.cancel()
+        return ""
+
+    async def _last(self, name: str, lasts_s: float) -> None:
+        await self._world.clock.sleep(lasts_s)
+        self._spawn(self._end_with_retries(name))
+
+    async def _end_with_retries(self, name: str) -> None:
+        for _ in range(ATTEMPTS):
+            try:
+                await self.end(name)
+            except FusionError:
+                await self._world.clock.sleep(PAUSE_S)
+            else:
+                return
+
+    async def _examined(self, started: StartedFault) -> StartedFault:
+        try:
+            return replace(started, health=await self._world.health(started.name))
+        except FusionError as failure:
+            return replace(started, health=Health(False, str(failure)))
+
+    def _spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        return task

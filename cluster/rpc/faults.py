@@ -1,0 +1,134 @@
+"""Faults as messages, and the client of their service."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from typing import Any, TypeVar
+
+import grpc
+
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import faults_pb2 as pb
+from cluster.rpc.v1.faults_pb2_grpc import FaultsStub
+from cluster.runtime.faults import HealResult, Offer, StartedFault
+from cluster.runtime.injector import Health
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import BMC
+from fusion.chaos.faults.given import kind_of, parameters
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.chaos.faults.parameters import SECONDS, LinkFault
+from fusion.chaos.faults.reach import Reach
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, InvalidInput
+
+T = TypeVar("T")
+
+#: Time limit of a call. The service itself gives up on a fault after a minute.
+ANSWER_S = 120.0
+
+
+def fault_message(fault: Fault) -> pb.FaultSpec:
+    given = fault.parameters
+    message = pb.FaultSpec(
+        kind=fault.kind,
+        targets=fault.targets,
+        at_s=fault.at_s,
+        lasts_s=fault.lasts_s,
+        numbers={key.name: getattr(given, key.field) for key in fault.kind.spec.keys},
+    )
+    if isinstance(given, LinkFault):
+        message.peers.extend(given.peers)
+        message.planes.extend(given.planes)
+        message.direction = given.direction
+    return message
+
+
+def fault_from_message(message: pb.FaultSpec) -> Fault:
+    """Return the fault of ``message``. Raises ``InvalidInput``."""
+    kind = kind_of(message.kind, "kind")
+    if not message.targets:
+        raise InvalidInput(f"targets: {kind} needs one; name a {kind.spec.targets[0]}")
+    if not SECONDS.allows(message.lasts_s):
+        raise InvalidInput(f"lasts_s: {message.lasts_s} is invalid; write {SECONDS.wanted}")
+    numbers = sorted(message.numbers.items())
+    given = {
+        **{name: int(value) if value.is_integer() else value for name, value in numbers},
+        "peers": tuple(message.peers) or None,
+        "planes": tuple(message.planes) or None,
+        "direction": message.direction or None,
+    }
+    found = Fault(kind, message.at_s, message.lasts_s, tuple(message.targets))
+    return replace(found, parameters=parameters(kind, given, lambda key: key))
+
+
+def started_message(started: StartedFault) -> pb.ActiveFault:
+    return pb.ActiveFault(
+        id=started.name,
+        fault=fault_message(started.fault),
+        age_s=started.age_s,
+        left_s=started.left_s,
+        acting=started.health.acting,
+        detail=started.health.detail,
+        missed=started.health.missed,
+    )
+
+
+def _started(message: pb.ActiveFault) -> StartedFault:
+    fault = fault_from_message(message.fault)
+    health = Health(message.acting, message.detail, tuple(message.missed))
+    return StartedFault(message.id, fault, message.age_s, message.left_s, health=health)
+
+
+class FaultClient:
+    """``cluster.runtime.faults.FaultControl`` of a datacenter that serves ``Faults``.
+
+    The datacenter keeps the durations, so no fault depends on this process.
+    """
+
+    def __init__(self, network: Network) -> None:
+        self._stub = FaultsStub(network.channel(BMC, Plane.BMC))
+
+    async def offer(self) -> Offer:
+        found = await _call(self._stub.ListFaultKinds, pb.ListFaultKindsRequest())
+        names = {PartyRole(each.role): tuple(each.names) for each in found.targets}
+        return Offer(tuple(map(FaultKind, found.kinds)), names)
+
+    async def plan(self, wanted: Fault) -> Fault:
+        return fault_from_message(await _call(self._stub.PlanFault, fault_message(wanted)))
+
+    async def reach(self, wanted: Fault) -> Reach:
+        found = await _call(self._stub.GetFaultReach, fault_message(wanted))
+        return Reach(tuple(found.hosts), tuple(found.vms), tuple(found.watched))
+
+    async def start(self, wanted: Fault, request: str = "") -> StartedFault:
+        message = pb.StartFaultRequest(fault=fault_message(wanted), request_id=request)
+        return _started(await _call(self._stub.StartFault, message))
+
+    async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
+        found = await _call(self._stub.ListFaults, pb.ListFaultsRequest())
+        return [_started(each) for each in found.faults]
+
+    async def wait(self, name: str) -> None:
+        await _call(self._stub.WaitForFault, pb.FaultName(id=name), None)
+
+    async def end(self, name: str) -> None:
+        await _call(self._stub.EndFault, pb.FaultName(id=name))
+
+    async def end_left(self) -> list[HealResult]:
+        return []
+
+    async def close(self) -> None: ...
+
+
+async def _call(
+    method: Callable[..., Awaitable[T]], request: Any, limit_s: float | None = ANSWER_S
+) -> T:
+    try:
+        return await method(request, timeout=limit_s)
+    except grpc.aio.AioRpcError as failure:
+        if failure.code() in NO_ANSWER:
+            raise FusionError("the datacenter does not answer requests about faults") from failure
+        if failure.code() is grpc.StatusCode.ABORTED:  # a plain error, with its own sentence
+            raise FusionError(failure.details() or "") from failure
+        raise error_of(failure) from failure

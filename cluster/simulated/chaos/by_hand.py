@@ -1,0 +1,152 @@
+"""Effects of the faults that operators start in a simulated datacenter."""
+
+from __future__ import annotations
+
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+from functools import cached_property
+
+from cluster.runtime.clock import Clock
+from cluster.runtime.faults import HealResult, StartedFault
+from cluster.runtime.injector import Health, effect_of
+from cluster.simulated.chaos.injector import HANGS, SimulatedInjector
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.availability.sites import sites_of
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError, Refused
+from fusion.spec import Datacenter
+
+#: Time for which a new fault waits for its effect on guests, on others, and between two looks.
+GUESTS_S, OTHERS_S, LOOK_S = 15.0, 0.1, 0.01
+
+#: Time limit for the end of a fault. A host does not come on while its process hangs.
+BACK_S = 60.0
+
+_POWER_CUTS = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF, FaultKind.SITE_LOSS)
+
+
+class SimulatedFaults:
+    """``cluster.roles.faults.service.FaultWorld`` for a site. It refuses what the live world
+    refuses, and describes effects in the same words.
+
+    A second site has those of the ``first`` one, which applies the faults of whole sites.
+    """
+
+    def __init__(self, world: SimulatedWorld, first: SimulatedFaults | None = None) -> None:
+        self._world = world
+        self._first = first or self
+        self.clock: Clock = world.clock
+        self._started: dict[str, tuple[StartedFault, SimulatedInjector, str]] = {}
+        self._count = 0
+
+    @cached_property
+    def _injector(self) -> SimulatedInjector:
+        """Made at the first fault, so that a run without any has no part of it."""
+        if self._first is self:
+            return SimulatedInjector(self._world)
+        return SimulatedInjector(self._world, self._first._injector.runner.second_site)
+
+    def datacenter(self) -> Datacenter:
+        return self._world.datacenter
+
+    def parties(self) -> Parties:
+        parties, sites = Parties.of(self.datacenter()), sites_of(self._first.datacenter())
+        return replace(parties, names={**parties.names, PartyRole.SITE: sites})
+
+    def offers(self, kind: FaultKind) -> bool:
+        return kind is not FaultKind.NODE_LOSS
+
+    async def inject(self, fault: Fault, request: str) -> tuple[str, Health]:
+        injector = (self._first if fault.kind.spec.sort is FaultSort.SITE else self)._injector
+        self._check(fault)
+        dated = replace(fault, at_s=self.clock.now())
+        inner = await injector.inject(dated)
+        self._count += 1
+        name = f"fault-{self._count}"
+        self._started[name] = StartedFault(name, dated, request=request), injector, inner
+        until_s = dated.at_s + (GUESTS_S if fault.kind.spec.sort is FaultSort.GUEST else OTHERS_S)
+        while (health := await self.health(name)).missed and self.clock.now() < until_s:
+            await self.clock.sleep(LOOK_S)
+        return name, health
+
+    async def heal(self, name: str) -> None:
+        if name not in self._started:
+            return
+        started, injector, inner = self._started[name]
+        try:
+            async with self.clock.timeout(BACK_S):
+                await injector.heal(inner)
+        except TimeoutError as error:
+            raise FusionError(f"{started.fault} cannot be undone: it takes too long") from error
+        del self._started[name]
+
+    async def health(self, name: str) -> Health:
+        if name not in self._started:
+            return Health(False, "it was healed by another command")
+        started, injector, inner = self._started[name]
+        if injector.is_ending(inner):
+            return Health(False, "it is being healed")
+        return _described(started.fault, await injector.health(inner))
+
+    def under_way(self) -> list[StartedFault]:
+        now_s = self.clock.now()
+        return [
+            replace(
+                each,
+                age_s=now_s - each.fault.at_s,
+                left_s=max(each.fault.ends_s - now_s, 0.0) if each.fault.lasts_s else each.left_s,
+            )
+            for each, _, _ in self._started.values()
+        ]
+
+    async def heal_left(self) -> list[HealResult]:
+        return []
+
+    def holding_time(self) -> AbstractContextManager[object]:
+        return nullcontext()
+
+    def _check(self, fault: Fault) -> None:
+        """Raise ``Refused`` where ``fault`` needs real processes, or a target is down."""
+        kind = fault.kind
+        if not self.offers(kind):
+            raise Refused(
+                f"{kind} kills a node of Ray, and the simulated datacenter "
+                f"{self.datacenter().name} has none; use host_crash, or launch it with "
+                "'fusion up --ray-address ADDRESS'"
+            )
+        needs = {
+            **dict.fromkeys(ROLE_CRASHES, "has no living process that could be killed"),
+            **dict.fromkeys(HANGS, "has no living process that could hang"),
+            FaultKind.REBOOT: "has no power, and cannot be rebooted; power it on",
+        }.get(kind, "has no living process to strike" if kind.spec.sort is FaultSort.HOST else "")
+        for target in fault.targets if needs else ():
+            process = self._injector.process(kind, target)
+            is_up = process is not None and process.alive
+            if process is not None and kind is FaultKind.REBOOT:
+                is_up = self._world.supply.powered[target] and not process.party.frozen
+            if not is_up:
+                raise Refused(f"{target} {needs}")
+
+
+def _described(fault: Fault, health: Health) -> Health:
+    kind, missed = fault.kind, ", ".join(health.missed)
+    struck = ", ".join(each for each in fault.targets if each not in health.missed)
+    if not health.acting:
+        return health
+    if kind in _POWER_CUTS:
+        detail = f"{struck} without power"
+    elif kind in HANGS:
+        detail = f"{struck} stands still"
+    elif kind in ROLE_CRASHES:
+        detail = f"{struck} is dead"
+    elif kind is FaultKind.REBOOT:
+        detail = f"{struck} rebooted"
+    elif kind is FaultKind.SITE_PARTITION:
+        detail = "the line between both sites is cut"
+    elif kind.spec.sort in (FaultSort.LINK, FaultSort.HOST) and not missed:
+        detail = effect_of(fault)
+    else:
+        detail = health.detail
+    return replace(health, detail=detail)

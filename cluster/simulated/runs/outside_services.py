@@ -1,0 +1,79 @@
+"""Services that operators call, and that no role has: power control and faults."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from contextvars import Context
+from typing import cast
+
+import grpc
+import structlog
+
+from cluster.roles.faults.server import FaultServer
+from cluster.roles.faults.service import FaultService
+from cluster.rpc.errors import unary
+from cluster.rpc.services import add_services
+from cluster.rpc.v1 import power_pb2 as pb
+from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, PowerServicer
+from cluster.runtime.parties import BMC
+from cluster.runtime.power import CUT_BY_OPERATOR
+from cluster.simulated.chaos.by_hand import SimulatedFaults
+from cluster.simulated.network.serving import Handlers, ServedMethods
+from cluster.simulated.world.power import SimulatedPower
+from cluster.simulated.world.world import SimulatedWorld
+
+log = structlog.get_logger()
+
+#: Sender of questions to the VRM. It is no party, so that no fault of links affects it.
+_SENDER = "faults"
+
+
+def serve_outside(world: SimulatedWorld) -> None:
+    """Serve them at every site under the name ``bmc``. Nothing runs until they are called."""
+    first = SimulatedFaults(world)
+    for site in world.sites:
+        faults = first if site is world else SimulatedFaults(site, first)
+        handlers = Handlers()
+        add_services(
+            cast(grpc.aio.Server, handlers),
+            FaultServer(FaultService(faults, site.network(_SENDER))),
+            _PowerService(site),
+        )
+        # Handlers run in the context of their server, which must not be that of the caller.
+        site.fabric.add(Context().run(ServedMethods, site.fabric, BMC, BMC, handlers))
+
+
+class _PowerService(PowerServicer, PowerLogServicer):
+    """Power control of all hosts; requests continue when their caller disconnects."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._supply = world.supply
+        self._power = SimulatedPower(world.supply, world.spawn, world.loop.world)
+
+    @unary
+    async def On(self, request: pb.PowerRequest) -> pb.PowerReply:
+        return await _reply(self._power.on, request)
+
+    @unary
+    async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
+        if request.by_operator:
+            log.info(CUT_BY_OPERATOR, host=request.host)
+        return await _reply(self._power.off, request)
+
+    @unary
+    async def Reset(self, request: pb.PowerRequest) -> pb.PowerReply:
+        return await _reply(self._power.reset, request)
+
+    @unary
+    async def ReadLoss(self, request: pb.PowerRequest) -> pb.PowerLoss:
+        return pb.PowerLoss(ago_s=self._supply.lost_ago_s(request.host, request.incarnation))
+
+    @unary
+    async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
+        return pb.PowerList(hosts=[host for host, on in self._supply.requested.items() if not on])
+
+
+async def _reply(
+    switch: Callable[[str], Awaitable[int]], request: pb.PowerRequest
+) -> pb.PowerReply:
+    return pb.PowerReply(incarnation=await switch(request.host))

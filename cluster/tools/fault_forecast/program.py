@@ -1,0 +1,29 @@
+"""A forecast for the library, in a process of its own, since the simulation makes copies of it.
+
+It reads a pickle from its input: the launched datacenter, its present state, its active faults, and
+the new fault. It prints the document of the forecast, or one with an ``error``.
+"""
+
+from __future__ import annotations
+
+import json
+import pickle
+import sys
+
+from cluster.tools.fault_forecast.document import document_of
+from cluster.tools.fault_forecast.forecast import forecast
+from cluster.tools.fault_forecast.running import present_with
+from fusion.errors import FusionError
+
+
+def main() -> None:
+    launched, reading, active, fault = pickle.load(sys.stdin.buffer)
+    try:
+        document = document_of(forecast(present_with(launched, reading, active), fault))
+    except FusionError as error:
+        document = {"error": str(error)}
+    sys.stdout.write(f"\n{json.dumps(document)}\n")  # policies of users may have printed
+
+
+if __name__ == "__main__":
+    main()
