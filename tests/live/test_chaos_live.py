@@ -15,11 +15,13 @@ from typing import TypeVar
 
 import pytest
 
+from cluster import Datacenter
 from cluster.cli.chaos.launch import carry_out_live, client_entries
 from cluster.cli.terminal.exits import ExitCode
 from cluster.files import datacenter as datacenter_file
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.process_table import alive
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.live.experiment import carry_out, difference
@@ -27,6 +29,7 @@ from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run, World
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
+from tests.support.library_tour.faults import tour
 from tests.support.live_launch import (
     Launched,
     assert_nothing_is_left,
@@ -339,6 +342,20 @@ def test_a_gateway_that_hangs_by_hand_is_shown_to_prometheus_and_serves_again(
         return all(later > before for later, before in zip(now, answered, strict=True))
 
     becomes(all_go_on, True)
+
+
+def test_the_library_has_the_outcomes_of_a_simulation(up: Launched, tmp_path: Path) -> None:
+    with Datacenter.simulate(small(tmp_path)) as simulated:
+        expected = tour(simulated)
+    with Datacenter.connect("small") as dc:
+        assert tour(dc) == expected
+        with dc.fault("vrm_crash") as dead, dc.fault("slow_host", "cna-01", percent=5) as slow:
+            assert (dead.detail, slow.acting) == ("vrm is dead", True)
+        timed = dc.fault("slow_host", "cna-01", percent=5, duration="10m")
+        assert timed.owner_pid == os.getpid()
+    assert FaultRegistry.of(up.state).faults() == []
+    assert up.told("chaos", "inject", "slow_host", "cna-01", "--percent=5", "--for=2s")["acting"]
+    assert FaultRegistry.of(up.state).faults() == []
 
 
 def test_a_command_that_waits_heals_at_ctrl_c(up: Launched) -> None:

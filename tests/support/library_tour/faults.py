@@ -6,7 +6,7 @@ from cluster import Datacenter
 
 
 def tour(dc: Datacenter) -> list[object]:
-    vm = dc.vms["web-1"]
+    vm = dc.vms.matching("web-*")[0]
     host = dc.hosts[str(vm.host)]
     forecast = dc.forecast("host_crash", host)
     found: list[object] = [forecast.kind, vm.name in [each.vm for each in forecast.vms]]
