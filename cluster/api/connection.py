@@ -8,13 +8,11 @@ from itertools import count
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import grpc
-from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.api.errors import Unreachable
 from cluster.live.run.run_state import launched_by_other_version
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import agent_pb2 as agent
-from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.services_pb2 import ListServicesRequest, Service
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
@@ -121,46 +119,6 @@ class Connection:
         request = vrm.ListFailoversQuery()
         return list((await self.call(self._stub.ListFailovers, request)).failovers)
 
-    async def datastores(self) -> list[vrm.Datastore]:
-        request = vrm.ListDatastoresQuery()
-        return list((await self.call(self._stub.ListDatastores, request)).datastores)
-
-    async def create_vm(self, spec: common.VmSpec, start: bool) -> vrm.Task:
-        request = vrm.CreateVmRequest(request_id=self.request_id(), spec=spec, start=start)
-        return await self.call(self._stub.CreateVm, request)
-
-    async def change_vm_state(
-        self,
-        operation: str,
-        vm: str,
-        mode: common.StopMode.ValueType = common.STOP_MODE_SAFE,
-        host: str = "",
-    ) -> vrm.Task:
-        """Request ``operation``: start, stop, reboot, pause, resume or delete."""
-        method = {
-            "start": self._stub.StartVm,
-            "stop": self._stub.StopVm,
-            "reboot": self._stub.RebootVm,
-            "pause": self._stub.PauseVm,
-            "resume": self._stub.ResumeVm,
-            "delete": self._stub.DeleteVm,
-        }[operation]
-        order = vrm.VmOrder(request_id=self.request_id(), vm=vm, mode=mode, host=host)
-        return await self.call(method, order)
-
-    async def reconfigure_vm(
-        self, vm: str, values: common.VmSpec, fields: Sequence[str], *, at_restart: bool = False
-    ) -> vrm.Task:
-        """Change ``fields`` of a VM, such as ``cpu.limit_mhz``, to those of ``values``."""
-        request = vrm.ReconfigureVmOrder(
-            request_id=self.request_id(),
-            vm=vm,
-            spec=values,
-            mask=FieldMask(paths=fields),
-            at_restart=at_restart,
-        )
-        return await self.call(self._stub.ReconfigureVm, request)
-
     async def power_host(
         self,
         host: str,
@@ -181,31 +139,6 @@ class Connection:
             request_id=self.request_id(), host=host, bring_back=bring_back
         )
         return await self.call(self._stub.LeaveMaintenance, request)
-
-    async def migrate_vm(
-        self, vm: str, host: str, settings: common.MigrationSettings, together: Sequence[str] = ()
-    ) -> vrm.Task:
-        """Migrate to ``host``, or to the best one; the cluster's settings are the defaults.
-
-        Rules take account of the VMs that are migrated ``together`` with it.
-        """
-        request = vrm.MigrateVmOrder(
-            request_id=self.request_id(), vm=vm, host=host, settings=settings, together=together
-        )
-        return await self.call(self._stub.MigrateVm, request)
-
-    async def plan_migration(
-        self, vm: str, host: str, settings: common.MigrationSettings, together: Sequence[str] = ()
-    ) -> vrm.MigrationPlan:
-        request = vrm.MigrateVmOrder(vm=vm, host=host, settings=settings, together=together)
-        return await self.call(self._stub.PlanMigration, request)
-
-    async def migrations(self, vm: str = "") -> list[vrm.MigrationRecord]:
-        request = vrm.ListMigrationsQuery(vm=vm)
-        return list((await self.call(self._stub.ListMigrations, request)).migrations)
-
-    async def cancel_task(self, task_id: str) -> vrm.Task:
-        return await self.call(self._stub.CancelTask, vrm.CancelTaskRequest(id=task_id))
 
     async def watch_task(self, task_id: str) -> AsyncIterator[vrm.Task]:
         """Yield the current state of the task and every change, until it has ended."""

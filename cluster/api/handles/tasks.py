@@ -11,7 +11,7 @@ from cluster.api.connection import Connection, only
 from cluster.api.errors import TaskFailed
 from cluster.api.handles.handle import Collection, Handle
 from cluster.api.operations.rows import Row
-from cluster.api.operations.tasks import ENDED, task_row, task_status, until_ended
+from cluster.api.operations.tasks import ENDED, cancel_task, task_row, task_status, until_ended
 from cluster.api.worlds.driver import Driver
 from cluster.rpc.v1 import vrm_pb2
 
@@ -77,7 +77,7 @@ class Task(Handle):
         """Cancel it, and return when it has ended."""
 
         async def cancel(connection: Connection) -> vrm_pb2.Task:
-            task = await connection.cancel_task(self._key)
+            task = await cancel_task(connection, self._key)
             return task if task_status(task) in ENDED else await until_ended(connection, task.id)
 
         self._last = task_row(self._driver.do(cancel))

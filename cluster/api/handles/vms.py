@@ -6,6 +6,7 @@ from cluster.api.connection import Connection, only
 from cluster.api.handles.handle import Collection, Driven, Handle, name_of
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.tasks import Task, Tasks, submitted
+from cluster.api.operations.migrations import migrate_vm
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
 from cluster.rpc.v1 import common_pb2
@@ -34,7 +35,7 @@ class Vm(Handle):
         """Migrate it while it runs, by default to the best host."""
         host = "" if to is None else name_of(to, Host, "to")
         settings = common_pb2.MigrationSettings()
-        return submitted(self._driver, lambda it: it.migrate_vm(self._key, host, settings), wait)
+        return submitted(self._driver, lambda it: migrate_vm(it, self._key, host, settings), wait)
 
 
 class Vms(Collection[Vm]):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from cluster.api.connection import Connection
+from cluster.api.connection import Connection, only
 from cluster.api.operations.rows import Row
 from cluster.rpc.pauses import paused_s
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 
 #: Final states of tasks.
 ENDED = frozenset({"succeeded", "failed", "cancelled"})
@@ -58,3 +59,22 @@ async def until_ended(connection: Connection, task_id: str) -> vrm.Task:
     """Return the final state of a task."""
     *_, last = [task async for task in connection.watch_task(task_id)]
     return last
+
+
+def failure_of(task: Row) -> str:
+    """Return a sentence if a task has failed or was cancelled, and else nothing."""
+    if task["status"] == "failed":
+        return f"{task['entity_name']}: {task['reason'] or 'no reason was given'}"
+    if task["status"] == "cancelled":
+        return f"{task['entity_name']}: {task['kind']} was cancelled"
+    return ""
+
+
+async def find_task(connection: Connection, task_id: str) -> vrm.Task:
+    return only(await connection.tasks([task_id]), "task", task_id)
+
+
+async def cancel_task(connection: Connection, task_id: str) -> vrm.Task:
+    """Cancel a task that can still be undone; it may end later."""
+    stub = VrmStub(connection.channel)
+    return await connection.call(stub.CancelTask, vrm.CancelTaskRequest(id=task_id))

@@ -3,29 +3,38 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
+from typing import Annotated
 
 import typer
 
+from cluster.api.operations import datastores as operations
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
-from cluster.cli.resources import datastore_orders
-from cluster.cli.resources.datastore_evacuation import evacuate_datastore
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsAnswer, ListLayoutsQuery
-from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
+from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
+from cluster.cli.terminal.task_lines import submit_timed
 from fusion.units import format_size
 
 datastores = typer.Typer(help="Datastores of the storage arrays.", no_args_is_help=True)
+
+Datastore = Annotated[str, typer.Argument(metavar="DATASTORE", help="Name.")]
+Devices = Annotated[
+    list[str] | None,
+    typer.Option("--device", metavar="DEVICE", help="A free device; may be repeated."),
+]
+To = Annotated[
+    list[str] | None,
+    typer.Option("--to", metavar="DATASTORE", help="Use only this target; may be repeated."),
+]
 
 
 @datastores.command("list")
 def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the datastores with their used and provisioned space."""
-    rows = [datastore_row(each) for each in ask(datacenter, lambda client: client.datastores())]
+    rows = ask(datacenter, operations.list_datastores)
     if json:
         output.document({"datastores": rows})
     else:
@@ -35,11 +44,7 @@ def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> No
 @datastores.command("devices")
 def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the devices of the arrays, free or with their datastores."""
-
-    async def question(client: RemoteConnection) -> ListLayoutsAnswer:
-        return await client.call(DatastoresStub(client.channel).ListLayouts, ListLayoutsQuery())
-
-    rows = [row for array in ask(datacenter, question).arrays for row in _device_rows(array)]
+    rows = ask(datacenter, operations.list_devices)
     if json:
         output.document({"devices": rows})
         return
@@ -53,41 +58,63 @@ def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
     tables.show(output.console(), columns, none)
 
 
-datastores.command("create")(datastore_orders.create_datastore)
-datastores.command("expand")(datastore_orders.expand_datastore)
-datastores.command("evacuate")(evacuate_datastore)
-datastores.command("reopen")(datastore_orders.reopen_datastore)
-datastores.command("delete")(datastore_orders.delete_datastore)
+@datastores.command("create")
+@submits_tasks
+def create_datastore(
+    name: Datastore,
+    options: SubmitOptions,
+    devices: Devices = None,
+    size: Annotated[
+        str, typer.Option("--size", help="Capacity, for example 2TiB, in place of devices.")
+    ] = "",
+    array: Annotated[str, typer.Option("--array", help="Needed if several are possible.")] = "",
+) -> None:
+    """Create a datastore on free devices of one array."""
+    space = operations.space_of(devices or [], size or None)
+    order = partial(operations.create_datastore, space=space, array=array)
+    submit_timed("datastore", [name], order, "created in", options)
 
 
-def _device_rows(array: ArrayLayout) -> list[Row]:
-    users = {device: each.name for each in array.datastores for device in each.devices}
-    return [
-        {
-            "name": each.name,
-            "array": array.array,
-            "size_bytes": each.size_bytes,
-            "datastore": users.get(each.name),
-        }
-        for each in array.devices
-    ]
+@datastores.command("expand")
+@submits_tasks
+def expand_datastore(
+    name: Datastore,
+    options: SubmitOptions,
+    devices: Devices = None,
+    size: Annotated[
+        str, typer.Option("--size", help="New capacity, for example 3TiB; its last device grows.")
+    ] = "",
+) -> None:
+    """Enlarge a datastore while it is in use; VMs that wait for room go on."""
+    space = operations.space_of(devices or [], size or None)
+    order = partial(operations.expand_datastore, space=space)
+    submit_timed("datastore", [name], order, "expanded in", options)
 
 
-def datastore_row(datastore: vrm.Datastore) -> Row:
-    """Return a datastore as ``--json`` prints it, with the last figures that its array reported."""
-    return {
-        "name": datastore.name,
-        "array": datastore.array,
-        "reachable": datastore.reachable,
-        "capacity_bytes": datastore.capacity_bytes,
-        "allocated_bytes": datastore.allocated_bytes,
-        "provisioned_bytes": datastore.provisioned_bytes,
-        "volumes": datastore.volumes,
-        "swap_bytes": datastore.swap_bytes,
-        "devices": list(datastore.devices),
-        "expansions": datastore.expansions,
-        "admits_volumes": not datastore.closed,
-    }
+@datastores.command("evacuate")
+@submits_tasks
+def evacuate_datastore(
+    name: Datastore,
+    options: SubmitOptions,
+    to: To = None,
+) -> None:
+    """Admit no new volumes to a datastore, and move all others away while their VMs run."""
+    order = partial(operations.evacuate_datastore, to=to or ())
+    submit_timed("datastore", [name], order, "emptied in", options)
+
+
+@datastores.command("reopen")
+@submits_tasks
+def reopen_datastore(name: Datastore, options: SubmitOptions) -> None:
+    """Let a datastore admit new volumes again after an evacuation."""
+    submit_timed("datastore", [name], operations.reopen_datastore, "reopened in", options)
+
+
+@datastores.command("delete")
+@submits_tasks
+def delete_datastore(name: Datastore, options: SubmitOptions) -> None:
+    """Delete an empty datastore; its devices become free."""
+    submit_timed("datastore", [name], operations.delete_datastore, "deleted in", options)
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

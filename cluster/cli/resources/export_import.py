@@ -3,41 +3,33 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import time
-import uuid
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, BinaryIO
 
-import grpc
 import typer
 
+from cluster.api.operations import export_import as operations
+from cluster.api.operations.export_import import ANY_HOST, Progress
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import task_row
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.operations.vms import start_vm
+from cluster.api.worlds.remote import connect
 from cluster.cli.resources.vms import Vm
 from cluster.cli.terminal import output, submission
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmissionOutcome
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
-from cluster.rpc.v1 import transfers_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
-from fusion.errors import FusionError, InvalidInput
+from fusion.errors import InvalidInput
 from fusion.units import format_duration, format_size
 
 if TYPE_CHECKING:
-    from cluster.cli.terminal.task_progress import TaskProgress
+    from cluster.files.vm_export import ExportFile
 
 vm_transfers = typer.Typer()
-
-#: Word for a VM that is no longer pinned to a host.
-ANY_HOST = "any"
-
-#: Shows a progress in per cent.
-_Show = Callable[[int], None]
 
 Mappings = list[str] | None
 
@@ -70,8 +62,7 @@ def export_vm(
     with whole_file(file, force=force) as stream:
         facts = asyncio.run(_export(vm, memory, stream, datacenter))
     if json:
-        shown = os.fsencode(file).decode(errors="backslashreplace")
-        output.document({"file": shown, **facts})
+        output.document(operations.export_row(file, facts))
         return
     text = (
         f"{facts['vm']}: exported {'with its memory ' if memory else ''}to {title_of(file)}, "
@@ -85,29 +76,11 @@ def export_vm(
 
 async def _export(vm: str, memory: bool, stream: BinaryIO, datacenter: str | None) -> Row:
     """Write ``vm`` to ``stream``; return facts about the export."""
-    from cluster.files.vm_export import ExportWriter
-
-    writer, last = ExportWriter(stream, time.time()), pb.TransferPiece()
-    task = vrm.Task(kind="vm.export", entity_name=vm)
     async with connect(datacenter) as client:
-        request = pb.ExportVmRequest(request_id=uuid.uuid4().hex, vm=vm, memory=memory)
-        with _progress(task) as show, _failures(client):
-            async for last in VmTransfersStub(client.channel).ExportVm(request):
-                if last.HasField("task"):
-                    task.CopyFrom(last.task)
-                writer.write(last)
-                show(last.progress_percent)
-    totals = last.end
-    return {
-        "vm": task.entity_name,
-        "task": task.id,
-        "memory": memory,
-        "size_bytes": writer.size_bytes,
-        "disks": [
-            {"blocks": blocks, "stored_bytes": stored_bytes}
-            for blocks, stored_bytes in zip(totals.blocks, totals.stored_bytes, strict=True)
-        ],
-    }
+        with _progress(vrm.Task(kind="vm.export", entity_name=vm)) as show:
+            return await operations.export_vm(
+                client, vm, stream, time.time(), memory=memory, progress=show
+            )
 
 
 @vm_transfers.command("import")
@@ -136,21 +109,29 @@ def import_vm(
     json: Json = False,
 ) -> None:
     """Make a VM from a file; with its memory, it is hibernated, and goes on where it was."""
-    order = pb.ImportOrder(
-        request_id=uuid.uuid4().hex,
-        name=name,
+    settings = operations.import_settings(
+        name,
         cluster=cluster,
-        datastores=_mappings(datastore),
-        networks=_mappings(network),
-        port_groups=_mappings(port_group),
-        security_groups=_mappings(security_group),
+        datastore=datastore,
+        network=network,
+        port_group=port_group,
+        security_group=security_group,
+        host=host,
         new_addresses=new_addresses,
     )
-    if host is not None:
-        order.pinned_to = "" if host == ANY_HOST else host
-    with _opened(file) as stream:
-        tasks = asyncio.run(_import(order, stream, title_of(file), datacenter, start=start))
-    outcome = SubmissionOutcome("vm", list(tasks))
+
+    async def session(exported: ExportFile) -> list[vrm.Task]:
+        shown = vrm.Task(kind="vm.import", entity_name=name or exported.vm.spec.name)
+        async with connect(datacenter) as client:
+            with _progress(shown) as show:
+                task = await operations.import_vm(client, exported, settings, show)
+            if not start:
+                return [task]
+            return [task, *await submission.watch(client, [await start_vm(client, task.entity)])]
+
+    with operations.opened_export(file) as exported:
+        tasks = asyncio.run(session(exported))
+    outcome = SubmissionOutcome("vm", tasks)
     imported = tasks[0]
     if not json:
         took = format_duration(max(0.0, imported.ended_s - imported.started_s))
@@ -160,86 +141,8 @@ def import_vm(
         output.document({"vm": imported.entity_name, "tasks": [task_row(task) for task in tasks]})
 
 
-async def _import(
-    order: pb.ImportOrder, stream: BinaryIO, title: str, datacenter: str | None, *, start: bool
-) -> Sequence[vrm.Task]:
-    """Check the whole file, then send it; return the tasks."""
-    from cluster.files.vm_export import ExportFile
-
-    exported = ExportFile(stream, title)
-    order.vm.CopyFrom(exported.vm)
-    order.totals.CopyFrom(exported.totals)
-    total_bytes = sum(order.totals.stored_bytes) + order.totals.memory_bytes
-    shown = vrm.Task(kind="vm.import", entity_name=order.name or order.vm.spec.name)
-    damage: list[FusionError] = []
-    async with connect(datacenter) as client:
-        with _progress(shown) as show:
-
-            async def pieces() -> AsyncIterator[pb.TransferPiece]:
-                sent_bytes = 0
-                yield pb.TransferPiece(order=order)
-                try:
-                    for piece in exported.pieces():
-                        yield piece
-                        sent_bytes += piece.memory.stored_bytes
-                        sent_bytes += sum(block.size_bytes for block in piece.blocks.blocks)
-                        show(100 * sent_bytes // max(total_bytes, 1))
-                except FusionError as problem:  # gRPC would only log it
-                    damage.append(problem)
-                    raise
-
-            try:
-                with _failures(client):
-                    imported = await VmTransfersStub(client.channel).ImportVm(pieces())
-            except (FusionError, asyncio.CancelledError):
-                if damage:
-                    raise damage[0] from None
-                raise
-        if not start:
-            return [imported]
-        started = await client.change_vm_state("start", imported.entity)
-        return [imported, *await submission.watch(client, [started])]
-
-
-def _mappings(given: Mappings) -> Iterator[pb.NameMapping]:
-    for each in given or ():
-        exported, separator, here = each.rpartition("=")
-        if not here or (separator and not exported):
-            raise InvalidInput(f"{each!r}: write NAME, or OLD=NAME")
-        yield pb.NameMapping(exported=exported, here=here)
-
-
 @contextmanager
-def _opened(file: Path) -> Iterator[BinaryIO]:
-    title = title_of(file)
-    try:
-        if file.is_dir():
-            raise InvalidInput(f"{title} is a folder; name the file of an exported VM")
-        stream = file.open("rb")
-    except OSError as error:
-        raise InvalidInput(f"{title} cannot be read: {error.strerror}") from error
-    with stream:
-        if not stream.seekable():
-            raise InvalidInput(
-                f"{title} is no ordinary file; save it first, since it is checked as a whole "
-                "before anything is created"
-            )
-        yield stream
-
-
-@contextmanager
-def _failures(client: RemoteConnection) -> Iterator[None]:
-    """Convert a failed call to an error for operators."""
-    try:
-        yield
-    except grpc.aio.AioRpcError as failure:
-        if failure.code() is grpc.StatusCode.ABORTED:
-            raise FusionError(failure.details()) from failure
-        raise client.error_of(failure) from failure
-
-
-@contextmanager
-def _progress(task: vrm.Task) -> Iterator[_Show]:
+def _progress(task: vrm.Task) -> Iterator[Progress]:
     """Yield a function that shows the progress of ``task`` on a terminal, in per cent."""
     console = output.error_console()
     if not output.watched(console):
@@ -248,9 +151,4 @@ def _progress(task: vrm.Task) -> Iterator[_Show]:
     from cluster.cli.terminal.task_progress import TaskProgress
 
     with TaskProgress(console, [task]) as bar:
-        shown = task.id  # it may get another one
-        yield lambda percent: _update(bar, shown, percent)
-
-
-def _update(bar: TaskProgress, task: str, percent: int) -> None:
-    bar.update(vrm.Task(id=task, progress_percent=min(percent, 100)))
+        yield lambda percent: bar.update(vrm.Task(id=task.id, progress_percent=min(percent, 100)))

@@ -2,27 +2,19 @@
 
 from __future__ import annotations
 
-import uuid
-
 import typer
 
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations import fault_tolerance as operations
 from cluster.cli.resources.vms import Vms
-from cluster.cli.terminal import output, submission, tables
+from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.fault_tolerance_rows import pair_row
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import (
-    Send,
-    SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
-from cluster.rpc.v1 import pairs_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
+from cluster.cli.terminal.task_lines import submit_timed
 from fusion.units import format_duration, format_percent
 
 fault_tolerance = typer.Typer(
@@ -33,11 +25,7 @@ fault_tolerance = typer.Typer(
 @fault_tolerance.command("list")
 def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List protected VMs with their standbys, and the overhead."""
-
-    async def question(client: RemoteConnection) -> pb.ListPairsAnswer:
-        return await client.call(FaultToleranceStub(client.channel).ListPairs, pb.ListPairsQuery())
-
-    rows = [pair_row(pair) for pair in ask(datacenter, question).pairs]
+    rows = ask(datacenter, operations.list_pairs)
     if json:
         output.document({"pairs": rows})
         return
@@ -60,21 +48,7 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
 @submits_tasks
 def switch_vms(names: Vms, options: SubmitOptions) -> None:
     """Let the standbys of VMs continue them, after a last checkpoint."""
-
-    def sender(client: RemoteConnection) -> Send:
-        stub = FaultToleranceStub(client.channel)
-
-        async def send(vm: str) -> vrm.Task:
-            return await client.call(
-                stub.SwitchVm, pb.PairOrder(request_id=uuid.uuid4().hex, vm=vm)
-            )
-
-        return send
-
-    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-        return task_lines(outcome, lambda task: f"continues on its standby after {took(task)}")
-
-    submission.submit("vm", names, sender, describe, options)
+    submit_timed("vm", names, operations.switch_vm, "continues on its standby after", options)
 
 
 def _time(duration_s: float | None) -> str:

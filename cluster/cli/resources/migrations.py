@@ -7,12 +7,12 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations import migrations as operations
 from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.migration_figures import with_forecast
-from cluster.cli.terminal.migration_rows import migration_row
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.units import format_duration, format_size
 
@@ -31,7 +31,7 @@ def list_migrations(
     json: Json = False,
 ) -> None:
     """List the migrations, oldest first, with forecasts in brackets."""
-    rows = [migration_row(each) for each in ask(datacenter, lambda client: client.migrations(vm))]
+    rows = ask(datacenter, lambda client: operations.list_migrations(client, vm))
     if json:
         output.document({"migrations": rows})
     else:

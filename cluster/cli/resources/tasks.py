@@ -7,9 +7,9 @@ from typing import Annotated
 
 import typer
 
-from cluster.api.connection import only
+from cluster.api.operations import tasks as operations
 from cluster.api.operations.tasks import task_row, task_status
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, submission, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.exits import TasksFailed
@@ -37,11 +37,7 @@ def list_tasks(datacenter: DatacenterName = None, json: Json = False) -> None:
 @tasks.command("show")
 def show_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show a task."""
-
-    async def question(client: RemoteConnection) -> vrm.Task:
-        return only(await client.tasks([name]), "task", name)
-
-    task = ask(datacenter, question)
+    task = ask(datacenter, lambda client: operations.find_task(client, name))
     if json:
         output.document(task_row(task))
     else:
@@ -54,7 +50,7 @@ def watch_task(name: TaskName, datacenter: DatacenterName = None, json: Json = F
 
     async def session() -> vrm.Task:
         async with connect(datacenter) as client:
-            task = only(await client.tasks([name]), "task", name)
+            task = await operations.find_task(client, name)
             return (await submission.watch(client, [task]))[0]
 
     task = asyncio.run(session())
@@ -76,7 +72,7 @@ def watch_task(name: TaskName, datacenter: DatacenterName = None, json: Json = F
 @tasks.command("cancel")
 def cancel_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Cancel a task that can still be undone."""
-    row = task_row(ask(datacenter, lambda client: client.cancel_task(name)))
+    row = task_row(ask(datacenter, lambda client: operations.cancel_task(client, name)))
     if json:
         output.document(row)
     else:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import sys
-import uuid
-from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Annotated
 
 import typer
 
-from cluster.api.operations.rows import Row
+from cluster.api.operations import clones as operations
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vm_clones import (
     Cluster,
@@ -18,22 +17,18 @@ from cluster.cli.resources.vm_clones import (
     Linked,
     Name,
     Start,
-    submit_clones,
+    made_in,
 )
 from cluster.cli.terminal import output, submission, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import (
-    Send,
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines
-from cluster.rpc.v1 import clones_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.clones_pb2_grpc import TemplatesStub
+from cluster.cli.terminal.task_lines import Order, submit_timed, task_lines
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -49,15 +44,12 @@ Source = Annotated[
     ),
 ]
 
-#: Returns the method of the VRM for an order.
-_Method = Callable[[TemplatesStub], Callable[[pb.TemplateOrder], Awaitable[vrm.Task]]]
-
 
 @templates.command("create")
 @submits_tasks
 def create_template(name: Template, source: Source, options: SubmitOptions) -> None:
     """Make a template of the disks of a VM, which may be running."""
-    _freeze(lambda stub: stub.CreateTemplate, name, source, "created", options)
+    _submit(name, partial(operations.create_template, source=source), "created", options)
 
 
 @templates.command("update")
@@ -77,7 +69,7 @@ def update_template(
     """
     if not yes:
         _confirm(name, options.datacenter)
-    _freeze(lambda stub: stub.UpdateTemplate, name, source, "updated", options)
+    _submit(name, partial(operations.update_template, source=source), "updated", options)
 
 
 @templates.command("deploy")
@@ -94,46 +86,24 @@ def deploy_template(
     datastore: Datastore = "",
 ) -> None:
     """Make VMs from a template. All of them are made, or none."""
-    clones = pb.CloneSettings(
-        name=name,
-        count=max(count, 0),
-        linked=linked,
-        start=start,
-        cluster=cluster,
-        datastore=datastore,
+    clones = operations.clone_settings(
+        name, count=count, linked=linked, start=start, cluster=cluster, datastore=datastore
     )
-
-    def sender(client: RemoteConnection) -> Send:
-        async def send(template: str) -> vrm.Task:
-            request = pb.DeployTemplateRequest(
-                request_id=uuid.uuid4().hex, template=template, clones=clones
-            )
-            return await client.call(TemplatesStub(client.channel).DeployTemplate, request)
-
-        return send
-
-    submit_clones("template", template, clones, sender, options)
+    order = partial(operations.deploy_template, clones=clones)
+    submit_timed("template", [template], order, made_in(name, count, linked=linked), options)
 
 
 @templates.command("delete")
 @submits_tasks
 def delete_template(name: Template, options: SubmitOptions) -> None:
     """Delete a template that has no linked clones."""
-
-    def sender(client: RemoteConnection) -> Send:
-        async def send(template: str) -> vrm.Task:
-            request = pb.DeleteTemplateRequest(request_id=uuid.uuid4().hex, template=template)
-            return await client.call(TemplatesStub(client.channel).DeleteTemplate, request)
-
-        return send
-
-    _submit(name, sender, "deleted", options)
+    _submit(name, operations.delete_template, "deleted", options)
 
 
 @templates.command("list")
 def list_templates(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the templates, oldest first."""
-    rows = [_row(template) for template in _found(datacenter)]
+    rows = ask(datacenter, operations.list_templates)
     if json:
         output.document({"templates": rows})
         return
@@ -148,28 +118,10 @@ def list_templates(datacenter: DatacenterName = None, json: Json = False) -> Non
     tables.show(output.console(), columns, "There are no templates.")
 
 
-def _found(datacenter: str | None) -> list[pb.Template]:
-    async def question(client: RemoteConnection) -> pb.ListTemplatesReply:
-        stub = TemplatesStub(client.channel)
-        return await client.call(stub.ListTemplates, pb.ListTemplatesRequest())
-
-    return list(ask(datacenter, question).templates)
-
-
-def _row(template: pb.Template) -> Row:
-    return {
-        "name": template.name,
-        "vm": template.vm,
-        "taken_s": template.taken_s,
-        "memory": template.memory,
-        "clones": template.clones,
-        "outdated": template.outdated,
-    }
-
-
 def _confirm(name: str, datacenter: str | None) -> None:
     """Ask whether linked clones may lose what they have written. Raises ``InvalidInput``."""
-    clones = sum(each.clones for each in _found(datacenter) if each.name == name)
+    rows = ask(datacenter, operations.list_templates)
+    clones = sum(row["clones"] for row in rows if row["name"] == name)
     if not clones:
         return
     output.note(
@@ -182,25 +134,8 @@ def _confirm(name: str, datacenter: str | None) -> None:
     typer.confirm("Update the template?", abort=True, err=True)
 
 
-def _freeze(method: _Method, name: str, source: str, done: str, options: SubmitOptions) -> None:
-    vm, _, snapshot = source.partition("/")
-
-    def sender(client: RemoteConnection) -> Send:
-        async def send(template: str) -> vrm.Task:
-            order = pb.TemplateOrder(
-                request_id=uuid.uuid4().hex, template=template, vm=vm, snapshot=snapshot
-            )
-            return await client.call(method(TemplatesStub(client.channel)), order)
-
-        return send
-
-    _submit(name, sender, done, options)
-
-
-def _submit(
-    name: str, sender: Callable[[RemoteConnection], Send], done: str, options: SubmitOptions
-) -> None:
+def _submit(name: str, order: Order, done: str, options: SubmitOptions) -> None:
     async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda _: done)
 
-    submission.submit("template", [name], sender, describe, options)
+    submission.submit("template", [name], lambda client: partial(order, client), describe, options)

@@ -2,25 +2,18 @@
 
 from __future__ import annotations
 
-import uuid
-from collections.abc import Callable
+from functools import partial
 from typing import Annotated
 
 import typer
 
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations import clones as operations
 from cluster.cli.resources.vms import Vm
-from cluster.cli.terminal import submission
 from cluster.cli.terminal.submission import (
-    Send,
-    SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
-from cluster.rpc.v1 import clones_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.clones_pb2_grpc import ClonesStub
+from cluster.cli.terminal.task_lines import submit_timed
 
 vm_clones = typer.Typer()
 
@@ -75,39 +68,14 @@ def clone_vm(
 
     fusion vm clone master desk --linked --count 100 --start
     """
-    clones = pb.CloneSettings(
-        name=name,
-        count=max(count, 0),
-        linked=linked,
-        start=start,
-        cluster=cluster,
-        datastore=datastore,
+    clones = operations.clone_settings(
+        name, count=count, linked=linked, start=start, cluster=cluster, datastore=datastore
     )
-
-    def sender(client: RemoteConnection) -> Send:
-        async def send(vm: str) -> vrm.Task:
-            request = pb.CloneVmRequest(
-                request_id=uuid.uuid4().hex, vm=vm, snapshot=from_snapshot, clones=clones
-            )
-            return await client.call(ClonesStub(client.channel).CloneVm, request)
-
-        return send
-
-    submit_clones("vm", vm, clones, sender, options)
+    order = partial(operations.clone_vm, clones=clones, snapshot=from_snapshot)
+    submit_timed("vm", [vm], order, made_in(name, count, linked=linked), options)
 
 
-def submit_clones(
-    kind: str,
-    source: str,
-    clones: pb.CloneSettings,
-    sender: Callable[[RemoteConnection], Send],
-    options: SubmitOptions,
-) -> None:
-    """Request clones of ``source``, a ``vm`` or ``template``, and print the outcome."""
-    made = "linked clone" if clones.linked else "clone"
-    made = f"{clones.count} {made}s {clones.name}" if clones.count > 1 else f"{made} {clones.name}"
-
-    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-        return task_lines(outcome, lambda task: f"{made} made in {took(task)}")
-
-    submission.submit(kind, [source], sender, describe, options)
+def made_in(name: str, count: int, *, linked: bool) -> str:
+    """Return a phrase such as ``3 linked clones desk made in``."""
+    kind = "linked clone" if linked else "clone"
+    return f"{count} {kind}s {name} made in" if count > 1 else f"{kind} {name} made in"

@@ -2,34 +2,26 @@
 
 from __future__ import annotations
 
-import uuid
-from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
+from cluster.api.operations import fault_tolerance as operations
 from cluster.api.operations.rows import Row
-from cluster.api.values import duration
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vms
-from cluster.cli.terminal import output, submission, tables
+from cluster.cli.terminal import output, submission
 from cluster.cli.terminal.client import ask
-from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.exits import PlanRefused
-from cluster.cli.terminal.fault_tolerance_rows import overhead_sentence, protection_row
+from cluster.cli.terminal.plans import show_plans
 from cluster.cli.terminal.submission import (
     Send,
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
-from cluster.cli.terminal.text import paragraph
-from cluster.rpc.v1 import common_pb2 as common
-from cluster.rpc.v1 import pairs_pb2 as pb
+from cluster.cli.terminal.task_lines import submit_timed, task_lines, took
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
-from fusion.errors import InvalidInput
+from fusion.units import format_duration, format_rate
 
 vm_fault_tolerance = typer.Typer()
 
@@ -58,24 +50,24 @@ def protect_vms(
     Nothing that a client was answered is lost, not even what was only in memory. After a failure
     the VM gets another standby.
     """
-    settings = common.PairSettings(
-        interval_s=_positive(interval, "--interval"), timeout_s=_positive(timeout, "--timeout")
-    )
+    settings = operations.pair_settings(interval, timeout)
+
+    async def plans(client: RemoteConnection) -> list[Row]:
+        return [
+            await operations.plan_protection(client, name, to, settings)
+            for name in dict.fromkeys(names)
+        ]
+
     if dry_run:
-        _plan(names, to, settings, options)
+        show_plans(ask(options.datacenter, plans), "protected", _texts, json=options.json)
         return
 
     def sender(client: RemoteConnection) -> Send:
-        stub = FaultToleranceStub(client.channel)
-
         async def send(vm: str) -> vrm.Task:
-            order = pb.ProtectVmOrder(
-                request_id=uuid.uuid4().hex, vm=vm, host=to, settings=settings
-            )
-            plan = protection_row(await client.call(stub.PlanProtection, order))
+            plan = await operations.plan_protection(client, vm, to, settings)
             if plan["forecast"] is not None and all(each["passed"] for each in plan["checks"]):
-                output.note(f"{vm}: expected: {overhead_sentence(plan['forecast'])}")
-            return await client.call(stub.ProtectVm, order)
+                output.note(f"{vm}: expected: {_overhead(plan['forecast'])}")
+            return await operations.protect_vm(client, vm, to, settings)
 
         return send
 
@@ -86,27 +78,11 @@ def protect_vms(
 @submits_tasks
 def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
     """End the protection of VMs, which run on without a standby."""
-
-    def sender(client: RemoteConnection) -> Send:
-        stub = FaultToleranceStub(client.channel)
-
-        async def send(vm: str) -> vrm.Task:
-            return await client.call(
-                stub.UnprotectVm, pb.PairOrder(request_id=uuid.uuid4().hex, vm=vm)
-            )
-
-        return send
-
-    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-        return task_lines(outcome, lambda task: f"has no standby any longer after {took(task)}")
-
-    submission.submit("vm", names, sender, describe, options)
+    submit_timed("vm", names, operations.unprotect_vm, "has no standby any longer after", options)
 
 
 async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-    stub = FaultToleranceStub(client.channel)
-    pairs = (await client.call(stub.ListPairs, pb.ListPairsQuery())).pairs
-    standbys = {pair.vm_name: pair.standby for pair in pairs}
+    standbys = {pair["vm_name"]: pair["standby"] for pair in await operations.list_pairs(client)}
     lines = task_lines(outcome, lambda task: f"is protected after {took(task)}")
     return [
         f"{line}, by a standby on {standby}"
@@ -116,57 +92,18 @@ async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutco
     ]
 
 
-def _positive(text: str, option: str) -> float:
-    value_s = duration(text, option)
-    if not value_s > 0:
-        raise InvalidInput(f"{option}: {text} is too short; write for example 500ms")
-    return value_s
+def _texts(plan: Row) -> tuple[str, str]:
+    hosts = f"on {plan['primary']}, with a standby on {plan['standby'] or 'no other host'}"
+    return hosts, "" if plan["forecast"] is None else _overhead(plan["forecast"])
 
 
-def _plan(
-    names: Sequence[str], to: str, settings: common.PairSettings, options: SubmitOptions
-) -> None:
-    """Show checks and overhead for each VM. Raises ``PlanRefused`` where a check fails."""
-
-    async def question(client: RemoteConnection) -> list[pb.ProtectionPlan]:
-        stub = FaultToleranceStub(client.channel)
-        return [
-            await client.call(
-                stub.PlanProtection, pb.ProtectVmOrder(vm=name, host=to, settings=settings)
-            )
-            for name in dict.fromkeys(names)
-        ]
-
-    rows = [protection_row(plan) for plan in ask(options.datacenter, question)]
-    for row in [] if options.json else rows:
-        _show(row)
-    refusals = [
-        f"VM {row['vm_name']} cannot be protected: {check['reason'] or check['name']}"
-        for row in rows
-        for check in row["checks"]
-        if not check["passed"]
-    ]
-    if refusals:
-        raise PlanRefused("\n".join(refusals), {"plans": rows})
-    if options.json:
-        output.document({"plans": rows})
-
-
-def _show(plan: Row) -> None:
-    console = output.console()
-    way = f"on {plan['primary']}, with a standby on {plan['standby'] or 'no other host'}"
-    console.print(f"{plan['vm_name']}: {way}", markup=False, soft_wrap=True)
-    checks = plan["checks"]
-    results = ["passed" if check["passed"] else "failed" for check in checks]
-    tables.show(
-        console,
-        [
-            Column("CHECK", [check["name"] for check in checks]),
-            Column("RESULT", results, coloured=True),
-            Column("REASON", [check["reason"] or "" for check in checks], dispensable=1),
-        ],
-        "There were no checks.",
+def _overhead(forecast: Row) -> str:
+    """Return the forecast of the overhead as text."""
+    return (
+        f"protected after {format_duration(forecast['copy_s'])}; then a checkpoint every "
+        f"{format_duration(forecast['interval_s'])}, with a pause of "
+        f"{format_duration(forecast['pause_s'])}: answers come "
+        f"{format_duration(forecast['latency_s'])} later, work takes "
+        f"{100 * forecast['slowdown']:.0f} % longer, and the migration network carries "
+        f"{format_rate(8 * forecast['wire_bytes_s'])}"
     )
-    if plan["forecast"] is not None:
-        for line in paragraph(overhead_sentence(plan["forecast"])):
-            console.print(line, soft_wrap=True)

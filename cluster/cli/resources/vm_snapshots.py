@@ -2,29 +2,27 @@
 
 from __future__ import annotations
 
-import uuid
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Annotated
 
 import typer
 
+from cluster.api.connection import Connection
+from cluster.api.operations import vm_snapshots as operations
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import RemoteConnection
-from cluster.cli.terminal import output, submission, tables
+from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import (
-    Send,
-    SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
-from cluster.rpc.v1 import snapshots_pb2 as pb
+from cluster.cli.terminal.task_lines import submit_timed
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from fusion.errors import FusionError
 from fusion.units import format_count, format_duration, format_size
 
@@ -35,9 +33,6 @@ Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.
 
 #: Before the name of a snapshot in the list, for each one above it.
 INDENT = "  "
-
-#: Returns the method of the VRM for an order.
-_Method = Callable[[VmSnapshotsStub], Callable[..., Awaitable[vrm.Task]]]
 
 
 @snapshots.command("create")
@@ -55,18 +50,19 @@ def create_snapshot(
 ) -> None:
     """Take a snapshot of a running or stopped VM."""
 
-    async def note(client: RemoteConnection) -> None:
+    async def order(client: Connection, vm: str) -> vrm.Task:
+        task = await operations.create_snapshot(
+            client, vm, name, memory=memory, consistent=consistent
+        )
         if consistent and memory:
             output.note("--consistent was ignored: the snapshot has the memory of the guest")
         elif consistent:
-            rows = (await _listed(client, vm)).snapshots
-            if any(row.name == name and not row.consistent for row in rows):
+            rows = await operations.list_snapshots(client, vm)
+            if any(row["name"] == name and not row["consistent"] for row in rows):
                 output.note("--consistent was ignored: the VM is off, with nothing in its memory")
+        return task
 
-    order = pb.SnapshotOrder(name=name, memory=memory, consistent=consistent)
-    _order(
-        lambda stub: stub.CreateSnapshot, vm, order, f"snapshot {name} taken", options, note=note
-    )
+    submit_timed("vm", [vm], order, f"snapshot {name} taken in", options)
 
 
 @snapshots.command("restore")
@@ -83,35 +79,34 @@ def restore_snapshot(
 
     With memory the VM runs on from that instant. Otherwise it has to be stopped.
     """
-    order = pb.SnapshotOrder(name=name, without_memory=without_memory)
-    _order(lambda stub: stub.RestoreSnapshot, vm, order, f"returned to snapshot {name}", options)
+    order = partial(operations.restore_snapshot, name=name, without_memory=without_memory)
+    submit_timed("vm", [vm], order, f"returned to snapshot {name} in", options)
 
 
 @snapshots.command("delete")
 @submits_tasks
 def delete_snapshot(vm: Vm, name: Name, options: SubmitOptions) -> None:
     """Delete a snapshot; the VM and its other snapshots stay as they are."""
-    order = pb.SnapshotOrder(name=name)
-    _order(lambda stub: stub.DeleteSnapshot, vm, order, f"snapshot {name} deleted", options)
+    order = partial(operations.delete_snapshot, name=name)
+    submit_timed("vm", [vm], order, f"snapshot {name} deleted in", options)
 
 
 @snapshots.command("list")
 def list_snapshots(vm: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the snapshots of a VM, each below the one that it came from."""
-    found = ask(datacenter, lambda client: _listed(client, vm)).snapshots
+    found = ask(datacenter, lambda client: operations.list_snapshots(client, vm))
     if json:
-        name_of = {snapshot.number: snapshot.name for snapshot in found}
-        output.document({"snapshots": [_row(each, name_of) for each in found]})
+        output.document({"snapshots": found})
         return
     tree = _tree(found)
     rows = [snapshot for _, snapshot in tree]
     columns = [
-        Column("SNAPSHOT", [f"{INDENT * depth}{snapshot.name}" for depth, snapshot in tree]),
-        Column("VM", ["is here" if row.current else "" for row in rows]),
-        Column("STATE", [_state(row) for row in rows]),
-        Column("MEMORY", ["yes" if row.memory else "-" for row in rows], dispensable=1),
-        Column("TAKEN AT", [format_duration(row.taken_s) for row in rows], right=True),
-        Column("SIZE", [_size(_stored_bytes(row)) for row in rows], right=True),
+        Column("SNAPSHOT", [f"{INDENT * depth}{row['name']}" for depth, row in tree]),
+        Column("VM", ["is here" if row["current"] else "" for row in rows]),
+        Column("STATE", [row["state"] for row in rows]),
+        Column("MEMORY", ["yes" if row["memory"] else "-" for row in rows], dispensable=1),
+        Column("TAKEN AT", [format_duration(row["taken_s"]) for row in rows], right=True),
+        Column("SIZE", [_size(row["stored_bytes"]) for row in rows], right=True),
     ]
     tables.show(output.console(), columns, f"VM {vm} has no snapshots.")
 
@@ -126,7 +121,7 @@ def confirm_loss_of_snapshots(vms: Sequence[str], datacenter: str | None) -> Non
         counts = {}
         for vm in dict.fromkeys(vms):
             with suppress(FusionError):
-                counts[vm] = len((await _listed(client, vm)).snapshots)
+                counts[vm] = len(await operations.list_snapshots(client, vm))
         return counts
 
     found = {vm: count for vm, count in ask(datacenter, question).items() if count}
@@ -135,78 +130,19 @@ def confirm_loss_of_snapshots(vms: Sequence[str], datacenter: str | None) -> Non
         typer.confirm(f"Delete with all snapshots: {named}?", abort=True, err=True)
 
 
-async def _listed(client: RemoteConnection, vm: str) -> pb.ListVmSnapshotsReply:
-    stub = VmSnapshotsStub(client.channel)
-    return await client.call(stub.ListVmSnapshots, pb.ListVmSnapshotsRequest(vm=vm))
-
-
-def _tree(found: Sequence[pb.VmSnapshot]) -> list[tuple[int, pb.VmSnapshot]]:
+def _tree(found: Sequence[Row]) -> list[tuple[int, Row]]:
     """Return snapshots with their depths, each directly before its descendants."""
-    numbers = {snapshot.number for snapshot in found}
-    children: dict[int, list[pb.VmSnapshot]] = {}
-    for snapshot in found:
-        parent = snapshot.parent if snapshot.parent in numbers else 0
-        children.setdefault(parent, []).append(snapshot)
+    children: dict[str | None, list[Row]] = {}
+    for row in found:
+        children.setdefault(row["parent"], []).append(row)
     tree = []
-    waiting = [(0, root) for root in reversed(children.get(0, []))]
+    waiting = [(0, root) for root in reversed(children.get(None, []))]
     while waiting:
-        depth, snapshot = waiting.pop()
-        tree.append((depth, snapshot))
-        waiting += [(depth + 1, child) for child in reversed(children.get(snapshot.number, []))]
+        depth, row = waiting.pop()
+        tree.append((depth, row))
+        waiting += [(depth + 1, child) for child in reversed(children.pop(row["name"], []))]
     return tree
-
-
-def _row(snapshot: pb.VmSnapshot, name_of: Mapping[int, str]) -> Row:
-    """Return a snapshot as ``--json`` prints it; a size that is not known is null."""
-    return {
-        "name": snapshot.name,
-        "state": _state(snapshot),
-        "taken_s": snapshot.taken_s,
-        "stored_bytes": _stored_bytes(snapshot),
-        "parent": name_of.get(snapshot.parent),
-        "memory": snapshot.memory,
-        "consistent": snapshot.consistent,
-        "current": snapshot.current,
-    }
-
-
-def _state(snapshot: pb.VmSnapshot) -> str:
-    return pb.SnapshotState.Name(snapshot.state).removeprefix("SNAPSHOT_STATE_").lower()
-
-
-def _stored_bytes(snapshot: pb.VmSnapshot) -> int | None:
-    return snapshot.stored_bytes if snapshot.HasField("stored_bytes") else None
 
 
 def _size(size_bytes: int | None) -> str:
     return "-" if size_bytes is None else format_size(size_bytes)
-
-
-async def _no_note(_: RemoteConnection) -> None:
-    """Print nothing."""
-
-
-def _order(
-    method: _Method,
-    vm: str,
-    order: pb.SnapshotOrder,
-    done: str,
-    options: SubmitOptions,
-    *,
-    note: Callable[[RemoteConnection], Awaitable[None]] = _no_note,
-) -> None:
-    """Send ``order`` for ``vm``; ``note`` is called once it has been accepted."""
-
-    def sender(client: RemoteConnection) -> Send:
-        async def send(vm: str) -> vrm.Task:
-            order.request_id, order.vm = uuid.uuid4().hex, vm
-            task = await client.call(method(VmSnapshotsStub(client.channel)), order)
-            await note(client)
-            return task
-
-        return send
-
-    async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-        return task_lines(outcome, lambda task: f"{done} in {took(task)}")
-
-    submission.submit("vm", [vm], sender, describe, options)

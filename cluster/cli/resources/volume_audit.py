@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import typer
 
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations import volume_audit as operations
+from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import volume_audit_pb2 as pb
-from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from fusion.units import format_count
-
-_FIELDS = ("party", "vm", "volume", "aspect", "stored", "found")
 
 #: Most changing VMs and volumes that are named; JSON has all.
 _NAMED = 5
@@ -24,50 +21,32 @@ def audit_volumes(datacenter: DatacenterName = None, json: Json = False) -> None
 
     The exit code is 1 if they differ, or if a party does not answer.
     """
-
-    async def question(client: RemoteConnection) -> pb.AuditVolumesAnswer:
-        stub = VolumeAuditStub(client.channel)
-        return await client.call(stub.AuditVolumes, pb.AuditVolumesQuery())
-
-    answer = ask(datacenter, question)
-    agrees = not (answer.differences or answer.silent)
+    audit = ask(datacenter, operations.audit_volumes)
     if json:
-        output.document(
-            {
-                "agrees": agrees,
-                "volumes": answer.volumes,
-                "hosts": answer.hosts,
-                "arrays": answer.arrays,
-                "differences": [
-                    {name: getattr(each, name) or None for name in _FIELDS}
-                    for each in answer.differences
-                ],
-                "silent": [{"party": each.party, "reason": each.reason} for each in answer.silent],
-                "changing": list(answer.changing),
-            }
-        )
+        output.document(audit)
     else:
-        _show(answer)
-    if not agrees:
+        _show(audit)
+    if not audit["agrees"]:
         raise typer.Exit(1)
 
 
-def _show(answer: pb.AuditVolumesAnswer) -> None:
-    found = answer.differences
+def _show(audit: Row) -> None:
+    found, changing = audit["differences"], audit["changing"]
     if found:
         columns = [
-            Column(name.upper(), [getattr(each, name) or "-" for each in found]) for name in _FIELDS
+            Column(name.upper(), [each[name] or "-" for each in found])
+            for name in operations.DIFFERENCE
         ]
         tables.show(output.console(), columns, "")
-    for each in answer.silent:
-        print(f"Not compared with {each.party}: {each.reason}.")
-    if answer.changing:
-        more = len(answer.changing) - _NAMED
-        names = ", ".join(answer.changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
+    for each in audit["silent"]:
+        print(f"Not compared with {each['party']}: {each['reason']}.")
+    if changing:
+        more = len(changing) - _NAMED
+        names = ", ".join(changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
         print(f"Left out, since a change is under way: {names}.")
     print(
-        f"{_count(answer.volumes, 'volume')} compared with {_count(answer.arrays, 'array')} and "
-        f"{_count(answer.hosts, 'host')}: {_count(len(found), 'difference')}."
+        f"{_count(audit['volumes'], 'volume')} compared with {_count(audit['arrays'], 'array')} "
+        f"and {_count(audit['hosts'], 'host')}: {_count(len(found), 'difference')}."
     )
 
 

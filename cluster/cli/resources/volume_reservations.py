@@ -6,21 +6,16 @@ from typing import Annotated
 
 import typer
 
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations import reservations as operations
+from cluster.api.operations.rows import Row
 from cluster.cli.resources.volume_orders import Volume
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.reservations import TYPE_OF, command_to_message
-from cluster.rpc.v1 import shared_volumes_pb2 as pb
-from cluster.rpc.v1.shared_volumes_pb2_grpc import ReservationsStub
 from fusion.errors import InvalidInput
 from fusion.storage.reservations import (
-    ALL_OTHERS,
-    MAX_KEY,
     Action,
-    ReservationCommand,
     ReservationType,
 )
 
@@ -65,69 +60,33 @@ def show_reservation(
     ):
         if given and action not in actions:
             raise InvalidInput(f"{option}: this only goes with {' and '.join(actions)}")
-    if action is not None and not vm:
-        raise InvalidInput(f"VM: name the VM that is to {action}")
-    number = _key(key, least=0 if action is Action.PREEMPT else 1) if key else 0
-
-    async def question(client: RemoteConnection) -> pb.ReservationEntry:
-        stub = ReservationsStub(client.channel)
-        if action is None:
-            return await client.call(stub.GetReservation, pb.GetReservationQuery(volume=volume))
-        command = command_to_message(ReservationCommand(action, number, kind))
-        order = pb.ChangeReservationOrder(volume=volume, vm=vm, command=command, victim=victim)
-        order.all_others = bool(key) and number == ALL_OTHERS
-        return await client.call(stub.ChangeReservation, order)
-
-    entry = ask(datacenter, question)
-    if json:
-        output.document(_document(entry))
+    if action is None:
+        row = ask(datacenter, lambda client: operations.read_reservation(client, volume))
     else:
-        _print(entry)
+        order = operations.reservation_order(
+            volume, action, vm, key=key or None, kind=kind, victim=victim
+        )
+        row = ask(datacenter, lambda client: operations.change_reservation(client, order))
+    if json:
+        output.document(row)
+    else:
+        _print(row)
 
 
-def _key(text: str, least: int) -> int:
-    try:
-        key = int(text, 0)
-    except ValueError:
-        key = -1
-    if not least <= key <= MAX_KEY:
-        raise InvalidInput(f"--key: give a number from {least} to 2^64 - 1, such as 42 or 0x2a")
-    return key
-
-
-def _document(entry: pb.ReservationEntry) -> dict[str, object]:
-    kind = TYPE_OF[entry.type]
-    return {
-        "volume": entry.volume,
-        "name": entry.name or None,
-        "type": kind.value if kind else None,
-        "holder": entry.holder or None,
-        "members": [
-            {
-                "vm": each.vm,
-                "vm_id": each.vm_id,
-                "key": each.key or None,
-                "holder": each.holder,
-                "writes": each.writes,
-                "reads": each.reads,
-            }
-            for each in entry.members
-        ],
-    }
-
-
-def _print(entry: pb.ReservationEntry) -> None:
-    kind, members = TYPE_OF[entry.type], entry.members
-    holder = entry.holder or "all registered VMs"
-    if entry.holder and not any(each.holder for each in members):
+def _print(row: Row) -> None:
+    kind, members = row["type"], row["members"]
+    holder = row["holder"] or "all registered VMs"
+    if row["holder"] and not any(each["holder"] for each in members):
         holder += ", which has lost the volume; a registered VM can preempt it"
     state = f"{kind} reservation, held by {holder}" if kind else "no reservation"
-    print(f"{entry.name or entry.volume}: {state}")
+    print(f"{row['name'] or row['volume']}: {state}")
+    keys = [f"{each['key']:#x}" if each["key"] else "-" for each in members]
     columns = [
-        Column("VM", [each.vm for each in members]),
-        Column("KEY", [f"{each.key:#x}" if each.key else "-" for each in members], right=True),
-        Column("HOLDER", ["yes" if each.holder else "no" for each in members]),
-        Column("WRITES", ["yes" if each.writes else "no" for each in members]),
-        Column("READS", ["yes" if each.reads else "no" for each in members]),
+        Column("VM", [each["vm"] for each in members]),
+        Column("KEY", keys, right=True),
+        *(
+            Column(name.upper(), ["yes" if each[name] else "no" for each in members])
+            for name in ("holder", "writes", "reads")
+        ),
     ]
     tables.show(output.console(), columns, "No VM has the volume.")

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated
 
 import typer
 
-from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations import volumes as operations
 from cluster.cli.resources.volume_orders import Volume, submit_order
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
-from cluster.rpc.v1 import volumes_pb2 as pb
-from cluster.rpc.v1.snapshots_pb2 import SnapshotState
-from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion.units import format_duration, format_size
 
 snapshots = typer.Typer(help="Snapshots of single volumes.", no_args_is_help=True)
@@ -28,18 +25,18 @@ Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.
 @submits_tasks
 def create_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
     """Take a snapshot of a volume, whether a VM uses it or not."""
-    order = pb.VolumeSnapshotOrder(volume=volume, name=name)
+    order = partial(operations.create_volume_snapshot, name=name)
     done = f"snapshot {name} taken"
-    submit_order(lambda stub: stub.CreateVolumeSnapshot, volume, order, done, options)
+    submit_order(volume, order, done, options)
 
 
 @snapshots.command("delete")
 @submits_tasks
 def delete_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
     """Delete a snapshot; the volume and its other snapshots stay as they are."""
-    order = pb.VolumeSnapshotOrder(volume=volume, name=name)
+    order = partial(operations.delete_volume_snapshot, name=name)
     done = f"snapshot {name} deleted"
-    submit_order(lambda stub: stub.DeleteVolumeSnapshot, volume, order, done, options)
+    submit_order(volume, order, done, options)
 
 
 @snapshots.command("list")
@@ -51,13 +48,7 @@ def list_snapshots(
     json: Json = False,
 ) -> None:
     """List snapshots of single volumes, the oldest first."""
-
-    async def question(client: RemoteConnection) -> pb.ListVolumeSnapshotsAnswer:
-        stub = VolumesStub(client.channel)
-        query = pb.ListVolumeSnapshotsQuery(volume=volume)
-        return await client.call(stub.ListVolumeSnapshots, query)
-
-    rows = [_row(snapshot) for snapshot in ask(datacenter, question).snapshots]
+    rows = ask(datacenter, lambda client: operations.list_volume_snapshots(client, volume))
     if json:
         output.document({"snapshots": rows})
         return
@@ -70,20 +61,6 @@ def list_snapshots(
     ]
     owner = f"Volume {volume} has" if volume else "Volumes have"
     tables.show(output.console(), columns, f"{owner} no snapshots of their own.")
-
-
-def _row(snapshot: pb.VolumeSnapshotEntry) -> Row:
-    """Return a snapshot as ``--json`` prints it; space that is not known is null."""
-    known = snapshot.HasField("stored_bytes")
-    return {
-        "volume": snapshot.volume,
-        "volume_name": snapshot.volume_name or None,
-        "name": snapshot.name,
-        "state": SnapshotState.Name(snapshot.state).removeprefix("SNAPSHOT_STATE_").lower(),
-        "taken_s": snapshot.taken_s,
-        "size_bytes": snapshot.size_bytes,
-        "stored_bytes": snapshot.stored_bytes if known else None,
-    }
 
 
 def _size(size_bytes: int | None) -> str:

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated
 
 import typer
 
 from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.operations import volumes as operations
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.volume_audit import audit_volumes
-from cluster.cli.resources.volume_limits import limit_volume, load_columns, load_fields, load_volume
+from cluster.cli.resources.volume_limits import limit_volume, load_columns, load_volume
 from cluster.cli.resources.volume_orders import Volume, submit_order
 from cluster.cli.resources.volume_reservations import show_reservation
 from cluster.cli.resources.volume_snapshots import snapshots
@@ -19,8 +21,7 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
-from cluster.rpc.v1 import volumes_pb2 as pb
-from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import InvalidInput
 from fusion.units import format_size
 
@@ -36,13 +37,8 @@ def list_volumes(
     json: Json = False,
 ) -> None:
     """List volumes with their VMs, the space in use, their loads and limits."""
-
-    async def question(client: RemoteConnection) -> pb.ListVolumesAnswer:
-        stub = VolumesStub(client.channel)
-        return await client.call(stub.ListVolumes, pb.ListVolumesQuery(vm=vm))
-
-    found = list(ask(datacenter, question).volumes)
-    rows = [_row(volume) for volume in found]
+    found = ask(datacenter, lambda client: operations.list_volumes(client, vm))
+    rows = [operations.volume_row(volume) for volume in found]
     if json:
         output.document({"volumes": rows})
         return
@@ -92,31 +88,30 @@ def create_volume(
     ] = False,
 ) -> None:
     """Create a volume that is attached to no VM, empty or with the content of another one."""
-    name, size_bytes = _name_and_size(words or [], sized=not source)
-    order = pb.CreateVolumeOrder(
-        name=name,
-        datastore=datastore,
-        size_bytes=size_bytes,
-        thick=thick,
-        source=source,
-        shared=shared,
-    )
-    submit_order(lambda stub: stub.CreateVolume, name or "new volume", order, "created", options)
+    name, size = _name_and_size(words or [], sized=not source)
+    size_bytes = operations.new_size(size, source)
+
+    async def order(client: Connection, _: str) -> vrm.Task:
+        return await operations.create_volume(
+            client, name, size_bytes, source=source, datastore=datastore, thick=thick, shared=shared
+        )
+
+    submit_order(name or "new volume", order, "created", options)
 
 
-def _name_and_size(words: list[str], *, sized: bool) -> tuple[str, int]:
-    """Return name and size of a new volume; the size may be missing unless it is ``sized``."""
+def _name_and_size(words: list[str], *, sized: bool) -> tuple[str, str | None]:
+    """Return name and size of a new volume; one word may be its name unless it is ``sized``."""
     *names, last = words or [""]
     if len(names) > 1:
         raise InvalidInput(f"NAME: give one name, and then the size; there are {len(names)} names")
-    if sized and not last:
-        raise InvalidInput("SIZE: give the size of the volume, for example 100GiB")
-    if sized or names:
-        return names[0] if names else "", values.size(last, "SIZE")
-    try:
-        return "", values.size(last, "SIZE")
-    except InvalidInput:
-        return last, 0
+    if names:
+        return names[0], last
+    if not sized:
+        try:
+            values.size(last, "SIZE")
+        except InvalidInput:
+            return last, None
+    return "", last or None
 
 
 @volumes.command("attach")
@@ -127,8 +122,8 @@ def attach_volume(
     options: SubmitOptions,
 ) -> None:
     """Attach a volume to a running or stopped VM; a shared one also to further VMs."""
-    order = pb.AttachVolumeOrder(volume=volume, vm=vm)
-    submit_order(lambda stub: stub.AttachVolume, volume, order, f"attached to {vm}", options)
+    order = partial(operations.attach_volume, vm=vm)
+    submit_order(volume, order, f"attached to {vm}", options)
 
 
 @volumes.command("detach")
@@ -149,8 +144,8 @@ def detach_volume(
     ] = False,
 ) -> None:
     """Detach a volume from its running or stopped VM; it keeps its data."""
-    order = pb.DetachVolumeOrder(volume=volume, drop_snapshots=drop_snapshots, vm=vm)
-    submit_order(lambda stub: stub.DetachVolume, volume, order, "detached", options)
+    order = partial(operations.detach_volume, drop_snapshots=drop_snapshots, vm=vm)
+    submit_order(volume, order, "detached", options)
 
 
 @volumes.command("resize")
@@ -161,8 +156,8 @@ def resize_volume(
     options: SubmitOptions,
 ) -> None:
     """Enlarge a volume; a running guest sees that at once."""
-    order = pb.ResizeVolumeOrder(volume=volume, size_bytes=values.size(size, "SIZE"))
-    submit_order(lambda stub: stub.ResizeVolume, volume, order, f"enlarged to {size}", options)
+    order = partial(operations.resize_volume, size_bytes=values.size(size, "SIZE"))
+    submit_order(volume, order, f"enlarged to {size}", options)
 
 
 volumes.command("limit")(limit_volume)
@@ -178,10 +173,8 @@ def copy_volume(
     options: SubmitOptions,
 ) -> None:
     """Replace the content of a volume that no VM has by that of another one."""
-    order = pb.CopyVolumeOrder(volume=volume, source=source)
-    submit_order(
-        lambda stub: stub.CopyVolume, volume, order, f"has the content of {source}", options
-    )
+    order = partial(operations.copy_volume, source=source)
+    submit_order(volume, order, f"has the content of {source}", options)
 
 
 @volumes.command("migrate")
@@ -192,38 +185,15 @@ def migrate_volume(
     options: SubmitOptions,
 ) -> None:
     """Move a volume to another datastore, also on another array and while its VM runs."""
-    order = pb.MigrateVolumeOrder(volume=volume, datastore=datastore)
-    submit_order(lambda stub: stub.MigrateVolume, volume, order, f"moved to {datastore}", options)
+    order = partial(operations.migrate_volume, datastore=datastore)
+    submit_order(volume, order, f"moved to {datastore}", options)
 
 
 @volumes.command("delete")
 @submits_tasks
 def delete_volume(volume: Volume, options: SubmitOptions) -> None:
     """Delete a volume that is attached to no VM, with its data."""
-    order = pb.VolumeOrder(volume=volume)
-    submit_order(lambda stub: stub.DeleteVolume, volume, order, "deleted", options)
-
-
-def _row(volume: pb.VolumeEntry) -> Row:
-    """Return a volume as ``--json`` prints it; space that is not known is null."""
-    return {
-        "id": volume.id,
-        "name": volume.name or None,
-        "state": pb.VolumeState.Name(volume.state).removeprefix("VOLUME_STATE_").lower(),
-        "vm": volume.vm or None,
-        "vm_id": volume.vm_id or None,
-        "index": volume.index if volume.vm else None,
-        "shared": volume.shared,
-        "members": [
-            {"vm": each.vm, "vm_id": each.vm_id, "index": each.index} for each in volume.members
-        ],
-        "datastore": volume.datastore,
-        "array": volume.array,
-        "kind": "thick" if volume.thick else "thin",
-        "size_bytes": volume.size_bytes,
-        "allocated_bytes": volume.allocated_bytes if volume.HasField("allocated_bytes") else None,
-        **load_fields(volume),
-    }
+    submit_order(volume, operations.delete_volume, "deleted", options)
 
 
 def _place(row: Row) -> str:

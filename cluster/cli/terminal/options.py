@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from cluster.api.values import frequency
 from fusion.errors import InvalidInput
 from fusion.units import (
     parse_percent,
 )
-from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
 
 Json = Annotated[
     bool,
@@ -96,13 +93,6 @@ PowerManagement = Annotated[
 ]
 
 
-class Mode(StrEnum):
-    """Ways to stop a guest."""
-
-    SAFE = "safe"
-    FORCE = "force"
-
-
 def percentage(written: str | float) -> float:
     """Return per cent, 0 to 100, from ``40`` or ``40%``. Raises ``BadParameter``."""
     try:
@@ -112,23 +102,3 @@ def percentage(written: str | float) -> float:
     if found > 100:
         raise typer.BadParameter(f"{written} is over 100 %")
     return found
-
-
-def limit(text: str, option: str) -> float:
-    """Return a limit in MHz, 0 for ``none``. Raises ``InvalidInput`` that names ``option``."""
-    if text.lower() == "none":
-        return 0.0
-    mhz = frequency(text, option)
-    if mhz == 0:
-        raise InvalidInput(f"{option}: a limit is above 0 MHz; 'none' takes it away")
-    return mhz
-
-
-def scale_bounds(text: str, option: str) -> ScaleBounds | None:
-    """Return the bounds in ``2..8``, ``None`` for ``none``. Raises ``InvalidInput``."""
-    if text.strip().lower() == "none":
-        return None
-    try:
-        return parse_bounds(text)
-    except InvalidInput as mistake:
-        raise InvalidInput(f"{option}: {mistake}, or none") from None

@@ -11,7 +11,7 @@ from functools import wraps
 from typing import TYPE_CHECKING, Any
 
 from cluster.api.operations.rows import Row
-from cluster.api.operations.tasks import ENDED, task_row, task_status
+from cluster.api.operations.tasks import ENDED, failure_of, task_row, task_status
 from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
@@ -81,13 +81,7 @@ class SubmissionOutcome:
     @property
     def failures(self) -> list[str]:
         """A sentence for each request that was refused or whose task did not succeed."""
-        failed = [
-            f"{task.entity_name or task.entity}: {task.reason or 'no reason was given'}"
-            if task_status(task) == "failed"
-            else f"{task.entity_name or task.entity}: {task.kind} was cancelled"
-            for task in self.tasks
-            if task_status(task) in ("failed", "cancelled")
-        ]
+        failed = [sentence for task in self.tasks if (sentence := failure_of(task_row(task)))]
         return failed + [f"{name}: {error}" for name, error in self.refused.items()]
 
     def document(self) -> Row:

@@ -2,12 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine, Sequence
+from functools import partial
+from typing import Any
 
+from cluster.api.connection import Connection
 from cluster.api.operations.tasks import ENDED, task_status
-from cluster.cli.terminal.submission import SubmissionOutcome
+from cluster.cli.terminal.submission import SubmissionOutcome, SubmitOptions, submit
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration
+
+#: Requests a task on the part of that name.
+Order = Callable[[Connection, str], Coroutine[Any, Any, vrm.Task]]
+
+
+def submit_timed(
+    kind: str, names: Sequence[str], order: Order, done: str, options: SubmitOptions
+) -> None:
+    """Send ``order`` for each of ``names``, and print ``done`` with the time that each took."""
+
+    async def describe(_: Connection, outcome: SubmissionOutcome) -> list[str]:
+        return task_lines(outcome, lambda task: f"{done} {took(task)}")
+
+    submit(kind, names, lambda client: partial(order, client), describe, options)
 
 
 def took(task: vrm.Task) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from cluster.api.operations.volume_audit import audit_row
 from cluster.cli.resources import volume_audit
 from cluster.rpc.v1.volume_audit_pb2 import AuditVolumesAnswer
 from tests.support.cli_output import Fusion
@@ -28,7 +29,7 @@ def test_an_audit_with_findings_fails(fusion: Fusion, monkeypatch: pytest.Monkey
     answer = AuditVolumesAnswer(volumes=3, hosts=1, arrays=1, changing=["web"])
     answer.silent.add(party="cna-02", reason="it does not answer")
     answer.differences.add(party="san-1", vm="db", aspect="swap file", stored="1 GiB", found="none")
-    monkeypatch.setattr(volume_audit, "ask", lambda *_: answer)
+    monkeypatch.setattr(volume_audit, "ask", lambda *_: audit_row(answer))
     result = fusion("volume", "audit")
     assert result.code == 1 and result.out.splitlines()[2:] == [
         "Not compared with cna-02: it does not answer.",

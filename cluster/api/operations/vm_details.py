@@ -8,9 +8,7 @@ from cluster.rpc.convert import RESTART_PRIORITY_OF
 from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF, WAKE_ON_REQUEST_OF
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.hosts.gpus.spec import gpu_text
 from fusion.policy.hibernation_plan import format_times
-from fusion.units import format_count, format_size
 from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.properties import PLAIN, WORDS
 
@@ -69,18 +67,6 @@ def at_restart_row(change: vrm.ReconfigureVmOrder) -> Row:
         "gpu_shared": spec.gpu_shared,
     }
     return {field: value for field, value in values.items() if field in change.mask.paths}
-
-
-def changes_at_restart(vm: vrm.Vm) -> str:
-    """Return a phrase such as ``4 vCPUs, 8 GiB of memory``."""
-    texts = {
-        "vcpus": lambda spec: format_count(spec.vcpus, "vCPU"),
-        "memory_bytes": lambda spec: f"{format_size(spec.memory_bytes)} of memory",
-        "vnics": lambda spec: format_count(len(spec.vnics), "network card"),
-        "gpu": lambda spec: gpu_text(spec.gpu, shared=spec.gpu_shared),
-    }
-    change = vm.at_restart
-    return ", ".join(texts[path](change.spec) for path in texts if path in change.mask.paths)
 
 
 def hibernation_row(plan: common.HibernationPlan) -> Row:

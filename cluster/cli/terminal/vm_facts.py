@@ -1,0 +1,124 @@
+"""The configuration and the usage of a VM, as text."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cluster.api.operations.rows import Row
+from cluster.api.operations.vm_details import workload_row
+from cluster.api.operations.vms import has_disk_load, vm_state
+from cluster.rpc.convert import numa_from_message, plan_from_message, vm_from_message
+from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.hosts.gpus.spec import gpu_text
+from fusion.hosts.numa.rules import numa_text
+from fusion.policy.hibernation_plan import format_plan
+from fusion.units import format_count, format_duration, format_mhz, format_size
+from fusion.vms.guest_faults.faults import GuestFault
+
+
+def changes_at_restart(vm: vrm.Vm) -> str:
+    """Return a phrase such as ``4 vCPUs, 8 GiB of memory``."""
+    texts = {
+        "vcpus": lambda spec: format_count(spec.vcpus, "vCPU"),
+        "memory_bytes": lambda spec: f"{format_size(spec.memory_bytes)} of memory",
+        "vnics": lambda spec: format_count(len(spec.vnics), "network card"),
+        "gpu": lambda spec: gpu_text(spec.gpu, shared=spec.gpu_shared),
+    }
+    change = vm.at_restart
+    return ", ".join(texts[path](change.spec) for path in texts if path in change.mask.paths)
+
+
+def _cpu_used(vm: vrm.Vm) -> str:
+    if vm.state == common.VM_STATE_UNKNOWN:
+        return "unknown: its host does not report"
+    return f"{format_mhz(vm.cpu_used_mhz)} of a demand of {format_mhz(vm.cpu_demand_mhz)}"
+
+
+def _disk(vm: vrm.Vm) -> str:
+    wanted, served = vm.disk_wanted_iops, vm.disk_served_iops
+    waits = 100.0 * (1.0 - served / wanted) if wanted else 0.0
+    return f"{served:.0f} of {wanted:.0f} IOPS, waits for {waits:.0f} %"
+
+
+def vm_facts(vm: vrm.Vm) -> dict[str, str]:
+    """Return the lines of ``vm show``."""
+    spec, cpu = vm.spec, vm.spec.cpu
+    share = f", shared: {spec.gpu_percent:g} % of one under full load" if spec.gpu_shared else ""
+    bound = {"Pinned to": spec.pinned_to, "GPU": spec.gpu and f"{spec.gpu}{share}"}
+    return {
+        "VM": f"{spec.name} ({vm.id})",
+        "State": vm_state(vm),
+        "Cluster": spec.cluster,
+        "Host": vm.host or "none",
+        "Group": vm.group or "none",
+        "Processors": f"{spec.vcpus} vCPU of {format_mhz(spec.vcpu_mhz)}",
+        "Memory": _memory(vm),
+        **({"At the next restart": changes_at_restart(vm)} if vm.HasField("at_restart") else {}),
+        **(
+            {"Automatic scaling": f"{spec.auto_scale.least}..{spec.auto_scale.most} vCPUs"}
+            if spec.HasField("auto_scale")
+            else {}
+        ),
+        **(
+            {"Memory reservation": format_size(vm_from_message(spec).reserved_bytes)}
+            if spec.memory_reservation_bytes
+            else {}
+        ),
+        **({"NUMA": numa_text(numa_from_message(spec.numa))} if spec.HasField("numa") else {}),
+        "Guest": _guest(vm),
+        "CPU shares": str(cpu.shares),
+        "CPU limit": format_mhz(cpu.limit_mhz) if cpu.limit_mhz else "none",
+        "CPU reservation": format_mhz(cpu.reservation_mhz) if cpu.reservation_mhz else "none",
+        **({"CPU scheduling": "realtime"} if cpu.realtime else {}),
+        **({"Disk device": spec.disk_device} if spec.disk_device else {}),
+        "CPU used": _cpu_used(vm),
+        "CPU ready": f"{format_duration(vm.cpu_ready_s)} (time spent waiting for a processor)",
+        **({"Disk": _disk(vm)} if has_disk_load(vm) else {}),
+        "Workload": _workload(workload_row(spec.workload)),
+        "Boot, shutdown": f"{format_duration(spec.boot_s)}, {format_duration(spec.shutdown_s)}",
+        "Networks": ", ".join(map(_network, spec.vnics)) or "none",
+        "Hibernation": format_plan(plan_from_message(spec.hibernation)),
+        **{name: value for name, value in bound.items() if value},
+    }
+
+
+def _guest(vm: vrm.Vm) -> str:
+    """Return a phrase such as ``hangs; on a fault: leave``."""
+    response = GUEST_FAULT_RESPONSE_OF[vm.spec.on_guest_fault]
+    clause = GuestFault(vm.guest_fault).clause if vm.guest_fault else "no fault"
+    return f"{clause}; on a fault: {response}"
+
+
+def _network(card: common.Vnic) -> str:
+    """Return a phrase such as ``production (virtio)``."""
+    return f"{card.network or card.port_group or 'default'} ({VNIC_KIND_OF[card.kind]})"
+
+
+def _memory(vm: vrm.Vm) -> str:
+    """Return a phrase such as ``2 GiB, web-server; 1.7 GiB of it shared with 3 clones``."""
+    size, profile = format_size(vm.spec.memory_bytes), vm.spec.memory.profile
+    if profile in ("", "none"):
+        profile = "no profile"
+    shared, clones = format_size(vm.shared_memory.bytes), vm.shared_memory.clones
+    if not clones:
+        return f"{size}, {profile}"
+    return f"{size}, {profile}; {shared} of it shared with {format_count(clones, 'clone')}"
+
+
+def _workload(row: Row) -> str:
+    """Return a phrase such as ``sine: mean 40 %, amplitude 30 %, period 1h, phase 0s``."""
+    figures = [_figure(key, value) for key, value in row.items() if key != "kind"]
+    return f"{row['kind']}: {', '.join(figures)}" if figures else str(row["kind"])
+
+
+def _figure(key: str, value: Any) -> str:
+    if key == "levels":
+        steps = (f"{step['percent']:g} % from {format_duration(step['from_s'])}" for step in value)
+        return ", ".join(steps)
+    if key.endswith("percent"):
+        return f"{key.removesuffix('percent').rstrip('_')} {value:g} %".strip().replace("_", " ")
+    if key.endswith("_s"):
+        return f"{key.removesuffix('_s')} {format_duration(value)}".replace("_", " ")
+    return f"{key} {value}"
