@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
 from enum import StrEnum
-from typing import Any, Self
+from typing import Any, Self, TypeVar
 
 from cluster.api import values
-from cluster.api.connection import Connection, only
+from cluster.api.connection import Connection
 from cluster.api.errors import TaskFailed
 from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.records import Record
+from cluster.api.operations import tasks as operations
 from cluster.api.operations.rows import Row
-from cluster.api.operations.tasks import ENDED, cancel_task, task_row, task_status, until_ended
-from cluster.api.worlds.driver import Driver
+from cluster.api.operations.tasks import ENDED, Order, task_row
+from cluster.api.worlds.driver import Driver, Operation
 from cluster.rpc.v1 import vrm_pb2
+from fusion.errors import NotFound
 
-__all__ = ["Task", "TaskStatus", "Tasks"]
+__all__ = ["MigrationPhase", "MigrationProgress", "Task", "TaskStatus", "Tasks"]
+
+T = TypeVar("T")
 
 
 class TaskStatus(StrEnum):
@@ -28,9 +34,44 @@ class TaskStatus(StrEnum):
     CANCELLED = "cancelled"
 
 
+class MigrationPhase(StrEnum):
+    """Phase of a migration. The guest is paused during ``hand-over``."""
+
+    UNSPECIFIED = "unspecified"
+    PRE_COPY = "pre-copy"
+    HAND_OVER = "hand-over"
+    MOVED = "moved"
+    STAYED = "stayed"
+
+
+class MigrationProgress(Record):
+    """Figures of a migration. All sizes but ``wire_bytes`` are uncompressed."""
+
+    phase: MigrationPhase
+    round: int
+    #: Memory that was sent.
+    raw_bytes: int
+    #: Its size on the network.
+    wire_bytes: int
+    remaining_bytes: int
+    rate_bytes_s: float
+    #: Rate at which the guest writes to its memory.
+    dirty_bytes_s: float
+    #: Share of 1 by which the guest is slowed down.
+    throttle_share: float
+    elapsed_s: float
+    #: Estimate of the time until its end.
+    left_s: float | None
+    #: Time for which the guest was paused.
+    downtime_s: float | None
+    zero_pages: int
+    checked_pages: int
+
+
 class Task(Handle):
-    """An order that the VRM has accepted. Methods return it when it has ended, or at once with
-    ``wait=False``.
+    """An order that the VRM has accepted.
+
+    Methods return it when it has succeeded, or at once with ``wait=False``.
     """
 
     _identity = "id"
@@ -38,6 +79,7 @@ class Task(Handle):
     id: str
     #: Such as ``vm.migrate``.
     kind: str
+    #: Identity of the VM, host or other part that it is about.
     entity: str
     entity_name: str
     status: TaskStatus
@@ -47,55 +89,93 @@ class Task(Handle):
     started_s: float
     ended_s: float | None
     cancellable: bool
+    #: Figures, if it is a migration that has begun.
+    migration: MigrationProgress | None
 
     def __init__(self, driver: Driver, row: Row) -> None:
         super().__init__(driver, row)
         self._last = row
 
     def _row(self) -> Row:
+        self._driver.check_open()
         if self._last["status"] not in ENDED:  # the VRM deletes old tasks
             self._last = super()._row()
         return self._last
 
     async def _read(self, connection: Connection) -> Row:
-        return task_row(only(await connection.tasks([self._key]), "task", self._key))
+        return task_row(await operations.find_task(connection, self._key))
+
+    @property
+    def ended(self) -> bool:
+        """Whether it has succeeded, has failed or was cancelled."""
+        return self.status in ENDED
 
     def wait(self) -> Self:
         """Return when it has succeeded. Raises ``TaskFailed`` if it fails or is cancelled."""
-        if self._last["status"] not in ENDED:
-            self._last = task_row(self._driver.do(lambda it: until_ended(it, self._key)))
-        row = self._last
-        if row["status"] != TaskStatus.SUCCEEDED:
-            failed = row["status"] == TaskStatus.FAILED
-            why = (
-                row["reason"] or "no reason was given" if failed else f"{row['kind']} was cancelled"
-            )
-            raise TaskFailed(f"{row['entity_name']}: {why}")
+        self._await_end()
+        if failure := operations.failure_of(self._last):
+            raise TaskFailed(failure)
         return self
 
-    def cancel(self) -> None:
-        """Cancel it, and return when it has ended."""
+    def cancel(self, *, wait: bool = True) -> Self:
+        """Cancel it, if it can still be undone, and return when it has ended."""
+        values.switch(wait, "wait")
+        self._last = task_row(self._driver.do(lambda it: operations.cancel_task(it, self._key)))
+        if wait:
+            self._await_end()
+        return self
 
-        async def cancel(connection: Connection) -> vrm_pb2.Task:
-            task = await cancel_task(connection, self._key)
-            return task if task_status(task) in ENDED else await until_ended(connection, task.id)
-
-        self._last = task_row(self._driver.do(cancel))
+    def _await_end(self) -> None:
+        self._driver.check_open()
+        if self._last["status"] not in ENDED:
+            self._last = task_row(self._driver.do(lambda it: operations.until_ended(it, self._key)))
 
 
 class Tasks(Collection[Task]):
-    """The tasks that the VRM still has, by their ids."""
+    """The tasks that the VRM still has, by their ids, the oldest first."""
 
     _handle, _noun = Task, "task"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [task_row(task) for task in await connection.tasks()]
 
+    async def _find(self, connection: Connection, name: str) -> Row:
+        return task_row(await operations.find_task(connection, name))
 
-def submitted(
-    driver: Driver, order: Callable[[Connection], Coroutine[Any, Any, vrm_pb2.Task]], wait: bool
-) -> Task:
+
+def submitted(driver: Driver, order: Operation[vrm_pb2.Task], wait: bool) -> Task:
     """Send ``order``, and return its task; with ``wait``, once that has succeeded."""
     values.switch(wait, "wait")
     task = Task(driver, task_row(driver.do(order)))
     return task.wait() if wait else task
+
+
+class Orderable(Handle):
+    """A part that takes orders."""
+
+    def _order(self, order: Order, wait: bool) -> Task:
+        """Send an operation that takes a connection and the identity of this part."""
+        with self._existing():
+            return submitted(self._driver, lambda it: order(it, self._key), wait)
+
+    def _ask(self, question: Callable[[Connection, str], Coroutine[Any, Any, T]]) -> T:
+        """Return the answer to such an operation, which the VRM has in its own records."""
+        with self._existing():
+            return self._driver.read(lambda it: question(it, self._key))
+
+    @contextmanager
+    def _existing(self) -> Iterator[None]:
+        """Say so if what was not found is this part; the VRM would only know its identity."""
+        try:
+            yield
+        except NotFound:
+            self._row()
+            raise
+
+
+COMMANDS = {
+    "task list": "Datacenter.tasks",
+    "task show": "Task.to_dict",
+    "task watch": "Task.wait",
+    "task cancel": "Task.cancel",
+}

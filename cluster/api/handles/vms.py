@@ -2,40 +2,156 @@
 
 from __future__ import annotations
 
-from cluster.api.connection import Connection, only
-from cluster.api.handles.handle import Collection, Driven, Handle, name_of
+from functools import partial
+from os import PathLike
+from typing import Literal, TypedDict, Unpack, overload
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.handles.datastores import Datastore
+from cluster.api.handles.fault_tolerance import FtPair, ProtectableVm
+from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import Host
+from cluster.api.handles.migrations import MigratableVm, Migration
+from cluster.api.handles.names import name_in, optional_name
+from cluster.api.handles.records import Records
 from cluster.api.handles.tasks import Task, Tasks, submitted
-from cluster.api.operations.migrations import migrate_vm
+from cluster.api.handles.vm_details import (
+    DiskDevice,
+    GuestFaultResponse,
+    GuestSystem,
+    SchedulingClass,
+)
+from cluster.api.handles.vm_exports import ExportableVm
+from cluster.api.handles.vm_settings import ConfigurableVm
+from cluster.api.handles.vm_snapshots import Snapshot, VmWithSnapshots
+from cluster.api.operations import export_import
+from cluster.api.operations.clones import clone_settings, clone_vm
+from cluster.api.operations.export_import import Renaming
+from cluster.api.operations.fault_tolerance import list_pairs
+from cluster.api.operations.migrations import list_migrations
 from cluster.api.operations.rows import Row
-from cluster.api.operations.vms import vm_row
-from cluster.rpc.v1 import common_pb2
-from fusion.vms.states import VmState
+from cluster.api.operations.vm_numa import Numbers
+from cluster.api.operations.vm_settings import new_vm
+from cluster.api.operations.vms import create_vm, find_vm, vm_row
+from cluster.api.values import Duration, Frequency, Size
+from cluster.api.worlds.driver import Driver
+from fusion.errors import InvalidInput
+from fusion.vms.clones import clone_names
 
-__all__ = ["Vm", "VmState", "Vms"]
+__all__ = ["Vm", "VmOptions", "Vms"]
 
 
-class Vm(Handle):
+class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, ExportableVm):
     """A virtual machine."""
 
-    _identity = "id"
+    @overload
+    def clone(
+        self,
+        name: str,
+        *,
+        count: None = ...,
+        from_snapshot: Snapshot | str | None = ...,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[True] = ...,
+    ) -> Vm: ...
 
-    id: str
-    state: VmState
-    cluster: str
-    #: Name of its host; None while it is on none.
-    host: str | None
+    @overload
+    def clone(
+        self,
+        name: str,
+        *,
+        count: int,
+        from_snapshot: Snapshot | str | None = ...,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[True] = ...,
+    ) -> Records[Vm]: ...
+
+    @overload
+    def clone(
+        self,
+        name: str,
+        *,
+        count: int | None = ...,
+        from_snapshot: Snapshot | str | None = ...,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[False],
+    ) -> Task: ...
+
+    def clone(
+        self,
+        name: str,
+        *,
+        count: int | None = None,
+        from_snapshot: Snapshot | str | None = None,
+        linked: bool = False,
+        start: bool = False,
+        cluster: Handle | str | None = None,
+        datastore: Datastore | str | None = None,
+        wait: bool = True,
+    ) -> Vm | Records[Vm] | Task:
+        """Make a VM with its disks and settings; with ``count``, a list of them or none at all.
+
+        Several get numbers after their name. The first disk of a ``linked`` clone reads the image
+        in place of a copy, and its other disks are empty.
+        """
+        clones = clone_settings(
+            values.text(name, "name"),
+            count=1 if count is None else count,
+            linked=linked,
+            start=start,
+            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            datastore=optional_name(self._driver, datastore, Datastore, "datastore"),
+        )
+        snapshot = optional_name(self._driver, from_snapshot, Snapshot, "from_snapshot")
+        if isinstance(from_snapshot, Snapshot):
+            if from_snapshot._vm != self:
+                raise InvalidInput(f"from_snapshot: {from_snapshot!r} is not one of VM {self}")
+            snapshot = from_snapshot.name
+        task = self._order(partial(clone_vm, clones=clones, snapshot=snapshot), wait)
+        return made_clones(self._driver, name, count) if wait else task
+
+
+def made_clones(driver: Driver, name: str, count: int | None) -> Vm | Records[Vm]:
+    """Return the VMs that an order for clones has made."""
+    found = driver.read(lambda it: it.vms(clone_names(name, count or 1)))
+    made = Records(Vm(driver, vm_row(vm)) for vm in found)
+    return made[0] if count is None else made
+
+
+class VmOptions(TypedDict, total=False):
+    """Options of ``Vms.create``."""
+
+    cluster: Handle | str | None
     vcpus: int
-    memory_bytes: int
-
-    async def _read(self, connection: Connection) -> Row:
-        return vm_row(only(await connection.vms([self._key]), "VM", self._name))
-
-    def migrate(self, to: Host | str | None = None, *, wait: bool = True) -> Task:
-        """Migrate it while it runs, by default to the best host."""
-        host = "" if to is None else name_of(to, Host, "to")
-        settings = common_pb2.MigrationSettings()
-        return submitted(self._driver, lambda it: migrate_vm(it, self._key, host, settings), wait)
+    mhz: Frequency
+    memory: Size
+    percent: float | str
+    boot: Duration
+    shutdown: Duration
+    cpu_shares: int | None
+    cpu_limit: Frequency | None
+    cpu_reservation: Frequency | None
+    cpu_scheduling: SchedulingClass | str | None
+    memory_reservation: Size | None
+    numa: Numbers | None
+    pin_cpus: Numbers | None
+    virtual_nodes: int | str | None
+    on_guest_fault: GuestFaultResponse | str | None
+    disk: str | None
+    disk_device: DiskDevice | str | None
+    guest: GuestSystem | str | None
+    auto_scale: tuple[int, int] | str | None
+    start: bool
 
 
 class Vms(Collection[Vm]):
@@ -47,7 +163,124 @@ class Vms(Collection[Vm]):
         return [vm_row(vm) for vm in await connection.vms()]
 
     async def _find(self, connection: Connection, name: str) -> Row:
-        return vm_row(only(await connection.vms([name]), "VM", name))
+        return vm_row(await find_vm(connection, name))
+
+    def where(
+        self, *, cluster: Handle | str | None = None, host: Host | str | None = None
+    ) -> Records[Vm]:
+        """Return those that are now in a cluster, or on a host."""
+        within = optional_name(self._driver, cluster, Handle, "cluster")
+        on = optional_name(self._driver, host, Host, "host")
+        found = self._driver.read(lambda it: it.vms(cluster=within, host=on))
+        return Records(Vm(self._driver, vm_row(vm)) for vm in found)
+
+    @overload
+    def create(
+        self, name: str, *, wait: Literal[True] = ..., **options: Unpack[VmOptions]
+    ) -> Vm: ...
+
+    @overload
+    def create(self, name: str, *, wait: Literal[False], **options: Unpack[VmOptions]) -> Task: ...
+
+    def create(
+        self,
+        name: str,
+        *,
+        cluster: Handle | str | None = None,
+        vcpus: int = 1,
+        mhz: Frequency = 2000,
+        memory: Size = "2GiB",
+        percent: float | str = 10,
+        boot: Duration = "10s",
+        shutdown: Duration = "5s",
+        cpu_shares: int | None = None,
+        cpu_limit: Frequency | None = None,
+        cpu_reservation: Frequency | None = None,
+        cpu_scheduling: SchedulingClass | str | None = None,
+        memory_reservation: Size | None = None,
+        numa: Numbers | None = None,
+        pin_cpus: Numbers | None = None,
+        virtual_nodes: int | str | None = None,
+        on_guest_fault: GuestFaultResponse | str | None = None,
+        disk: str | None = None,
+        disk_device: DiskDevice | str | None = None,
+        guest: GuestSystem | str | None = None,
+        auto_scale: tuple[int, int] | str | None = None,
+        start: bool = False,
+        wait: bool = True,
+    ) -> Vm | Task:
+        """Create a VM whose guest has a constant load of ``percent`` of its vCPUs.
+
+        ``cluster`` is needed if there are several. Other options are as for ``Vm.set``.
+        """
+        spec = new_vm(
+            values.text(name, "name"),
+            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            vcpus=vcpus,
+            mhz=mhz,
+            memory=memory,
+            percent=percent,
+            boot=boot,
+            shutdown=shutdown,
+            cpu_shares=cpu_shares,
+            cpu_limit=cpu_limit,
+            cpu_reservation=cpu_reservation,
+            cpu_scheduling=cpu_scheduling,
+            memory_reservation=memory_reservation,
+            numa=numa,
+            pin_cpus=pin_cpus,
+            virtual_nodes=virtual_nodes,
+            on_guest_fault=on_guest_fault,
+            disk=disk,
+            disk_device=disk_device,
+            guest=guest,
+            auto_scale=auto_scale,
+        )
+        task = submitted(self._driver, lambda it: create_vm(it, spec, start), wait)
+        return self._made_by(task) if wait else task
+
+    def import_(
+        self,
+        file: str | PathLike[str],
+        name: str | None = None,
+        *,
+        cluster: Handle | str | None = None,
+        datastore: Datastore | Renaming | None = None,
+        network: Renaming | None = None,
+        port_group: Renaming | None = None,
+        security_group: Renaming | None = None,
+        host: Host | str | None = None,
+        new_addresses: bool = False,
+        start: bool = False,
+    ) -> Vm:
+        """Make a VM from the file of ``Vm.export``; with its memory, it is hibernated.
+
+        Names that are not given are as in the file. ``host`` is for a VM that is pinned to one, and
+        may be ``"any"``. ``new_addresses`` gives its network cards others.
+        """
+        driver = self._driver
+        if isinstance(datastore, Datastore):
+            datastore = name_in(driver, datastore, Datastore, "datastore")
+        settings = export_import.import_settings(
+            "" if name is None else values.text(name, "name"),
+            cluster=optional_name(driver, cluster, Handle, "cluster"),
+            datastore=datastore,
+            network=network,
+            port_group=port_group,
+            security_group=security_group,
+            host=optional_name(driver, host, Host, "host") or None,
+            new_addresses=new_addresses,
+        )
+        values.switch(start, "start")
+        with export_import.opened_export(values.path(file, "file")) as exported:
+            order = partial(export_import.import_vm, exported=exported, settings=settings)
+            vm = self._made_by(submitted(driver, order, wait=True))
+        if start:
+            vm.start()
+        return vm
+
+    def _made_by(self, task: Task) -> Vm:
+        return Vm(self._driver, {"id": task.entity, "name": task.entity_name})
 
 
 class WithVms(Driven):
@@ -62,3 +295,21 @@ class WithVms(Driven):
     def tasks(self) -> Tasks:
         """Its tasks."""
         return Tasks(self._driver)
+
+    @property
+    def migrations(self) -> Records[Migration]:
+        """The migrations that its VRM still has, the oldest first."""
+        return Records(map(Migration, self._driver.read(list_migrations)))
+
+    @property
+    def ft_pairs(self) -> Records[FtPair]:
+        """Its protected VMs with their standbys."""
+        return Records(map(FtPair, self._driver.read(list_pairs)))
+
+
+COMMANDS = {
+    "vm list": "Datacenter.vms",
+    "vm create": "Vms.create",
+    "vm clone": "Vm.clone",
+    "vm import": "Vms.import_",
+}

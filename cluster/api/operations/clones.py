@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from numbers import Integral
+
 from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
@@ -24,11 +26,11 @@ def clone_settings(
     datastore: str = "",
 ) -> pb.CloneSettings:
     """Return the settings of new VMs, which get numbers after ``name`` if there are several."""
-    if isinstance(count, bool) or not isinstance(count, int):
+    if isinstance(count, bool) or not isinstance(count, int | Integral):
         raise InvalidInput(f"--count: {count!r} is not a whole number")
     return pb.CloneSettings(
         name=name,
-        count=min(max(count, 0), _MOST_COUNT),
+        count=min(max(int(count), 0), _MOST_COUNT),
         linked=values.switch(linked, "--linked"),
         start=values.switch(start, "--start"),
         cluster=cluster,

@@ -6,6 +6,7 @@ Each function raises ``InvalidInput`` that begins with ``place``, the name of th
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from numbers import Real
 
 from cluster.api import values
 from fusion.errors import InvalidInput
@@ -14,7 +15,7 @@ from fusion.units import parse_percent
 
 def number(value: object, place: str, least: float, most: float) -> float:
     """Return a number within bounds."""
-    if isinstance(value, bool) or not isinstance(value, int | float) or not least <= value <= most:
+    if isinstance(value, bool) or not isinstance(value, Real) or not least <= float(value) <= most:
         raise InvalidInput(f"{place}: {value!r} is not a number from {least:g} to {most:g}")
     return float(value)
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Coroutine
+from typing import Any
+
 from cluster.api.connection import Connection, only
 from cluster.api.operations.rows import Row
 from cluster.rpc.pauses import paused_s
@@ -11,6 +14,9 @@ from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 
 #: Final states of tasks.
 ENDED = frozenset({"succeeded", "failed", "cancelled"})
+
+#: Requests a task on the part of that name.
+Order = Callable[[Connection, str], Coroutine[Any, Any, vrm.Task]]
 
 
 def task_row(task: vrm.Task) -> Row:

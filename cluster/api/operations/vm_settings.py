@@ -74,7 +74,8 @@ def new_vm(
     disk_device: str | None = None,
 ) -> common.VmSpec:
     """Return a VM with a constant load, for ``create_vm``. Raises ``InvalidInput``."""
-    cpu = common.CpuQos(shares=SHARES_PER_VCPU * _vcpus(vcpus))
+    vcpus = _vcpus(vcpus)
+    cpu = common.CpuQos(shares=SHARES_PER_VCPU * vcpus)
     _set_cpu(cpu, cpu_shares, cpu_limit, cpu_reservation, cpu_scheduling)
     memory_bytes = values.size(memory, "--memory")
     spec = VmSpec(
@@ -276,10 +277,9 @@ def _scale_bounds(given: tuple[int, int] | str) -> ScaleBounds | None:
     if is_none(given):
         return None
     try:
-        bounds = parse_bounds("..".join(map(str, quantities.several(given))))
+        return parse_bounds("..".join(map(str, quantities.several(given))))
     except InvalidInput as mistake:
         raise InvalidInput(f"--auto-scale: {mistake}, or none") from None
-    return bounds
 
 
 def _disk_load(name: str) -> DiskLoad | None:

@@ -9,6 +9,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import clones as operations
+from cluster.api.operations.tasks import Order
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vm_clones import (
     Cluster,
@@ -28,7 +29,7 @@ from cluster.cli.terminal.submission import (
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import Order, submit_timed, task_lines
+from cluster.cli.terminal.task_lines import submit_timed, task_lines
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vms as operations
-from cluster.api.operations.tasks import task_status
+from cluster.api.operations.tasks import Order, task_status
 from cluster.api.operations.vm_details import vm_details
 from cluster.api.operations.vm_settings import MAX_VCPUS, change_vm, new_vm, vm_change
 from cluster.api.operations.vms import StopMode, vm_row, vm_state
@@ -53,7 +53,7 @@ from cluster.cli.terminal.submission import (
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import Order, task_lines, took
+from cluster.cli.terminal.task_lines import task_lines, took
 from cluster.cli.terminal.vm_facts import changes_at_restart, vm_facts
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError

@@ -6,8 +6,9 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations.tasks import Order
 from cluster.cli.terminal.submission import SubmitOptions
-from cluster.cli.terminal.task_lines import Order, submit_timed
+from cluster.cli.terminal.task_lines import submit_timed
 
 Volume = Annotated[str, typer.Argument(metavar="VOLUME", help="Name or id.")]
 

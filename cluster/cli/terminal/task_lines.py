@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any
 
 from cluster.api.connection import Connection
-from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.operations.tasks import ENDED, Order, task_status
 from cluster.cli.terminal.submission import SubmissionOutcome, SubmitOptions, submit
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration
-
-#: Requests a task on the part of that name.
-Order = Callable[[Connection, str], Coroutine[Any, Any, vrm.Task]]
 
 
 def submit_timed(

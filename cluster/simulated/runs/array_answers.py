@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
@@ -10,7 +11,9 @@ import grpc
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.agents.datastore_log import DatastoreLog
+from cluster.roles.vrm.snapshots.service import VmSnapshotsService
 from cluster.roles.vrm.volumes.reservations import ReservationService
+from cluster.rpc.errors import status_of
 from cluster.rpc.v1 import snapshots_pb2, snapshots_pb2_grpc, storage_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.shared_volumes_pb2 import GetReservationQuery, ReservationEntry
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
@@ -82,10 +85,10 @@ class ArrayAnswers:
         try:
             found = service.volumes.find(request.volume)
         except FusionError as error:
-            raise failure(grpc.StatusCode.NOT_FOUND, str(error)) from None
+            raise failure(status_of(error), str(error)) from None
         facts = dict(self._answering()).get(found.spec.array)
         if facts is None:
-            raise failure(grpc.StatusCode.UNAVAILABLE, f"array {found.spec.array} does not answer")
+            raise failure(grpc.StatusCode.ABORTED, f"array {found.spec.array} does not answer")
         shared = facts.shared().get(found.id)
         return service.entry(found, Reservation() if shared is None else shared.reservation)
 
@@ -124,23 +127,21 @@ class ArrayAnswers:
     def _list_snapshots(
         self, request: snapshots_pb2.ListVmSnapshotsRequest
     ) -> snapshots_pb2.ListVmSnapshotsReply:
-        everything = snapshots_pb2.ListVmSnapshotsRequest()
-        answer = _answer(self._snapshots.ListVmSnapshots, everything)
-        if not request.vm:
-            return answer
-        known = self._world.vrm_facts
-        vms = known.vms() if known is not None else []
-        numbers = [vm.number for vm in vms if vm.spec.name == request.vm]
-        uses: dict[int, int] = {}
-        for _, facts in self._answering():
-            for number, use in facts.snapshot_uses(numbers[0]).items() if numbers else ():
-                uses[number] = uses.get(number, 0) + use
-        own = snapshots_pb2.ListVmSnapshotsReply()
-        for snapshot in answer.snapshots:
-            if snapshot.vm == request.vm:
-                snapshot.stored_bytes = uses.get(snapshot.number, 0)
-                own.snapshots.append(snapshot)
-        return own
+        vrm = self._world.vrm_facts
+        if not request.vm or vrm is None:
+            return _answer(self._snapshots.ListVmSnapshots, request)
+        service = vrm.part(VmSnapshotsService)
+        try:
+            vm = service.core.inventory.vm(request.vm)
+        except FusionError as error:
+            raise failure(status_of(error), str(error)) from None
+        there = dict(self._answering())
+        if not there.keys() >= set(vm.spec.arrays):
+            return service.listed(vm, None)
+        uses = Counter[int]()
+        for array in vm.spec.arrays:
+            uses.update(there[array].snapshot_uses(vm.number))
+        return service.listed(vm, uses)
 
 
 def _answer(method: Callable[[Request], Awaitable[Reply]], request: Request) -> Reply:

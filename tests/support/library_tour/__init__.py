@@ -6,9 +6,20 @@ leaves the datacenter whole.
 
 HOST = {"sockets": 2, "cores": 8, "mhz": 2600, "memory": "64GiB"}
 VM = {"vcpus": 1, "mhz": 2000, "memory": "1GiB", "boot": "1s", "shutdown": "1s"}
+STORAGE = {
+    "standby": True,
+    "arrays": [
+        {
+            "name": "san",
+            "devices": [{"name": f"lun-{number}", "size": "1TiB"} for number in (1, 2, 3)],
+            "datastores": [{"name": "gold", "devices": ["lun-1"]}],
+        }
+    ],
+}
 
 FILE: dict[str, object] = {
     "datacenter": "tour",
     "hosts": [{"name": "cna-{}", "count": 3, **HOST}],
+    "storage": STORAGE,
     "vms": [{"name": "web-{}", "count": 3, **VM}],
 }

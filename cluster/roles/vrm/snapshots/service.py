@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 
@@ -47,8 +47,11 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
             shown = (each for each in self.log.all() if not each.hidden)
             return pb.ListVmSnapshotsReply(snapshots=map(_without_size, shown))
         vm = self.core.inventory.vm(request.vm)
-        found = self.log.shown(vm)
-        sizes = await self.snapshots.stored_bytes(vm) if found else None
+        sizes = await self.snapshots.stored_bytes(vm) if self.log.shown(vm) else None
+        return self.listed(vm, sizes)
+
+    def listed(self, vm: Vm, sizes: Mapping[int, int] | None) -> pb.ListVmSnapshotsReply:
+        """Return the snapshots of ``vm``, with their ``sizes`` by number if these are known."""
         current = self.log.shown_at(self.log.position(vm))
         return pb.ListVmSnapshotsReply(
             snapshots=[
@@ -63,7 +66,7 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
                     consistent=snapshot.consistent,
                     current=snapshot.number == current,
                 )
-                for snapshot in found
+                for snapshot in self.log.shown(vm)
             ]
         )
 

@@ -1,0 +1,154 @@
+"""Datastores of the storage arrays."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import partial
+from typing import Literal, TypeAlias, overload
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.names import name_in, optional_name
+from cluster.api.handles.records import Record, Records
+from cluster.api.handles.tasks import Orderable, Task, submitted
+from cluster.api.operations import datastores as operations
+from cluster.api.operations.quantities import several
+from cluster.api.operations.rows import Row
+from cluster.api.values import Size
+
+__all__ = ["Datastore", "Datastores", "Devices", "StorageDevice"]
+
+
+class StorageDevice(Record):
+    """A device of an array."""
+
+    name: str
+    array: str
+    size_bytes: int
+    #: None while it is free.
+    datastore: str | None
+
+    def __str__(self) -> str:
+        return self.name
+
+
+#: A device or its name, or several.
+Devices: TypeAlias = StorageDevice | str | Iterable[StorageDevice | str]
+
+
+class Datastore(Orderable):
+    """A partition of an array that holds volumes."""
+
+    array: str
+    #: Whether its array answers.
+    reachable: bool
+    capacity_bytes: int
+    #: Space in use.
+    allocated_bytes: int
+    #: Space that its volumes would need if they were full.
+    provisioned_bytes: int
+    #: Number of its volumes.
+    volumes: int
+    swap_bytes: int
+    devices: list[str]
+    #: How often it was enlarged.
+    expansions: int
+    #: False after an evacuation, until it is reopened.
+    admits_volumes: bool
+
+    async def _read(self, connection: Connection) -> Row:
+        return await Datastores(self._driver)._find(connection, self._key)
+
+    def expand(self, size: Size | None = None, *, device: Devices = (), wait: bool = True) -> Task:
+        """Enlarge it, also in use: to a new ``size``, or by one free ``device`` or several."""
+        return self._order(partial(operations.expand_datastore, space=_space(device, size)), wait)
+
+    def evacuate(
+        self, to: Datastore | str | Iterable[Datastore | str] = (), *, wait: bool = True
+    ) -> Task:
+        """Admit no new volumes, and move all others away: ``to`` these datastores, or to any."""
+        targets = [name_in(self._driver, each, Datastore, "to") for each in several(to)]
+        return self._order(partial(operations.evacuate_datastore, to=targets), wait)
+
+    def reopen(self, *, wait: bool = True) -> Task:
+        """Admit new volumes again after an evacuation."""
+        return self._order(operations.reopen_datastore, wait)
+
+    def delete(self, *, wait: bool = True) -> Task:
+        """Delete it, if it is empty; its devices become free."""
+        return self._order(operations.delete_datastore, wait)
+
+
+class Datastores(Collection[Datastore]):
+    """The datastores of all arrays, by their names."""
+
+    _handle, _noun = Datastore, "datastore"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await operations.list_datastores(connection)
+
+    @property
+    def devices(self) -> Records[StorageDevice]:
+        """The devices of the arrays, free or with their datastores."""
+        return Records(map(StorageDevice, self._driver.read(operations.list_devices)))
+
+    @overload
+    def create(
+        self,
+        name: str,
+        size: Size | None = ...,
+        *,
+        device: Devices = ...,
+        array: Handle | str | None = ...,
+        wait: Literal[True] = ...,
+    ) -> Datastore: ...
+
+    @overload
+    def create(
+        self,
+        name: str,
+        size: Size | None = ...,
+        *,
+        device: Devices = ...,
+        array: Handle | str | None = ...,
+        wait: Literal[False],
+    ) -> Task: ...
+
+    def create(
+        self,
+        name: str,
+        size: Size | None = None,
+        *,
+        device: Devices = (),
+        array: Handle | str | None = None,
+        wait: bool = True,
+    ) -> Datastore | Task:
+        """Create one of a ``size``, or on one free ``device`` or several of an ``array``."""
+        order = partial(
+            operations.create_datastore,
+            name=values.text(name, "name"),
+            space=_space(device, size),
+            array=optional_name(self._driver, array, Handle, "array"),
+        )
+        task = submitted(self._driver, order, wait)
+        return Datastore(self._driver, {"name": name}) if wait else task
+
+
+def _space(devices: Devices, size: Size | None) -> operations.Space:
+    names = [
+        each.name if isinstance(each, StorageDevice) else values.text(each, "device")
+        for each in several(devices)
+    ]
+    return operations.space_of(names, size)
+
+
+COMMANDS = {
+    "datastore list": "Datacenter.datastores",
+    "datastore devices": "Datastores.devices",
+    "datastore create": "Datastores.create",
+    "datastore expand": "Datastore.expand",
+    "datastore evacuate": "Datastore.evacuate",
+    "datastore reopen": "Datastore.reopen",
+    "datastore delete": "Datastore.delete",
+}

@@ -1,0 +1,154 @@
+"""Fault tolerance: standbys of VMs on other hosts."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from functools import partial
+from typing import Literal, overload
+
+from cluster.api import values
+from cluster.api.handles.hosts import Host
+from cluster.api.handles.migrations import Plan
+from cluster.api.handles.names import optional_name
+from cluster.api.handles.records import Record
+from cluster.api.handles.tasks import Task
+from cluster.api.handles.vm_life_cycle import VmHandle
+from cluster.api.operations import fault_tolerance as operations
+from cluster.api.values import Duration
+
+__all__ = ["FtPair", "FtSettings", "FtState", "ProtectionForecast", "ProtectionPlan"]
+
+
+class FtState(StrEnum):
+    """State of a protected VM; it is ``unprotected`` while it waits for a standby."""
+
+    UNPROTECTED = "unprotected"
+    COPYING = "copying"
+    PROTECTED = "protected"
+    CHANGING = "changing"
+    ALONE = "alone"
+    LOST = "lost"
+
+
+class FtSettings(Record):
+    """Settings of a protection."""
+
+    #: Time between two checkpoints.
+    interval_s: float
+    #: Silence after which the standby takes over.
+    timeout_s: float
+
+
+class FtPair(Record):
+    """A protected VM and its standby. Its figures are None before the first checkpoint."""
+
+    #: Id of the VM.
+    vm: str
+    vm_name: str
+    state: FtState
+    reason: str | None
+    #: Names of the two hosts.
+    primary: str | None
+    standby: str | None
+    since_s: float
+    takeovers: int
+    settings: FtSettings
+    #: Measured time between two checkpoints.
+    interval_s: float | None
+    #: Time by which answers come later.
+    latency_s: float | None
+    #: Pause of the guest at each checkpoint.
+    pause_s: float | None
+    #: Share of 1 by which work takes longer.
+    slowdown: float | None
+    wire_bytes_s: float | None
+    checkpoints: int | None
+
+
+class ProtectionForecast(Record):
+    """Expected overhead of a protection, with the figures of ``FtPair``."""
+
+    interval_s: float
+    pause_s: float
+    latency_s: float
+    wire_bytes_s: float
+    slowdown: float
+    #: Time until the VM is protected.
+    copy_s: float
+
+
+class ProtectionPlan(Plan):
+    """Checks and forecast of a protection that was not ordered."""
+
+    primary: str | None
+    #: None if no host can take the standby.
+    standby: str | None
+    settings: FtSettings
+    forecast: ProtectionForecast | None
+
+
+class ProtectableVm(VmHandle):
+    """Part of ``Vm``."""
+
+    @overload
+    def protect(
+        self,
+        to: Host | str | None = ...,
+        *,
+        interval: Duration = ...,
+        timeout: Duration = ...,
+        dry_run: Literal[False] = ...,
+        wait: bool = ...,
+    ) -> Task: ...
+
+    @overload
+    def protect(
+        self,
+        to: Host | str | None = ...,
+        *,
+        interval: Duration = ...,
+        timeout: Duration = ...,
+        dry_run: Literal[True],
+    ) -> ProtectionPlan: ...
+
+    def protect(
+        self,
+        to: Host | str | None = None,
+        *,
+        interval: Duration = "50ms",
+        timeout: Duration = "500ms",
+        dry_run: bool = False,
+        wait: bool = True,
+    ) -> Task | ProtectionPlan:
+        """Give it a standby, by default on the best host, which continues it if its host dies.
+
+        The standby gets a checkpoint every ``interval``, and takes over after a silence of
+        ``timeout``. A ``dry_run`` returns the checks and the overhead, also if a check fails.
+        """
+        host = optional_name(self._driver, to, Host, "to")
+        settings = operations.pair_settings(interval, timeout)
+        if values.switch(dry_run, "dry_run"):
+            plan = partial(operations.plan_protection, to=host, settings=settings)
+            return ProtectionPlan(self._ask(plan))
+        return self._order(partial(operations.protect_vm, to=host, settings=settings), wait)
+
+    def unprotect(self, *, wait: bool = True) -> Task:
+        """End its protection; it runs on without a standby."""
+        return self._order(operations.unprotect_vm, wait)
+
+    def switch(self, *, wait: bool = True) -> Task:
+        """Let its standby continue it, after a last checkpoint."""
+        return self._order(operations.switch_vm, wait)
+
+    @property
+    def ft_pair(self) -> FtPair | None:
+        """Its pair with a standby; None if it is not protected."""
+        return next(map(FtPair, self._ask(operations.list_pairs)), None)
+
+
+COMMANDS = {
+    "vm protect": "Vm.protect",
+    "vm unprotect": "Vm.unprotect",
+    "ft list": "Datacenter.ft_pairs",
+    "ft switch": "Vm.switch",
+}

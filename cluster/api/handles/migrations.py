@@ -1,0 +1,191 @@
+"""Live migrations of VMs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import partial
+from typing import Literal, Self, overload
+
+from cluster.api import values
+from cluster.api.handles.hosts import Host
+from cluster.api.handles.names import name_in, optional_name
+from cluster.api.handles.records import Record, Records
+from cluster.api.handles.tasks import MigrationProgress, Task
+from cluster.api.handles.vm_life_cycle import VmHandle
+from cluster.api.operations import migrations as operations
+from cluster.api.operations.quantities import several
+from cluster.api.values import Duration
+from fusion.migration.settings import Compression, NoConvergence
+
+__all__ = [
+    "Compression",
+    "Migration",
+    "MigrationForecast",
+    "MigrationPlan",
+    "MigrationSettings",
+    "NoConvergence",
+    "PlanCheck",
+]
+
+
+class MigrationSettings(Record):
+    """Settings of migrations."""
+
+    compression: Compression | None
+    compression_threads: int
+    #: Longest planned pause of the guest.
+    downtime_s: float
+    #: Most rounds of copying.
+    rounds: int
+    #: Multiple of the VM's memory after which ``no_convergence`` decides.
+    sent_share: float
+    no_convergence: NoConvergence | None
+    #: Whether pages that are written again before their turn wait for the next round.
+    skip_hot: bool
+    #: Bounds of an adaptive rate, and its step; None without one.
+    floor_bps: float | None
+    step_bps: float | None
+    ceiling_bps: float | None
+    #: Most migrations at once.
+    per_host: int
+    per_cluster: int | None
+
+
+class MigrationForecast(Record):
+    """Expected figures of a migration."""
+
+    duration_s: float
+    rounds: int
+    raw_bytes: int
+    wire_bytes: int
+    downtime_s: float
+    #: Whether pages can be sent faster than they are written.
+    converges: bool
+
+
+class Migration(Record):
+    """A migration that was ordered. Figures that do not exist yet are None."""
+
+    number: int
+    #: Id of the VM.
+    vm: str
+    vm_name: str
+    source: str
+    destination: str | None
+    #: Id of its task.
+    task: str
+    #: Such as ``moved``; a reason follows after a colon.
+    outcome: str
+    queued_s: float
+    started_s: float | None
+    ended_s: float | None
+    settings: MigrationSettings
+    forecast: MigrationForecast | None
+    progress: MigrationProgress | None
+
+
+class PlanCheck(Record):
+    """A condition for a migration or a protection."""
+
+    name: str
+    passed: bool
+    reason: str | None
+
+
+class Plan(Record):
+    """Result of a dry run."""
+
+    #: Id of the VM.
+    vm: str
+    vm_name: str
+    checks: Records[PlanCheck]
+
+    @property
+    def passed(self) -> bool:
+        """Whether all checks have passed, so that the order would be accepted."""
+        return all(check.passed for check in self.checks)
+
+
+class MigrationPlan(Plan):
+    """Checks and forecast of a migration that was not ordered."""
+
+    source: str
+    #: None if no host can take the VM.
+    destination: str | None
+    settings: MigrationSettings
+    forecast: MigrationForecast | None
+
+
+class MigratableVm(VmHandle):
+    """Part of ``Vm``."""
+
+    @overload
+    def migrate(
+        self,
+        to: Host | str | None = ...,
+        *,
+        compression: Compression | str | None = ...,
+        threads: int | None = ...,
+        downtime: Duration | None = ...,
+        rounds: int | None = ...,
+        no_convergence: NoConvergence | str | None = ...,
+        together: Iterable[Self | str] = ...,
+        dry_run: Literal[False] = ...,
+        wait: bool = ...,
+    ) -> Task: ...
+
+    @overload
+    def migrate(
+        self,
+        to: Host | str | None = ...,
+        *,
+        compression: Compression | str | None = ...,
+        threads: int | None = ...,
+        downtime: Duration | None = ...,
+        rounds: int | None = ...,
+        no_convergence: NoConvergence | str | None = ...,
+        together: Iterable[Self | str] = ...,
+        dry_run: Literal[True],
+    ) -> MigrationPlan: ...
+
+    def migrate(
+        self,
+        to: Host | str | None = None,
+        *,
+        compression: Compression | str | None = None,
+        threads: int | None = None,
+        downtime: Duration | None = None,
+        rounds: int | None = None,
+        no_convergence: NoConvergence | str | None = None,
+        together: Iterable[Self | str] = (),
+        dry_run: bool = False,
+        wait: bool = True,
+    ) -> Task | MigrationPlan:
+        """Migrate it while it runs, by default to the best host and with its cluster's settings.
+
+        Placement rules take account of the VMs that you migrate ``together`` with it. A ``dry_run``
+        returns the checks and the forecast, also if a check fails.
+        """
+        host = optional_name(self._driver, to, Host, "to")
+        others = [name_in(self._driver, each, type(self), "together") for each in several(together)]
+        others = [each for each in others if each != self._name]
+        settings = operations.migration_settings(
+            compression=compression,
+            threads=threads,
+            downtime=downtime,
+            rounds=rounds,
+            no_convergence=no_convergence,
+        )
+        if values.switch(dry_run, "dry_run"):
+            plan = partial(operations.plan_migration, to=host, settings=settings, together=others)
+            return MigrationPlan(self._ask(plan))
+        order = partial(operations.migrate_vm, to=host, settings=settings, together=others)
+        return self._order(order, wait)
+
+    @property
+    def migrations(self) -> Records[Migration]:
+        """Its migrations, the oldest first."""
+        return Records(map(Migration, self._ask(operations.list_migrations)))
+
+
+COMMANDS = {"vm migrate": "Vm.migrate", "migration list": "Datacenter.migrations"}

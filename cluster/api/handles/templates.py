@@ -1,0 +1,156 @@
+"""Templates: frozen images from which VMs are made."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Literal, overload
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.handles.datastores import Datastore
+from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.names import name_in, optional_name
+from cluster.api.handles.records import Records
+from cluster.api.handles.tasks import Orderable, Task, submitted
+from cluster.api.handles.vm_snapshots import Snapshot
+from cluster.api.handles.vms import Vm, made_clones
+from cluster.api.operations import clones as operations
+from cluster.api.operations.clones import clone_settings
+from cluster.api.operations.rows import Row
+from cluster.api.worlds.driver import Driver
+
+__all__ = ["Template", "Templates"]
+
+
+class Template(Orderable):
+    """A frozen image from which VMs are made."""
+
+    #: Name of the VM that its image was taken of.
+    vm: str
+    taken_s: float
+    #: Whether the image has memory.
+    memory: bool
+    #: Number of its linked clones.
+    clones: int
+    #: Number of those that still read an earlier image.
+    outdated: int
+
+    async def _read(self, connection: Connection) -> Row:
+        return await Templates(self._driver)._find(connection, self._key)
+
+    @overload
+    def deploy(
+        self,
+        name: str,
+        *,
+        count: None = ...,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[True] = ...,
+    ) -> Vm: ...
+
+    @overload
+    def deploy(
+        self,
+        name: str,
+        *,
+        count: int,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[True] = ...,
+    ) -> Records[Vm]: ...
+
+    @overload
+    def deploy(
+        self,
+        name: str,
+        *,
+        count: int | None = ...,
+        linked: bool = ...,
+        start: bool = ...,
+        cluster: Handle | str | None = ...,
+        datastore: Datastore | str | None = ...,
+        wait: Literal[False],
+    ) -> Task: ...
+
+    def deploy(
+        self,
+        name: str,
+        *,
+        count: int | None = None,
+        linked: bool = False,
+        start: bool = False,
+        cluster: Handle | str | None = None,
+        datastore: Datastore | str | None = None,
+        wait: bool = True,
+    ) -> Vm | Records[Vm] | Task:
+        """Make a VM from it, or with ``count`` a list of them. Options are as for ``Vm.clone``."""
+        clones = clone_settings(
+            values.text(name, "name"),
+            count=1 if count is None else count,
+            linked=linked,
+            start=start,
+            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            datastore=optional_name(self._driver, datastore, Datastore, "datastore"),
+        )
+        task = self._order(partial(operations.deploy_template, clones=clones), wait)
+        return made_clones(self._driver, name, count) if wait else task
+
+    def update(self, source: Vm | Snapshot | str, *, wait: bool = True) -> Task:
+        """Give it another image.
+
+        Its linked clones get that when they are started the next time, and lose what they have
+        written to their first disks.
+        """
+        order = partial(operations.update_template, source=_source(self._driver, source))
+        return self._order(order, wait)
+
+    def delete(self, *, wait: bool = True) -> Task:
+        """Delete it, if it has no linked clones."""
+        return self._order(operations.delete_template, wait)
+
+
+class Templates(Collection[Template]):
+    """The templates of a datacenter, by their names, the oldest first."""
+
+    _handle, _noun = Template, "template"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await operations.list_templates(connection)
+
+    @overload
+    def create(
+        self, name: str, source: Vm | Snapshot | str, *, wait: Literal[True] = ...
+    ) -> Template: ...
+
+    @overload
+    def create(self, name: str, source: Vm | Snapshot | str, *, wait: Literal[False]) -> Task: ...
+
+    def create(
+        self, name: str, source: Vm | Snapshot | str, *, wait: bool = True
+    ) -> Template | Task:
+        """Make a template of a VM, which may be running, or of a snapshot: ``"VM/SNAPSHOT"``."""
+        order = partial(
+            operations.create_template,
+            template=values.text(name, "name"),
+            source=_source(self._driver, source),
+        )
+        task = submitted(self._driver, order, wait)
+        return Template(self._driver, {"name": name}) if wait else task
+
+
+def _source(driver: Driver, given: Vm | Snapshot | str) -> str:
+    return name_in(driver, given, Snapshot if isinstance(given, Snapshot) else Vm, "source")
+
+
+COMMANDS = {
+    "template list": "Datacenter.templates",
+    "template create": "Templates.create",
+    "template update": "Template.update",
+    "template deploy": "Template.deploy",
+    "template delete": "Template.delete",
+}

@@ -1,0 +1,59 @@
+"""VMs as files."""
+
+from __future__ import annotations
+
+import time
+from os import PathLike
+
+from cluster.api import values
+from cluster.api.handles.records import Record, Records
+from cluster.api.handles.vm_life_cycle import VmHandle
+from cluster.api.operations.export_import import Renaming, export_row, export_vm
+from cluster.files.output_files import STANDARD_OUTPUT, whole_file
+from fusion.errors import InvalidInput
+
+__all__ = ["Export", "ExportedDisk", "Renaming"]
+
+
+class ExportedDisk(Record):
+    """Content of a disk in an export."""
+
+    blocks: int
+    stored_bytes: int
+
+
+class Export(Record):
+    """A file with a VM."""
+
+    file: str
+    #: Name of the VM.
+    vm: str
+    #: Id of the task that wrote it.
+    task: str
+    memory: bool
+    size_bytes: int
+    disks: Records[ExportedDisk]
+
+
+class ExportableVm(VmHandle):
+    """Part of ``Vm``."""
+
+    def export(
+        self, file: str | PathLike[str], *, memory: bool = False, force: bool = False
+    ) -> Export:
+        """Write it to a file, with the content of its disks; it runs on meanwhile.
+
+        ``memory`` includes that of a running or hibernated VM. ``force`` replaces a file.
+        """
+        path = values.path(file, "file")
+        if str(path) == STANDARD_OUTPUT:
+            raise InvalidInput("file: only commands write to standard output; name a file")
+        made_s = time.time()  # noqa: TID251 - the date of the file
+        with whole_file(path, force=values.switch(force, "force")) as stream, self._existing():
+            facts = self._driver.do(
+                lambda it: export_vm(it, self._key, stream, made_s, memory=memory)
+            )
+        return Export(export_row(path, facts))
+
+
+COMMANDS = {"vm export": "Vm.export"}

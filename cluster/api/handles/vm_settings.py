@@ -1,0 +1,146 @@
+"""Changes of the settings and the devices of a VM."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import partial
+
+from cluster.api import values
+from cluster.api.handles.handle import Handle
+from cluster.api.handles.names import optional_name
+from cluster.api.handles.tasks import Task
+from cluster.api.handles.vm_details import (
+    DiskDevice,
+    GuestFaultResponse,
+    GuestSystem,
+    SchedulingClass,
+    VnicKind,
+    WakeOnRequest,
+)
+from cluster.api.handles.vm_life_cycle import VmHandle
+from cluster.api.operations import vm_devices
+from cluster.api.operations.vm_numa import Numbers
+from cluster.api.operations.vm_settings import change_vm, vm_change
+from cluster.api.values import Duration, Frequency, Size
+from fusion.errors import InvalidInput
+
+__all__ = ["Numbers"]
+
+
+class ConfigurableVm(VmHandle):
+    """Part of ``Vm``."""
+
+    def set(
+        self,
+        *,
+        vcpus: int | None = None,
+        memory: Size | None = None,
+        cpu_shares: int | None = None,
+        cpu_limit: Frequency | None = None,
+        cpu_reservation: Frequency | None = None,
+        cpu_scheduling: SchedulingClass | str | None = None,
+        memory_reservation: Size | None = None,
+        numa: Numbers | None = None,
+        pin_cpus: Numbers | None = None,
+        virtual_nodes: int | str | None = None,
+        on_guest_fault: GuestFaultResponse | str | None = None,
+        disk: str | None = None,
+        disk_device: DiskDevice | str | None = None,
+        guest: GuestSystem | str | None = None,
+        auto_scale: tuple[int, int] | str | None = None,
+        hibernate_at: str | Iterable[str] | None = None,
+        wake_at: str | Iterable[str] | None = None,
+        idle: Duration | None = None,
+        idle_load: float | str | None = None,
+        wake_on_request: WakeOnRequest | str | None = None,
+        at_restart: bool = False,
+        wait: bool = True,
+    ) -> Task:
+        """Change the given settings; what its running guest does not accept, at its next restart.
+
+        ``"none"`` takes away a limit, a disk load, automatic scaling, an idle time or times such as
+        ``"mon-fri 7:30"``. ``"auto"`` leaves ``numa``, ``pin_cpus`` and ``virtual_nodes`` to its
+        host. ``memory_reservation`` may be a share such as ``"100%"``. ``idle_load`` is in per
+        cent. ``disk`` and ``disk_device`` change only while it is stopped.
+        """
+        change = vm_change(
+            vcpus=vcpus,
+            memory=memory,
+            cpu_shares=cpu_shares,
+            cpu_limit=cpu_limit,
+            cpu_reservation=cpu_reservation,
+            cpu_scheduling=cpu_scheduling,
+            memory_reservation=memory_reservation,
+            numa=numa,
+            pin_cpus=pin_cpus,
+            virtual_nodes=virtual_nodes,
+            on_guest_fault=on_guest_fault,
+            disk=disk,
+            disk_device=disk_device,
+            guest=guest,
+            auto_scale=auto_scale,
+            hibernate_at=hibernate_at,
+            wake_at=wake_at,
+            idle=idle,
+            idle_load=idle_load,
+            wake_on_request=wake_on_request,
+            at_restart=at_restart,
+        )
+        return self._order(partial(change_vm, change=change), wait)
+
+    def attach(
+        self,
+        *,
+        nic: str | None = None,
+        port_group: Handle | str | None = None,
+        address: str | None = None,
+        kind: VnicKind | str | None = None,
+        gpu: str | None = None,
+        shared: bool = False,
+        gpu_load: float | str | None = None,
+        at_restart: bool = False,
+        wait: bool = True,
+    ) -> Task:
+        """Attach a card for the network ``nic`` or a ``port_group``, or else a GPU of a model.
+
+        A GPU is attached at its next restart. ``gpu_load`` is the part of a ``shared`` one that the
+        guest uses under full load, by default 50 per cent.
+        """
+        vm_devices.check_one_device(nic is not None or port_group is not None, gpu is not None)
+        if gpu is not None:
+            if address is not None or kind is not None:
+                raise InvalidInput("address, kind: these only go with nic or port_group")
+            values.switch(at_restart, "at_restart")
+            model, load = values.text(gpu, "gpu"), 50.0 if gpu_load is None else gpu_load
+            order = partial(vm_devices.attach_gpu, gpu=model, shared=shared, load=load)
+        else:
+            if shared or gpu_load is not None:
+                raise InvalidInput("shared, gpu_load: these only go with gpu")
+            order = partial(
+                vm_devices.attach_nic,
+                network="" if nic is None else values.text(nic, "nic"),
+                port_group=optional_name(self._driver, port_group, Handle, "port_group"),
+                address="" if address is None else values.text(address, "address"),
+                kind=VnicKind.VIRTIO if kind is None else kind,
+                at_restart=at_restart,
+            )
+        return self._order(order, wait)
+
+    def detach(
+        self,
+        *,
+        nic: str | None = None,
+        gpu: bool = False,
+        at_restart: bool = False,
+        wait: bool = True,
+    ) -> Task:
+        """Detach the card with the port or network ``nic``, or the GPU at its next restart."""
+        vm_devices.check_one_device(nic is not None, values.switch(gpu, "gpu"))
+        values.switch(at_restart, "at_restart")
+        if gpu:
+            return self._order(vm_devices.detach_gpu, wait)
+        order = partial(vm_devices.detach_nic, nic=values.text(nic, "nic"), at_restart=at_restart)
+        return self._order(order, wait)
+
+
+COMMANDS = {"vm set": "Vm.set", "vm attach": "Vm.attach", "vm detach": "Vm.detach"}
