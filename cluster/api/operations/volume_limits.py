@@ -35,10 +35,10 @@ def volume_limits(
         read_iops=_iops(read_iops, "--read-iops"),
         write_iops=_iops(write_iops, "--write-iops"),
         total_iops=_iops(total_iops, "--total-iops"),
-        read_bytes_s=_rate(read_rate, "--read-rate"),
-        write_bytes_s=_rate(write_rate, "--write-rate"),
-        total_bytes_s=_rate(total_rate, "--total-rate"),
-        weight=None if weight is None else number(weight, "--weight", LEAST_WEIGHT, MOST_WEIGHT),
+        read_bytes_s=_rate(read_rate, "--read-rate") or 0.0,
+        write_bytes_s=_rate(write_rate, "--write-rate") or 0.0,
+        total_bytes_s=_rate(total_rate, "--total-rate") or 0.0,
+        weight=0.0 if weight is None else number(weight, "--weight", LEAST_WEIGHT, MOST_WEIGHT),
     )
 
 
@@ -83,8 +83,8 @@ async def load_volume(connection: Connection, volume: str, load: DiskLoad | None
     return await connection.call(VolumesStub(connection.channel).LoadVolume, order)
 
 
-def _iops(given: float | None, option: str) -> float | None:
-    return None if given is None else number(given, option, 1, math.inf)
+def _iops(given: float | None, option: str) -> float:
+    return 0.0 if given is None else number(given, option, 1, math.inf)
 
 
 def _rate(given: float | str | None, option: str) -> float | None:

@@ -63,7 +63,7 @@ class Snapshots(Invariant):
         for snapshot in known.values():
             if snapshot.state is SnapshotState.READY:
                 self._compare(scene, snapshot, report)
-            elif snapshot.number not in changing:
+            elif snapshot.number not in changing and not scene.interrupted:
                 report(snapshot.vm.id, text=f"{snapshot.title} is still {snapshot.state}")
         for vm in scene.facts.vms():
             for array in vm.spec.arrays:
