@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass
 
 from cluster.roles.vrm.inventory.evacuated import Evacuated
@@ -75,3 +76,14 @@ class Core:
             outcomes=Outcomes(tasks, events),
             published=Published(),
         )
+
+    async def wait_for_last_step(self, name: str) -> None:
+        """Wait briefly for an operation on the VM ``name`` whose task has ended already.
+
+        A migration asks its destination once more then, and a program's next order comes sooner.
+        """
+        vm = self.inventory.known_vm(name)
+        if vm is not None and vm.operation is not None and vm.operation.task.ended:
+            with suppress(TimeoutError):
+                async with self.clock.timeout(self.interval_s):
+                    await vm.operation.answered.wait()

@@ -73,7 +73,7 @@ def test_the_tour() -> None:
         "running",
     ]
     assert found[13:19] == [1000, 1, 1, "toured", 0, True]
-    assert found[19:28] == ["cancelled", True, True, "moved", True, True, True, True, None]
+    assert found[19:28] == [True, "cancelled", True, True, "moved", True, True, True, None]
     made = [(f"toured-{name}", "stopped") for name in ("clone", "desk-1", "desk-2", "import")]
     assert found[28:] == [True, ["before"], 2, made, 0, 0, False]
 
@@ -207,6 +207,20 @@ def test_a_migration_has_its_settings(dc: Datacenter, vm: Vm) -> None:
     settings = vm.migrations[0].settings
     assert list(settings.to_dict().values())[:4] == ["lz4", 3, 0.2, 9]
     assert (settings.no_convergence, task.migration.phase) == ("give-up", "moved")
+
+
+def test_the_next_order_may_follow_a_migration_at_once(vm: Vm) -> None:
+    snapshot = vm.snapshot("first", memory=True)
+    for _ in range(4):  # the delays of messages decide whether it comes too soon
+        vm.migrate()
+        snapshot.restore()
+        vm.migrate()
+        assert vm.protect().status == "succeeded"
+        vm.unprotect()
+
+
+def test_a_block_may_end_amid_an_order(vm: Vm) -> None:
+    assert not vm.snapshot("first", memory=True, wait=False).ended
 
 
 def test_a_task_fails_with_the_host_that_it_needs(dc: Datacenter, vm: Vm) -> None:

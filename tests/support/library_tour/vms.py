@@ -28,11 +28,10 @@ def _life_cycle(dc: Datacenter, vm: Vm) -> list[object]:
 
 
 def _moves(dc: Datacenter, vm: Vm) -> list[object]:
-    found: list[object] = [vm.migrate(wait=False).cancel().status]
+    found: list[object] = [vm.protect(dry_run=True).passed, vm.migrate(wait=False).cancel().status]
     old, plan = vm.host, vm.migrate(dry_run=True)
     vm.migrate(plan.destination, compression="lz4")
     found += [plan.passed, vm.host != old, vm.migrations[-1].outcome, len(dc.migrations) >= 2]
-    found.append(vm.protect(dry_run=True).passed)
     vm.protect(timeout="5s")
     pair = vm.ft_pair
     assert pair is not None

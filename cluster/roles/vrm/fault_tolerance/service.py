@@ -20,6 +20,7 @@ class FaultToleranceService(pairs_pb2_grpc.FaultToleranceServicer):
     """Starts orders about standbys, and lists them."""
 
     def __init__(self, core: Core, orders: PairOrders) -> None:
+        self._core = core
         self._inventory = core.inventory
         self._tasks = core.tasks
         self._pairs = core.pairs
@@ -32,6 +33,7 @@ class FaultToleranceService(pairs_pb2_grpc.FaultToleranceServicer):
             settings = convert.pair_from_message(request.settings)
             return self._orders.protect(vm, host, settings, request_id)
 
+        await self._core.wait_for_last_step(request.vm)
         return self._once(PROTECT, request, protect)
 
     @unary

@@ -35,6 +35,7 @@ class VmSnapshotsService(snapshots_pb2_grpc.VmSnapshotsServicer):
     @unary
     async def RestoreSnapshot(self, request: pb.SnapshotOrder) -> vrm_pb2.Task:
         restore = partial(self.snapshots.restore, without_memory=request.without_memory)
+        await self.core.wait_for_last_step(request.vm)
         return await self._once(RESTORE, request, restore)
 
     @unary
