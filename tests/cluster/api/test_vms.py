@@ -73,9 +73,9 @@ def test_the_tour() -> None:
         "running",
     ]
     assert found[13:19] == [1000, 1, 1, "toured", 0, True]
-    assert found[19:28] == [True, "cancelled", True, True, "moved", True, True, True, None]
+    assert found[19:27] == [True, True, True, "moved", True, True, True, None]
     made = [(f"toured-{name}", "stopped") for name in ("clone", "desk-1", "desk-2", "import")]
-    assert found[28:] == [True, ["before"], 2, made, 0, 0, False]
+    assert found[27:] == [True, ["before"], 2, made, 0, 0, False]
 
 
 def test_a_new_vm_has_every_option(dc: Datacenter) -> None:
@@ -221,6 +221,16 @@ def test_the_next_order_may_follow_a_migration_at_once(vm: Vm) -> None:
 
 def test_a_block_may_end_amid_an_order(vm: Vm) -> None:
     assert not vm.snapshot("first", memory=True, wait=False).ended
+
+
+def test_a_cancelled_migration_leaves_the_vm_where_it_is() -> None:
+    busy = {**FILE, "vms": [{"name": "db", **VM, "memory_profile": "database"}]}
+    with Datacenter.simulate(busy, seed=1) as dc:
+        vm = dc.vms["db"]
+        source, task = vm.host, vm.migrate(wait=False)
+        assert (task.cancel().status, vm.host) == ("cancelled", source)
+        with pytest.raises(TaskFailed, match=r"db: vm\.migrate was cancelled"):
+            task.wait()
 
 
 def test_a_task_fails_with_the_host_that_it_needs(dc: Datacenter, vm: Vm) -> None:

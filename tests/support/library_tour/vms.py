@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from cluster import Datacenter, Vm
+from cluster import Datacenter, Refused, Vm
 
 
 def tour(dc: Datacenter) -> list[object]:
@@ -28,7 +29,11 @@ def _life_cycle(dc: Datacenter, vm: Vm) -> list[object]:
 
 
 def _moves(dc: Datacenter, vm: Vm) -> list[object]:
-    found: list[object] = [vm.protect(dry_run=True).passed, vm.migrate(wait=False).cancel().status]
+    found: list[object] = [vm.protect(dry_run=True).passed]
+    task = vm.migrate(wait=False)
+    with suppress(Refused):  # an idle guest may have moved already
+        task.cancel()
+    dc.wait_until(lambda: task.ended)
     old, plan = vm.host, vm.migrate(dry_run=True)
     vm.migrate(plan.destination, compression="lz4")
     found += [plan.passed, vm.host != old, vm.migrations[-1].outcome, len(dc.migrations) >= 2]
