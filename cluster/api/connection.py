@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from cluster.api.deployment import Deployment
+from fusion.errors import Refused
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from functools import cached_property
 from itertools import count
@@ -47,10 +49,11 @@ class Connection:
     wait. Ids of requests begin with ``sender``, which no other connection may have.
     """
 
-    def __init__(self, name: str, network: Network, clock: Clock, sender: str) -> None:
+    def __init__(self, name: str, network: Network, clock: Clock, sender: str, deployment: Deployment | None = None) -> None:
         self.name = name
         self.network = network
         self.clock = clock
+        self._deployment = deployment
         #: Channel to the VRM, for the stubs of its services.
         self.channel = network.channel(VRM)
         self._stub = VrmStub(self.channel)
@@ -63,20 +66,19 @@ class Connection:
 
         return FaultClient(self.network)
 
+    @property
+    def deployment(self) -> Deployment:
+        """Description, files and neighbours of the datacenter. Raises ``Refused``."""
+        if self._deployment is None:
+            raise Refused(f"this request needs the files of {self.name}, which are not at hand")
+        return self._deployment
+
     def request_id(self) -> str:
         """Return a new id, by which the VRM recognises a request that is sent again."""
         return next(self._ids)
 
     async def status(self) -> vrm.Status:
         return await self.call(self._stub.GetStatus, vrm.GetStatusRequest())
-
-    async def services(self) -> list[Service]:
-        """Return the services of the datacenter file; none, if the VRM is of an older version."""
-        try:
-            answer = await self.call(ServicesStub(self.channel).ListServices, ListServicesRequest())
-        except FusionError:
-            return []
-        return list(answer.services)
 
     async def clusters(self, names: Sequence[str] = ()) -> list[vrm.Cluster]:
         request = vrm.ListClustersRequest(names=names)
@@ -87,18 +89,6 @@ class Connection:
     ) -> list[vrm.Host]:
         request = vrm.ListHostsQuery(names=names, cluster=cluster, shared_memory=shared_memory)
         return list((await self.call(self._stub.ListHosts, request)).hosts)
-
-    async def host_memory(self, host: str) -> agent.HostMemory:
-        request = agent.GetHostMemoryRequest(host=host)
-        return await self.call(self._stub.GetHostMemory, request)
-
-    async def host_numa(self, host: str) -> agent.HostNuma:
-        request = agent.GetHostNumaRequest(host=host)
-        return await self.call(self._stub.GetHostNuma, request)
-
-    async def host_processors(self, host: str) -> agent.HostProcessors:
-        request = agent.GetHostProcessorsRequest(host=host)
-        return await self.call(self._stub.GetHostProcessors, request)
 
     async def vms(
         self,
@@ -115,30 +105,6 @@ class Connection:
         request = vrm.ListTasksQuery(ids=ids)
         return list((await self.call(self._stub.ListTasks, request)).tasks)
 
-    async def failovers(self) -> list[vrm.Failover]:
-        request = vrm.ListFailoversQuery()
-        return list((await self.call(self._stub.ListFailovers, request)).failovers)
-
-    async def power_host(
-        self,
-        host: str,
-        action: vrm.PowerAction.ValueType,
-        vms: vrm.VmsOfHost.ValueType = vrm.VMS_OF_HOST_REFUSE,
-    ) -> vrm.Task:
-        request = vrm.PowerHostOrder(
-            request_id=self.request_id(), host=host, action=action, vms=vms
-        )
-        return await self.call(self._stub.PowerHost, request)
-
-    async def enter_maintenance(self, host: str, vms: vrm.VmsOfHost.ValueType) -> vrm.Task:
-        request = vrm.MaintenanceOrder(request_id=self.request_id(), host=host, vms=vms)
-        return await self.call(self._stub.EnterMaintenance, request)
-
-    async def exit_maintenance(self, host: str, bring_back: bool) -> vrm.Task:
-        request = vrm.MaintenanceOrder(
-            request_id=self.request_id(), host=host, bring_back=bring_back
-        )
-        return await self.call(self._stub.LeaveMaintenance, request)
 
     async def watch_task(self, task_id: str) -> AsyncIterator[vrm.Task]:
         """Yield the current state of the task and every change, until it has ended."""

@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.api import values
+from cluster.api.connection import Connection, only
+from fusion.base.names import closest
+from fusion.errors import InvalidInput, NotFound, Refused
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
 from cluster.rpc.enumerations import HOST_STATE_OF
@@ -55,3 +60,87 @@ def host_details(host: vrm.Host, vms: list[vrm.Vm]) -> Row:
 def host_state(host: vrm.Host) -> str:
     state = HOST_STATE_OF.get(host.state)
     return state.value if state else "unknown"
+
+
+async def host_with_vms(connection: Connection, name: str) -> tuple[vrm.Host, list[vrm.Vm]]:
+    """Return a host, with the memory that its VMs share, and these VMs."""
+    found = only(await connection.hosts([name], shared_memory=True), "host", name)
+    return found, await connection.vms(host=name)
+
+
+async def libvirt_addresses(connection: Connection, host: str) -> Row:
+    """Return the addresses at which ``host`` answers clients of libvirt; also without the VRM."""
+    names = [each.name for each in connection.deployment.spec().hosts]
+    if host not in names:
+        close = closest(host, names)
+        raise NotFound(f"there is no host {host!r}" + (f"; did you mean {close}?" if close else ""))
+    places = connection.deployment.libvirt
+    if places is None:
+        raise Refused(
+            f"hosts of {connection.name} do not answer clients of libvirt; launch it with "
+            "'fusion up --libvirt'"
+        )
+    return places.addresses(host)
+
+
+async def power_on(connection: Connection, host: str) -> vrm.Task:
+    return await _power(connection, host, vrm.POWER_ACTION_ON, vrm.VMS_OF_HOST_REFUSE)
+
+
+async def power_off(
+    connection: Connection,
+    host: str,
+    *,
+    migrate: bool = False,
+    shut_down: bool = False,
+    force: bool = False,
+    reboot: bool = False,
+) -> vrm.Task:
+    """Power a host off; with ``reboot``, on again. The other switches are about its VMs."""
+    action = vrm.POWER_ACTION_REBOOT if reboot else vrm.POWER_ACTION_OFF
+    return await _power(connection, host, action, vms_of_host(migrate, shut_down, force))
+
+
+async def enter_maintenance(
+    connection: Connection, host: str, *, shut_down: bool = False
+) -> vrm.Task:
+    """Take a host out of service; its VMs are migrated, or shut down."""
+    vms = vms_of_host(not shut_down, shut_down, force=False)
+    order = vrm.MaintenanceOrder(request_id=connection.request_id(), host=host, vms=vms)
+    return await connection.call(VrmStub(connection.channel).EnterMaintenance, order)
+
+
+async def exit_maintenance(
+    connection: Connection, host: str, *, bring_back: bool = False
+) -> vrm.Task:
+    values.switch(bring_back, "bring_back")
+    order = vrm.MaintenanceOrder(
+        request_id=connection.request_id(), host=host, bring_back=bring_back
+    )
+    return await connection.call(VrmStub(connection.channel).LeaveMaintenance, order)
+
+
+def vms_of_host(migrate: bool, shut_down: bool, force: bool) -> vrm.VmsOfHost.ValueType:
+    """Return what becomes of the VMs of a host. Raises ``InvalidInput`` for a contradiction."""
+    given = {"migrate": migrate, "shut_down": shut_down, "force": force}
+    if sum(values.switch(value, name) for name, value in given.items()) > 1:
+        raise InvalidInput(
+            "--migrate, --shut-down and --force exclude each other; give one of them"
+        )
+    if migrate:
+        return vrm.VMS_OF_HOST_MIGRATE
+    if shut_down:
+        return vrm.VMS_OF_HOST_SHUT_DOWN
+    return vrm.VMS_OF_HOST_ABANDON if force else vrm.VMS_OF_HOST_REFUSE
+
+
+async def _power(
+    connection: Connection,
+    host: str,
+    action: vrm.PowerAction.ValueType,
+    vms: vrm.VmsOfHost.ValueType,
+) -> vrm.Task:
+    order = vrm.PowerHostOrder(
+        request_id=connection.request_id(), host=host, action=action, vms=vms
+    )
+    return await connection.call(VrmStub(connection.channel).PowerHost, order)

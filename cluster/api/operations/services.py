@@ -2,8 +2,16 @@
 
 from __future__ import annotations
 
+from cluster.api.connection import Connection
+from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import services_pb2 as pb
+
+
+async def list_services(connection: Connection) -> list[Row]:
+    stub = ServicesStub(connection.channel)
+    answer = await connection.call(stub.ListServices, pb.ListServicesRequest())
+    return [service_row(each) for each in answer.services]
 
 
 def service_row(service: pb.Service) -> Row:

@@ -2,6 +2,17 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from dataclasses import dataclass
+from cluster.api.connection import Connection
+from cluster.api.operations.health import active_alarms, health_row, read_health
+from cluster.api.operations.time import time_row
+from cluster.rpc.site_groups import group_row, groups_of
+from cluster.rpc.v1.sites_pb2 import GetSitesRequest, SitesStatus
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from fusion.base.time_status import TimeStatus
+from fusion.errors import FusionError
+from fusion.health.verdict import Health
 from cluster.api.operations.clusters import cluster_row
 from cluster.api.operations.hosts import host_row
 from cluster.api.operations.rows import Row
@@ -10,7 +21,45 @@ from cluster.api.operations.vms import vm_row
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
 
-def status_row(status: vrm.Status) -> Row:
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """Status of the VRM, with all else that ``fusion status`` shows."""
+
+    status: vrm.Status
+    time: TimeStatus
+    health: Health
+    alarms: dict[str, int]  # numbers of the active ones, by name
+    other_site: str
+    site_groups: list[Row]
+    urls: Row
+    libvirt: list[Row] | None
+
+
+async def read_summary(connection: Connection) -> Summary:
+    status, active = await connection.status(), await active_alarms(connection)
+    health = await read_health(connection, status, active)
+    try:
+        site = await connection.call(SitesStub(connection.channel).GetSites, GetSitesRequest())
+    except FusionError:  # the VRM is of an older version
+        site = SitesStatus()
+    deployment = connection.deployment
+    time, places = deployment.time_status(), deployment.libvirt
+    if time.follows_wall_clock:  # the VRM's clock may be that of another machine
+        time = TimeStatus(status.now_s, status.speed, status.speed, follows_wall_clock=True)
+    return Summary(
+        status=status,
+        time=time,
+        health=health,
+        alarms=dict(Counter(each.name for each in active)),
+        other_site=site.other,
+        site_groups=[group_row(each) for each in groups_of([site])],
+        urls=deployment.urls(),
+        libvirt=[places.addresses(each.spec.name) for each in status.hosts] if places else None,
+    )
+
+
+def status_row(summary: Summary) -> Row:
+    status = summary.status
     return {
         "datacenter": status.datacenter,
         "world": status.world,
@@ -26,4 +75,10 @@ def status_row(status: vrm.Status) -> Row:
         "hosts": [host_row(host) for host in status.hosts],
         "vms": [vm_row(vm) for vm in status.vms],
         "services": [service_row(service) for service in status.services],
+        **summary.urls,
+        "libvirt": summary.libvirt,
+        "time": time_row(summary.time),
+        "health": health_row(summary.health),
+        "site_groups": summary.site_groups,
+        "alarms": summary.alarms,
     }

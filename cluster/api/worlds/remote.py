@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.deployment import Deployment
 import asyncio
 import uuid
 from collections.abc import AsyncIterator
@@ -43,6 +44,12 @@ class RemoteConnection(connection.Connection):
         control = fault_control(self.run, network)
         self.held.push_async_callback(control.close)
         return control
+
+    @property
+    def deployment(self) -> Deployment:
+        from cluster.api.worlds.run_deployment import RunDeployment  # most commands need none
+
+        return RunDeployment(self.run)
 
     async def wait_until_ready(self, patience_s: float) -> None:
         try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.worlds.simulated_deployment import connect_to
 import asyncio
 import math
 from collections import deque
@@ -58,8 +59,8 @@ class Simulation(Driver):
         self._loop = VirtualLoop(guarded=False)  # type: ignore[abstract]
         self._loop.now_s = world.loop.now_s
         clock = SimulatedClock(self._loop)
-        self._connection = Connection(self.name, OutsideNetwork(self), clock, self._sender())
-        self._reader = Connection(self.name, PresentNetwork(world), clock, "reader")
+        self._connection = connect_to(world, OutsideNetwork(self), clock, self._sender())
+        self._reader = connect_to(world, PresentNetwork(world), clock, "reader")
         with self.turn():
             world.launch()
 

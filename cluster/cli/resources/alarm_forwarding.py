@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations.alarm_forwarding import active_alarms, deliver, follow_alarms
 import asyncio
 from collections.abc import AsyncIterator, Collection, Sequence
 from functools import partial
@@ -26,42 +27,17 @@ async def forward_until_interrupted(
 ) -> None:
     """Send the alarms that are active, and then all changes, to each receiver."""
     async with connect(datacenter) as client:
-        name = client.run.datacenter
-        query = pb.ListAlarmsQuery()
-        active = await client.call(AlarmsStub(client.channel).ListAlarms, query)
+        active, revision = await active_alarms(client)
         for receiver in receivers:
-            output.note(f"Alarms of {name} go to {receiver.name}; Ctrl-C ends this.")
-        await asyncio.gather(
-            *(
-                forward(
-                    name,
-                    _active_and_changes(client, active),
-                    receiver,
-                    wanted=lambda alarm: not levels or alarm.level in levels,
-                    report=output.warning,
-                    delivered=partial(_print_document if json else _print_line, receiver.name),
-                )
-                for receiver in receivers
-            )
+            output.note(f"Alarms of {client.name} go to {receiver.name}; Ctrl-C ends this.")
+        await deliver(
+            client.name,
+            lambda: follow_alarms(client, active, revision),
+            receivers,
+            levels,
+            report=output.warning,
+            delivered=_print_document if json else _print_line,
         )
-
-
-async def _active_and_changes(
-    client: RemoteConnection, active: pb.ListAlarmsAnswer
-) -> AsyncIterator[pb.Alarm]:
-    for alarm in reversed(active.alarms):
-        yield alarm
-
-    def interrupted(failure: grpc.aio.AioRpcError | None) -> None:
-        """Wait for a VRM that is away, as long as the datacenter runs."""
-        code = None if failure is None else failure.code()
-        if code is grpc.StatusCode.CANCELLED or not processes.alive(client.run.launcher):
-            raise NothingRuns(f"datacenter {client.run.datacenter} was shut down")
-        if failure is not None and code is not grpc.StatusCode.UNAVAILABLE:
-            raise client.error_of(failure)
-
-    async for alarm in alarm_changes(client.channel, active.revision, interrupted):
-        yield alarm
 
 
 def _print_document(receiver: str, notification: Notification) -> None:

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Coroutine
+from typing import Any
+from cluster.api.operations import alarms as operations
+from cluster.api.operations.arguments import MOST_32, MOST_64
 import asyncio
 import getpass
 from collections.abc import Awaitable, Callable
@@ -18,7 +22,6 @@ from cluster.cli.terminal.alarm_rows import (
     plain,
     status,
     threshold_columns,
-    threshold_row,
 )
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
@@ -28,17 +31,12 @@ from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from fusion.errors import InvalidInput, NotFound
 from fusion.units import parse_percent
 
-_Value = TypeVar("_Value")
-
 alarms = typer.Typer(help="Alarms, and the thresholds that raise some.", no_args_is_help=True)
-
-#: Largest numbers that fit into requests.
-_MOST, _LAST_SERIAL = 2**32 - 1, 2**63 - 1
 
 Serials = Annotated[
     list[int] | None,
     typer.Argument(
-        metavar="SERIAL...", min=0, max=_LAST_SERIAL, help="As 'fusion alarm list' shows them."
+        metavar="SERIAL...", min=0, max=MOST_64, help="As 'fusion alarm list' shows them."
     ),
 ]
 Levels = Annotated[
@@ -62,52 +60,48 @@ def list_alarms(
     last: Annotated[
         int,
         typer.Option(
-            "--last", min=0, max=_MOST, metavar="N", help="Most alarms to show; 0 shows all."
+            "--last", min=0, max=MOST_32, metavar="N", help="Most alarms to show; 0 shows all."
         ),
     ] = 50,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
     """List the active alarms, the latest first."""
-    query = pb.ListAlarmsQuery(
-        status=pb.ALARM_STATUS_ANY if everything else pb.ALARM_STATUS_ACTIVE,
-        levels=[_level(word) for word in levels or ()],
-        name=name,
-        about=of,
-        limit=last,
+    found = ask(
+        datacenter,
+        lambda client: operations.list_alarms(
+            client, everything=everything, levels=levels or (), name=name, about=of, last=last
+        ),
     )
-    answer = ask(datacenter, lambda client: client.call(_stub(client).ListAlarms, query))
-    rows = [alarm_row(alarm) for alarm in answer.alarms]
     if json:
-        output.document({"alarms": rows, "total": answer.total})
+        output.document(found)
         return
+    rows, total = found["alarms"], found["total"]
     such = "such " if levels or name or of else ""
     empty = f"There were no {such}alarms." if everything else f"No {such}alarm is active."
     tables.show(output.console(), alarm_columns(rows), empty)
-    if answer.total > len(rows):
-        output.note(f"{answer.total - len(rows)} earlier ones are not shown; --last 0 shows all")
+    if total > len(rows):
+        output.note(f"{total - len(rows)} earlier ones are not shown; --last 0 shows all")
 
 
 @alarms.command("show")
 def show_alarm(
-    serial: Annotated[int, typer.Argument(metavar="SERIAL", min=0, max=_LAST_SERIAL)],
+    serial: Annotated[int, typer.Argument(metavar="SERIAL", min=0, max=MOST_64)],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
     """Show an alarm."""
-    query = pb.ListAlarmsQuery(serials=[serial])
-    answer = ask(datacenter, lambda client: client.call(_stub(client).ListAlarms, query))
-    row = alarm_row(answer.alarms[0])
+    row = ask(datacenter, lambda client: operations.show_alarm(client, serial))
     if json:
         output.document(row)
     else:
         tables.show_facts(output.console(), _facts(row))
 
 
-_Method = Callable[[AlarmsStub], Callable[..., Awaitable[pb.AlarmsAnswer]]]
+_Change = Callable[..., Coroutine[Any, Any, list[Row]]]
 
 
-def _add_order(name: str, done: str, method: _Method, summary: str) -> None:
+def _add_order(name: str, done: str, change: _Change, summary: str) -> None:
     """Add a command that changes the alarms that are named, or all active ones."""
 
     @alarms.command(name, help=summary)
@@ -117,11 +111,7 @@ def _add_order(name: str, done: str, method: _Method, summary: str) -> None:
         datacenter: DatacenterName = None,
         json: Json = False,
     ) -> None:
-        if bool(serials) == everything:
-            raise InvalidInput("SERIAL: name alarms, or give --all")
-        request = pb.AlarmsOrder(serials=serials or (), all=everything, by=_operator())
-        answer = ask(datacenter, lambda client: client.call(method(_stub(client)), request))
-        rows = [alarm_row(alarm) for alarm in answer.alarms]
+        rows = ask(datacenter, lambda it: change(it, serials or (), everything=everything))
         if json:
             output.document({"alarms": rows})
             return
@@ -134,13 +124,13 @@ def _add_order(name: str, done: str, method: _Method, summary: str) -> None:
 _add_order(
     "acknowledge",
     "acknowledged",
-    lambda stub: stub.AcknowledgeAlarms,
+    operations.acknowledge_alarms,
     "Record that somebody takes care of alarms; they stay active.",
 )
 _add_order(
     "clear",
     "cleared",
-    lambda stub: stub.ClearAlarms,
+    operations.clear_alarms,
     "Clear active alarms by hand; their conditions can raise them again.",
 )
 
@@ -171,34 +161,7 @@ def threshold(
 ) -> None:
     """Show the thresholds of alarms about usage, or change those of one."""
     limits = {"critical": critical, "major": major, "minor": minor, "warning": warning}
-    changes = {
-        level: None if words.strip().lower() == "none" else _value(level, parse_percent, words)
-        for level, words in limits.items()
-        if words is not None
-    }
-    if offset is not None:
-        changes["offset"] = _value("offset", parse_percent, offset)
-    if name is None and changes:
-        raise InvalidInput("ALARM: name the alarm whose thresholds are to change")
-
-    async def question(client: RemoteConnection) -> list[pb.AlarmThreshold]:
-        stub = _stub(client)
-        answer = await client.call(stub.ListThresholds, pb.ListThresholdsQuery())
-        found = [each for each in answer.thresholds if name in (None, each.name)]
-        if not found:
-            known = ", ".join(each.name for each in answer.thresholds)
-            raise NotFound(f"no alarm {name!r} has thresholds; those that have: {known}")
-        if not changes:
-            return found
-        wanted = found[0]
-        for field, percent in changes.items():
-            if percent is None:
-                wanted.ClearField(field)  # type: ignore[arg-type]
-            else:
-                setattr(wanted, field, percent)
-        return [await client.call(stub.SetThreshold, wanted)]
-
-    rows = [threshold_row(each) for each in ask(datacenter, question)]
+    rows = ask(datacenter, lambda it: operations.thresholds(it, name, **limits, offset=offset))
     if json:
         output.document({"thresholds": rows})
     else:
@@ -221,46 +184,12 @@ def forward_alarms(
     json: Json = False,
 ) -> None:
     """Send active alarms and all changes to webhooks and syslog servers, until Ctrl-C."""
+    from cluster.api.operations.alarm_forwarding import receivers_of
     from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
-    from cluster.telemetry.notifications.receiver import Receiver
-    from cluster.telemetry.notifications.syslog import Syslog
-    from cluster.telemetry.notifications.webhook import Webhook
 
-    receivers: list[Receiver] = [
-        *(_value("webhook", Webhook, url) for url in webhooks or ()),
-        *(_value("syslog", Syslog, address) for address in syslogs or ()),
-    ]
-    if not receivers:
-        raise InvalidInput("name a receiver with --webhook URL or --syslog ADDRESS")
-    chosen = frozenset(map(_level, levels or ()))
+    receivers = receivers_of(webhooks or (), syslogs or ())
+    chosen = operations.levels_of(levels or ())
     asyncio.run(forward_until_interrupted(datacenter, receivers, chosen, json=json))
-
-
-def _stub(client: RemoteConnection) -> AlarmsStub:
-    return AlarmsStub(client.channel)
-
-
-def _level(word: str) -> pb.AlarmLevel.ValueType:
-    try:
-        return LEVELS[word.strip().lower()]
-    except KeyError:
-        raise InvalidInput(f"--level: {word!r} is not one of {', '.join(LEVELS)}") from None
-
-
-def _value(option: str, parse: Callable[[str], _Value], words: str) -> _Value:
-    """Return the value of an option. Raises ``InvalidInput`` with the name of the option."""
-    try:
-        return parse(words)
-    except InvalidInput as problem:
-        raise InvalidInput(f"--{option}: {problem}") from None
-
-
-def _operator() -> str:
-    """Return the login name of the user, if the system has one."""
-    try:
-        return getpass.getuser()
-    except (KeyError, OSError):  # no variable has it, nor has the system's list of users
-        return ""
 
 
 def _facts(row: Row) -> dict[str, str]:

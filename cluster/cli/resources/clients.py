@@ -11,7 +11,9 @@ import typer
 from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.gateway_client import read_clients
+from cluster.api.operations import clients as operations
+from cluster.api.worlds.silence import find_living
+from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run.run_state import find
 from cluster.rpc.v1 import service_pb2 as pb
@@ -37,8 +39,7 @@ def list_clients(
     json: Json = False,
 ) -> None:
     """List the clients with their response times and their longest gap without a response."""
-    found = asyncio.run(read_clients(find(datacenter), verify=verify))
-    rows = [client_row(client) for client in found]
+    rows = ask_parties(find_living(datacenter), lambda it: operations.list_clients(it, verify=verify))
     if json:
         output.document({"clients": rows})
     else:
@@ -47,29 +48,6 @@ def list_clients(
             output.note("Old requests are kept as sums, with three digits of their latencies.")
     for row in rows if verify else ():
         _warn_of_losses(row)
-
-
-def client_row(client: pb.ReadClientsReply.Client) -> Row:
-    """Return a client as ``--json`` prints it; figures that were not measured are null."""
-    answered, verified = client.answered > 0, client.verified
-    return {
-        "name": client.name,
-        "vm": client.vm,
-        "durability": pb.Durability.Name(client.durability).removeprefix("DURABILITY_").lower(),
-        "requests": client.requests,
-        "answered": client.answered,
-        "failed": client.failed,
-        "latency_p50_s": client.latency_p50_s if answered else None,
-        "latency_p95_s": client.latency_p95_s if answered else None,
-        "latency_p99_s": client.latency_p99_s if answered else None,
-        "longest_gap_s": client.longest_gap_s if client.requests else None,
-        "lost": client.lost if verified else None,
-        "lost_durable": client.lost_durable if verified else None,
-        "rolled_back": client.rolled_back if verified else None,
-        **({"memory_only": True} if client.memory_only else {}),
-        **({"summed": client.summed} if client.summed else {}),
-        **({"guest_cluster": client.vm} if client.guest_cluster else {}),
-    }
 
 
 def _warn_of_losses(row: Row) -> None:

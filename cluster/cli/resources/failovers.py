@@ -1,9 +1,4 @@
-"""``failover``: restarts of VMs whose host was lost, phase by phase.
-
-The phases of a failover fill the gap between two responses to a client of the VM. Their instants
-come from the clocks of the VRM and the gateway. These agree on one machine and in the simulated
-world; across machines they differ as much as the machines' clocks do.
-"""
+"""``failover``: restarts of VMs whose host was lost, phase by phase."""
 
 from __future__ import annotations
 
@@ -20,7 +15,9 @@ from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.gateway_client import read_clients
+from cluster.api.operations import failovers as operations
+from cluster.api.worlds.remote import RemoteConnection
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
@@ -30,27 +27,7 @@ from fusion.units import format_duration
 
 failovers = typer.Typer(help="Restarts of VMs whose host was lost.", no_args_is_help=True)
 
-LEAST_SILENCE_S = 1.5
 SILENT_NAMED = 5
-_WITHOUT_REPORTS = (common.HOST_STATE_POWERED_OFF, common.HOST_STATE_BOOTING)
-
-PHASES = ("detect", "fence", "queue", "place", "boot", "first_answer")
-
-#: Instants of a failover, in their order.
-_INSTANTS = ("last_seen", "detected", "fenced", "queued", "placed", "started", "running")
-
-
-@dataclass(frozen=True, slots=True)
-class ClientGap:
-    """Time between two responses to a client; ``to_s`` is infinite until the second one."""
-
-    client: str
-    from_s: float
-    to_s: float
-
-    @property
-    def open(self) -> bool:
-        return math.isinf(self.to_s)
 
 
 @failovers.callback()
@@ -64,35 +41,25 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
 
     The phases add up to the gap: the time for which a client of the VM got no response.
     """
-    found, clients, silent = asyncio.run(_read(datacenter))
-    rows = [failover_row(failover, gap_of(failover, clients)) for failover in found]
+
+    async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[str]]:
+        found = await operations.list_failovers(client)
+        return found, [] if found.rows else operations.silent_hosts(await client.hosts())
+
+    found, silent = ask(datacenter, question)
+    rows = found.rows
+    if found.silence is not None:
+        output.warning(f"{found.silence}; the gaps of clients are unknown")
     if json:
         output.document({"failovers": rows})
     else:
         tables.show(output.console(), _columns(rows), _nothing(silent))
     output.note_kept("failovers", len(rows))
-    if since_s := gaps_unknown_until_s(found, clients):
+    if since_s := found.gaps_unknown_until_s:
         output.warning(
             f"some gaps of clients in the first {format_duration(since_s)} are no longer kept; "
             "the phases of those failovers begin with the last report of the host"
         )
-
-
-def gaps_unknown_until_s(
-    found: Sequence[vrm.Failover], clients: Sequence[service.ReadClientsReply.Client]
-) -> float:
-    """Return until when the gateway has dropped gaps that failovers had; 0 if it has none."""
-    return max(
-        (
-            client.gaps_since_s
-            for client in clients
-            if client.gaps_since_s
-            for failover in found
-            if client.vm in (failover.vm, failover.vm_name)
-            and failover.detected_s <= client.gaps_since_s
-        ),
-        default=0.0,
-    )
 
 
 def _nothing(silent: Sequence[str]) -> str:
@@ -103,103 +70,6 @@ def _nothing(silent: Sequence[str]) -> str:
     return f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} silent."
 
 
-async def _read(
-    datacenter: str | None,
-) -> tuple[list[vrm.Failover], list[service.ReadClientsReply.Client], list[str]]:
-    """Return the failovers, the clients, and if there are no failovers the silent hosts."""
-    async with connect(datacenter) as client:
-        found = await client.failovers()
-        silent = [] if found else silent_hosts(await client.hosts())
-        try:
-            return found, await read_clients(client.run, gaps=True), silent
-        except Unreachable as problem:
-            output.warning(f"{problem}; the gaps of clients are unknown")
-            return found, [], silent
-
-
-def silent_hosts(hosts: Sequence[vrm.Host]) -> list[str]:
-    """Return the hosts that stopped reporting: their last report is much older than usual."""
-    on = [host for host in hosts if host.state not in _WITHOUT_REPORTS and host.last_report_s >= 0]
-    if not on:
-        return []
-    latest_s = max(host.last_report_s for host in on)
-    # Half of an interval is the usual age of a report.
-    usual_s = median(latest_s - host.last_report_s for host in on)
-    return [
-        host.spec.name
-        for host in on
-        if host.state == common.HOST_STATE_DISCONNECTED
-        or latest_s - host.last_report_s > max(LEAST_SILENCE_S, 3 * usual_s)
-    ]
-
-
-def gap_of(
-    failover: vrm.Failover, clients: Iterable[service.ReadClientsReply.Client]
-) -> ClientGap | None:
-    """Return the longest gap of a client of the VM during ``failover``, if there is any."""
-    until_s = failover.running_s if failover.running_s >= 0 else math.inf
-    gaps = [
-        ClientGap(client.name, gap.from_s, gap.to_s if gap.to_s >= 0 else math.inf)
-        for client in clients
-        if client.vm in (failover.vm, failover.vm_name)
-        for gap in client.gaps
-    ]
-    during = [gap for gap in gaps if gap.from_s <= until_s and gap.to_s >= failover.detected_s]
-    return max(during, key=lambda gap: gap.to_s - gap.from_s, default=None)
-
-
-def phases_of(failover: vrm.Failover, gap: ClientGap | None) -> dict[str, float | None]:
-    """Return the duration of each phase of ``failover``; None where it has not ended.
-
-    With a ``gap`` the phases add up to it: parts before the last response and after the first one
-    are cut off. Without one, they begin with the last report of the host.
-    """
-    began_s = gap.from_s if gap is not None else failover.last_seen_s
-    answered_s = gap.to_s if gap is not None else math.inf
-    ends_s = (
-        failover.detected_s,
-        failover.fenced_s,
-        failover.queued_s,
-        failover.started_s,
-        failover.running_s,
-        -1.0 if math.isinf(answered_s) else answered_s,
-    )
-    phases: dict[str, float | None] = {}
-    reached_s = began_s if began_s >= 0 else failover.detected_s
-    for phase, end_s in zip(PHASES, ends_s, strict=True):
-        if end_s < 0:
-            phases[phase] = None
-        else:
-            within_s = min(max(end_s, reached_s), answered_s)
-            phases[phase] = within_s - reached_s
-            reached_s = within_s
-    return phases
-
-
-def failover_row(failover: vrm.Failover, gap: ClientGap | None) -> Row:
-    """Return a failover as ``--json`` prints it; figures that do not exist are null."""
-    return {
-        "number": failover.number,
-        "vm": failover.vm,
-        "vm_name": failover.vm_name,
-        "from_host": failover.from_host or None,
-        "to_host": failover.to_host or None,
-        "cause": failover.cause,
-        "outcome": failover.outcome,
-        "attempts": failover.attempts,
-        **{f"{name}_s": _instant(getattr(failover, f"{name}_s")) for name in _INSTANTS},
-        "client": gap.client if gap else None,
-        "last_answer_s": gap.from_s if gap else None,
-        "first_answer_s": gap.to_s if gap and not gap.open else None,
-        "gap_s": gap.to_s - gap.from_s if gap and not gap.open else None,
-        "phases": {f"{phase}_s": length_s for phase, length_s in phases_of(failover, gap).items()},
-    }
-
-
-def _instant(at_s: float) -> float | None:
-    return at_s if at_s >= 0 else None
-
-
 def _columns(rows: Sequence[Row]) -> list[Column]:
     phases = [
         Column(
@@ -207,7 +77,7 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
             [_length(row["phases"][f"{phase}_s"]) for row in rows],
             right=True,
         )
-        for phase in PHASES
+        for phase in operations.PHASES
     ]
     return [
         Column("#", [str(row["number"]) for row in rows], right=True, dispensable=6),

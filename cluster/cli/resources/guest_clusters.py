@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations import guest_clusters as operations
 from collections.abc import Sequence
 from typing import Annotated
 
@@ -21,11 +22,7 @@ guest_clusters = typer.Typer(help="VMs that serve from one shared volume.", no_a
 @guest_clusters.command("list")
 def list_guest_clusters(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the guest clusters with the roles of their members, and their takeovers."""
-    request = pb.ListGuestClustersRequest()
-    reply = ask(
-        datacenter, lambda vrm: vrm.call(GuestClustersStub(vrm.channel).ListGuestClusters, request)
-    )
-    rows = [guest_cluster_row(each) for each in reply.guest_clusters]
+    rows = ask(datacenter, operations.list_guest_clusters)
     if json:
         output.document({"guest_clusters": rows})
     else:
@@ -42,31 +39,11 @@ def switch(
     json: Json = False,
 ) -> None:
     """Let a standby take over, and wait until it is active."""
-    request = pb.SwitchGuestClusterRequest(name=name, to=to)
-    reply = ask(
-        datacenter, lambda vrm: vrm.call(GuestClustersStub(vrm.channel).SwitchGuestCluster, request)
-    )
-    row = guest_cluster_row(reply)
+    row = ask(datacenter, lambda client: operations.switch_guest_cluster(client, name, to))
     if json:
         output.document(row)
     else:
         print(f"{name}: {', '.join(row['active']) or 'no member'} is active")
-
-
-def guest_cluster_row(cluster: pb.GuestCluster) -> Row:
-    """Return a guest cluster as ``--json`` prints it."""
-    return {
-        "name": cluster.name,
-        "mode": cluster.mode,
-        "takeover_s": cluster.takeover_s,
-        "state": cluster.state,
-        "takeovers": cluster.takeovers,
-        "active": [each.vm for each in cluster.members if each.role == "active"],
-        "members": [
-            {"vm": each.vm, "host": each.host or None, "role": each.role}
-            for each in cluster.members
-        ],
-    }
 
 
 def _columns(clusters: Sequence[Row]) -> list[Column]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.cli.terminal.client import ask_parties
 import math
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -14,10 +15,6 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run.run_state import find
 from cluster.telemetry.black_boxes.journal import Source
 from fusion.errors import NotFound
-
-if TYPE_CHECKING:
-    from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy
-
 
 def show_black_box(
     name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
@@ -38,21 +35,16 @@ def show_black_box(
 
     Example: fusion host black-box cna-03
     """
-    from cluster.cli.terminal.black_box_search import search
-    from cluster.telemetry.black_boxes import choice, rows, text
+    from cluster.api.operations.black_boxes import black_box
+    from cluster.telemetry.black_boxes import text
 
-    last_s = math.inf if last is None else duration(last, "--last")
-    run = find(datacenter)
-    found = search(run, name)
-    copies: list[BlackBoxCopy] = [one for one in found.copies if source in (None, one.source)]
-    if not copies:
-        place = f" from source {source}" if source else f" in {Path(run.folder)} or at any party"
-        raise NotFound("; ".join([f"there is no black box of host {name}{place}", *found.missing]))
-    chosen = choice.distinct(copies) if everything else choice.latest(copies)
-    boxes = [rows.document(copy, last_s) for copy in chosen]
+    found = ask_parties(
+        find(datacenter),
+        lambda it: black_box(it, name, last=last, source=source, everything=everything),
+    )
     if json:
-        output.document({"host": name, "boxes": boxes, "missing": [*found.missing]})
+        output.document(found)
         return
-    print("\n".join(map(text.text, boxes)), end="", flush=True)
-    for sentence in found.missing:
+    print("\n".join(map(text.text, found["boxes"])), end="", flush=True)
+    for sentence in found["missing"]:
         output.warning(sentence)

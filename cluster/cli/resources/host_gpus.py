@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations.host_gpus import list_gpus
 from typing import Annotated
 
 import typer
@@ -27,12 +28,7 @@ def show_gpus(
 
     Example: fusion host gpus cna-01
     """
-
-    async def question(client: RemoteConnection) -> pb.ListGpusAnswer:
-        stub = DevicesStub(client.channel)
-        return await client.call(stub.ListGpus, pb.ListGpusQuery(host=name))
-
-    rows = [_row(host) for host in ask(datacenter, question).hosts]
+    rows = ask(datacenter, lambda client: list_gpus(client, name))
     if json:
         output.document({"hosts": rows})
         return
@@ -45,25 +41,6 @@ def show_gpus(
         Column("GETS", [_percent(user, "used_percent") for _, user in lines], right=True),
     ]
     tables.show(output.console(), columns, "There are no GPUs.")
-
-
-def _row(host: pb.GpusOfHost) -> Row:
-    gpus = host.gpus
-    return {
-        "host": host.host,
-        "model": gpus.model or None,
-        "passthrough": gpus.passthrough,
-        "shared": gpus.shared,
-        "users": [
-            {
-                "vm": user.vm,
-                "shared": user.shared,
-                "wanted_percent": user.wanted_percent if user.shared else None,
-                "used_percent": user.used_percent if user.shared else None,
-            }
-            for user in host.users
-        ],
-    }
 
 
 def _gpus(row: Row) -> str:

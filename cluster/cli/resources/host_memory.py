@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations import host_resources
 from collections.abc import Sequence
 from typing import Annotated, Any
 
@@ -37,79 +38,34 @@ def show_memory(
 
     Example: fusion host memory cna-01
     """
-
-    async def question(client: RemoteConnection) -> agent.HostMemory:
-        return await client.host_memory(name)
-
-    found = ask(datacenter, question)
-    vms = sorted(_vms(found), key=lambda vm: (-vm["slower_share"], vm["name"]))
+    found = ask(datacenter, lambda client: host_resources.memory(client, name))
     if json:
-        output.document({**_host(found), "vms": vms})
+        output.document(found)
         return
     console = output.console()
     tables.show_facts(console, _facts(found))
     console.print()
-    tables.show(console, _columns(vms), "It has no VMs.")
+    tables.show(console, _columns(found["vms"]), "It has no VMs.")
 
 
-def _host(found: agent.HostMemory) -> Row:
-    return {
-        "host": found.host,
-        "memory_bytes": found.total_bytes,
-        "used_bytes": found.used_bytes,
-        "free_bytes": found.total_bytes - found.used_bytes,
-        "promised_bytes": found.promised_bytes,
-        "cloned_bytes": found.cloned_bytes,
-        "expected_bytes": found.expected_bytes,
-        "mechanisms": [
-            {
-                "name": each.name,
-                "active": each.active,
-                "since_s": each.since_s if each.since_s >= 0 else None,
-                "reclaimed_bytes": each.reclaimed_bytes,
-            }
-            for each in found.mechanisms
-        ],
-    }
-
-
-def _vms(found: agent.HostMemory) -> list[Row]:
-    columns: dict[str, Sequence[Any]] = {
-        "name": found.vm_name,
-        "memory_bytes": found.size_bytes,
-        "frames_bytes": found.frames_bytes,
-        "shared_bytes": found.shared_bytes,
-        "ballooned_bytes": found.ballooned_bytes,
-        "swapped_bytes": found.swapped_bytes,
-        "needed_bytes": found.needed_bytes,
-        "slower_share": found.slower_share,
-        "swap_reads_s": found.swap_reads_s,
-        # Agents of earlier versions do not report this part of the slower share.
-        "waiting_share": found.waiting_share or found.slower_share,
-    }
-    return [
-        {"id": vm_id(number), **dict(zip(columns, values, strict=True))}
-        for number, *values in zip(found.vm_number, *columns.values(), strict=True)
-    ]
-
-
-def _facts(found: agent.HostMemory) -> dict[str, str]:
-    has = sum(found.size_bytes)
+def _facts(found: Row) -> dict[str, str]:
+    has = sum(vm["memory_bytes"] for vm in found["vms"])
     facts = {
-        "Host": found.host,
-        "Frames in use": tables.share(found.used_bytes, found.total_bytes, format_size),
-        "Memory of its VMs": f"{format_size(has)}, at most {format_size(found.promised_bytes)}",
+        "Host": found["host"],
+        "Frames in use": tables.share(found["used_bytes"], found["memory_bytes"], format_size),
+        "Memory of its VMs": f"{format_size(has)}, at most {format_size(found['promised_bytes'])}",
     }
-    if found.cloned_bytes:
-        facts["Shared by clones"] = format_size(found.cloned_bytes)
-    if found.expected_bytes:
-        facts["Kept for arriving VMs"] = format_size(found.expected_bytes)
-    if not found.mechanisms:
+    if found["cloned_bytes"]:
+        facts["Shared by clones"] = format_size(found["cloned_bytes"])
+    if found["expected_bytes"]:
+        facts["Kept for arriving VMs"] = format_size(found["expected_bytes"])
+    if not found["mechanisms"]:
         return {**facts, "Overcommitment": "off"}
-    for each in found.mechanisms:
-        since = f", since {tables.clock(each.since_s)} after the launch" if each.active else ""
-        taken = format_size(each.reclaimed_bytes) if each.reclaimed_bytes else "nothing"
-        facts[_TITLES.get(each.name, each.name)] = taken + since
+    for each in found["mechanisms"]:
+        at_s = each["since_s"] if each["active"] else None
+        since = "" if at_s is None else f", since {tables.clock(at_s)} after the launch"
+        taken = format_size(each["reclaimed_bytes"]) if each["reclaimed_bytes"] else "nothing"
+        facts[_TITLES.get(each["name"], each["name"])] = taken + since
     return facts
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations import host_resources
 from collections.abc import Sequence
 from typing import Annotated
 
@@ -31,56 +32,22 @@ def show_numa(
 
     Example: fusion host numa cna-01
     """
-
-    async def question(client: RemoteConnection) -> agent.HostNuma:
-        return await client.host_numa(name)
-
-    found = ask(datacenter, question)
-    nodes = [_node(number, node) for number, node in enumerate(found.nodes)]
-    vms = sorted(map(_vm, found.vms), key=lambda vm: (-vm["slower_share"], vm["name"]))
+    found = ask(datacenter, lambda client: host_resources.numa(client, name))
     if json:
-        output.document(
-            {"host": found.host, "placement": found.placement, "nodes": nodes, "vms": vms}
-        )
+        output.document(found)
         return
+    nodes, vms = found["nodes"], found["vms"]
     console = output.console()
     if not nodes:
-        tables.show_facts(console, {"Host": found.host, "NUMA nodes": "1"})
+        tables.show_facts(console, {"Host": found["host"], "NUMA nodes": "1"})
         return
     tables.show(console, _node_columns(nodes), "")
-    if not found.placement:
+    if not found["placement"]:
         console.print(
             "Memory and vCPUs of VMs are anywhere, since host_numa of the cluster is off."
         )
     console.print()
     tables.show(console, _vm_columns(vms), "It has no VMs.")
-
-
-def _node(number: int, node: agent.HostNuma.Node) -> Row:
-    return {
-        "node": number,
-        "cpu_mhz": node.cpu_mhz,
-        "cpu_demand_mhz": node.cpu_demand_mhz,
-        "memory_bytes": node.memory_bytes,
-        "memory_used_bytes": node.memory_used_bytes,
-        "vms": node.vms,
-    }
-
-
-def _vm(vm: agent.HostNuma.Vm) -> Row:
-    return {
-        "id": vm_id(vm.number),
-        "name": vm.name,
-        "vcpu_nodes": _nodes(vm.vcpu_share),
-        "memory_nodes": _nodes(vm.memory_share),
-        "remote_share": vm.remote_share,
-        "slower_share": vm.slower_share,
-        "virtual_nodes": vm.virtual_nodes,
-    }
-
-
-def _nodes(shares: Sequence[float]) -> list[int]:
-    return [node for node, share in enumerate(shares) if share > _LITTLE]
 
 
 def _node_columns(nodes: list[Row]) -> list[Column]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.operations import host_resources
 from typing import Annotated
 
 import typer
@@ -26,44 +27,17 @@ def show_processors(
 
     Example: fusion host cpu cna-01
     """
-
-    async def question(client: RemoteConnection) -> agent.HostProcessors:
-        return await client.host_processors(name)
-
-    found = ask(datacenter, question)
-    vms = sorted(map(_vm, found.vms), key=lambda vm: (vm["speed"], -vm["wake_s"], vm["name"]))
+    found = ask(datacenter, lambda client: host_resources.processors(client, name))
     if json:
-        output.document(
-            {
-                "host": found.host,
-                "capacity_mhz": found.capacity_mhz,
-                "dom0_demand_cores": found.dom0_demand_cores if found.dom0_cores else None,
-                "dom0_cores": found.dom0_cores or None,
-                "vms": vms,
-            }
-        )
+        output.document(found)
         return
     console = output.console()
-    tables.show(console, _columns(vms), "It has no VMs.")
-    if found.dom0_cores:
+    tables.show(console, _columns(found["vms"]), "It has no VMs.")
+    if found["dom0_cores"]:
         console.print(
-            f"Dom0 needs {found.dom0_demand_cores:.2f} of its {found.dom0_cores:g} cores for "
+            f"Dom0 needs {found['dom0_demand_cores']:.2f} of its {found['dom0_cores']:g} cores for "
             "networks, disks and migrations."
         )
-
-
-def _vm(vm: agent.HostProcessors.Vm) -> Row:
-    return {
-        "id": vm_id(vm.number),
-        "name": vm.name,
-        "scheduling": "realtime" if vm.realtime else "normal",
-        "demand_mhz": vm.demand_mhz,
-        "used_mhz": vm.used_mhz,
-        "speed": vm.core_speed * (1.0 - vm.memory_share),
-        "core_speed": vm.core_speed,
-        "memory_share": vm.memory_share,
-        "wake_s": vm.wake_s,
-    }
 
 
 def _columns(vms: list[Row]) -> list[Column]:

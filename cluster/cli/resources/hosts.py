@@ -2,6 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Coroutine
+from functools import partial
+from typing import Any
+from cluster.api.operations import hosts as operations
+from cluster.cli.terminal.client import ask_parties
+from cluster.live.run.run_state import find
+import asyncio
 from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated
@@ -76,18 +83,13 @@ def show_host(
 ) -> None:
     """Show a host, its hardware and its VMs."""
     if libvirt:
-        places = libvirt_places(run_state.find(datacenter), name)
+        places = ask_parties(find(datacenter), lambda it: operations.libvirt_addresses(it, name))
         if json:
-            output.document(places.addresses(name))
+            output.document(places)
         else:
-            print(places.uri(name))
+            print(places["uri"])
         return
-
-    async def question(client: RemoteConnection) -> tuple[vrm.Host, list[vrm.Vm]]:
-        found = only(await client.hosts([name], shared_memory=True), "host", name)
-        return found, await client.vms(host=name)
-
-    host, guests = ask(datacenter, question)
+    host, guests = ask(datacenter, lambda client: operations.host_with_vms(client, name))
     if json:
         output.document(host_details(host, guests))
         return
@@ -95,22 +97,6 @@ def show_host(
     tables.show_facts(console, _facts(host))
     console.print()
     tables.show(console, tables.vm_columns(guests), "It has no VMs.")
-
-
-def libvirt_places(run: RunState, host: str) -> LibvirtPlaces:
-    """Return the places at which ``host`` and others answer. Raises ``FusionError``."""
-    from cluster.live.run.saved_datacenter import load_datacenter  # slow to load
-
-    names = [each.name for each in load_datacenter(Path(run.folder)).hosts]
-    if host not in names:
-        close = closest(host, names)
-        raise NotFound(f"there is no host {host!r}" + (f"; did you mean {close}?" if close else ""))
-    if run.libvirt is None:
-        raise Refused(
-            f"hosts of {run.datacenter} do not answer clients of libvirt; launch it with "
-            "'fusion up --libvirt'"
-        )
-    return run.libvirt
 
 
 hosts.command("memory")(show_memory)
@@ -124,7 +110,7 @@ hosts.command("gpus")(show_gpus)
 @submits_tasks
 def power_on(names: Hosts, options: SubmitOptions) -> None:
     """Power hosts on, and wait until their agents have registered."""
-    _power(names, vrm.POWER_ACTION_ON, vrm.VMS_OF_HOST_REFUSE, options)
+    _submit(names, operations.power_on, options)
 
 
 @hosts.command("off")
@@ -141,7 +127,7 @@ def power_off(
 
     A host that still has running VMs is refused without --migrate, --shut-down or --force.
     """
-    _power(names, vrm.POWER_ACTION_OFF, _vms_of_host(migrate, shut_down, force), options)
+    _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=False)
 
 
 @hosts.command("reboot")
@@ -158,7 +144,7 @@ def reboot(
 
     A host that still has running VMs is refused without --migrate, --shut-down or --force.
     """
-    _power(names, vrm.POWER_ACTION_REBOOT, _vms_of_host(migrate, shut_down, force), options)
+    _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
 
 hosts.command("crash")(crash)
@@ -185,8 +171,7 @@ def enter_maintenance(
 
     Example: fusion host maintenance enter cna-01
     """
-    vms = vrm.VMS_OF_HOST_MIGRATE if migrate else vrm.VMS_OF_HOST_SHUT_DOWN
-    _submit(names, lambda client: lambda host: client.enter_maintenance(host, vms), options)
+    _submit(names, partial(operations.enter_maintenance, shut_down=not migrate), options)
 
 
 @maintenance.command("exit")
@@ -203,37 +188,23 @@ def exit_maintenance(
 
     Example: fusion host maintenance exit cna-01 --return
     """
-    _submit(names, lambda client: lambda host: client.exit_maintenance(host, bring_back), options)
+    _submit(names, partial(operations.exit_maintenance, bring_back=bring_back), options)
 
 
 hosts.add_typer(maintenance, name="maintenance")
 
 
-def _vms_of_host(migrate: bool, shut_down: bool, force: bool) -> vrm.VmsOfHost.ValueType:
-    if migrate + shut_down + force > 1:
-        raise InvalidInput(
-            "--migrate, --shut-down and --force exclude each other; give one of them"
-        )
-    if migrate:
-        return vrm.VMS_OF_HOST_MIGRATE
-    if shut_down:
-        return vrm.VMS_OF_HOST_SHUT_DOWN
-    return vrm.VMS_OF_HOST_ABANDON if force else vrm.VMS_OF_HOST_REFUSE
-
-
-def _power(
-    names: list[str],
-    action: vrm.PowerAction.ValueType,
-    vms: vrm.VmsOfHost.ValueType,
-    options: SubmitOptions,
-) -> None:
-    _submit(names, lambda client: lambda host: client.power_host(host, action, vms), options)
+def _power_off(names: list[str], options: SubmitOptions, *, reboot: bool, **vms: bool) -> None:
+    operations.vms_of_host(**vms)  # a contradiction is one mistake, and not one for each host
+    _submit(names, partial(operations.power_off, reboot=reboot, **vms), options)
 
 
 def _submit(
-    names: list[str], sender: Callable[[RemoteConnection], Send], options: SubmitOptions
+    names: list[str],
+    order: Callable[[RemoteConnection, str], Coroutine[Any, Any, vrm.Task]],
+    options: SubmitOptions,
 ) -> None:
-    submission.submit("host", names, sender, _describe, options)
+    submission.submit("host", names, lambda client: partial(order, client), _describe, options)
 
 
 async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:

@@ -19,15 +19,6 @@ def plain(text: str) -> str:
     return text.translate(_CONTROL)
 
 
-def threshold_row(threshold: pb.AlarmThreshold) -> Row:
-    limits = {field.name: limit for field, limit in threshold.ListFields()}
-    return {
-        "name": threshold.name,
-        **{f"{level}_percent": limits.get(level) for level in LEVELS},
-        "offset_percent": threshold.offset,
-    }
-
-
 def about(row: Row) -> str:
     """Return the object of an alarm."""
     if row["name"].startswith("host."):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from cluster.api.worlds.remote import opened
+from cluster.live.run.run_state import RunState
 import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
@@ -18,6 +20,18 @@ def ask(
 
     async def asked() -> Result:
         async with connect(datacenter) as connection:
+            return await question(connection)
+
+    return asyncio.run(asked())
+
+
+def ask_parties(
+    run: RunState, question: Callable[[RemoteConnection], Coroutine[Any, Any, Result]]
+) -> Result:
+    """Return the result of a ``question`` that does not need the VRM of ``run``."""
+
+    async def asked() -> Result:
+        async with opened(run) as connection:
             return await question(connection)
 
     return asyncio.run(asked())

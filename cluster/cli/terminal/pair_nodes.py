@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.api.operations.rows import Row
+from cluster.api.operations import pairs
+from cluster.cli.terminal.client import ask_parties
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeVar
@@ -16,26 +19,26 @@ from cluster.roles.active_standby.switchover import PairClient
 from cluster.rpc.pair_state import PairState, document, switchover_row
 from fusion.units import format_count
 
-T = TypeVar("T")
-
 
 def show_status(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
     """Print the state of the pair of ``nodes``, whichever of them answer."""
-    show_state(_ask(run, nodes, title, lambda pair: pair.state(ask_witness=True)), json=json)
+    show_state(ask_parties(run, lambda it: pairs.pair_status(it, nodes, title)), json=json)
 
 
 def switch_over(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
     """Let the standby of ``nodes`` take over. ``title`` names the pair: ``the VRM``."""
-    done = _ask(run, nodes, title, PairClient.switch)
+    show_switchover(ask_parties(run, lambda it: pairs.switch_pair(it, nodes, title)), json=json)
+
+
+def show_switchover(done: Row, *, json: bool) -> None:
     if json:
-        output.document({"active": done.target, "last_switchover": switchover_row(done)})
+        output.document(done)
     else:
-        print(f"{done.target} is active")
+        print(f"{done['active']} is active")
 
 
-def show_state(state: PairState, *, json: bool) -> None:
-    """Print ``state`` as a table with facts, or as a document."""
-    found = document(state)
+def show_state(found: Row, *, json: bool) -> None:
+    """Print the state of a pair as a table with facts, or as a document."""
     if json:
         output.document(found)
         return
@@ -51,31 +54,19 @@ def show_state(state: PairState, *, json: bool) -> None:
     lag = "no standby"
     if found["lag_records"] is not None:
         lag = f"{format_count(found['lag_records'], 'transaction')}, {found['lag_s']:.3f} s"
+    witness = "answers" if found["witness_answers"] else "answers no node; roles cannot change"
     facts = {
-        "Lag": lag if state.active else "no active node",
-        "Witness": "answers" if state.witness_answers else "answers no node; roles cannot change",
-        "Last switchover": _switchover_text(state),
+        "Lag": lag if found["active"] else "no active node",
+        "Witness": witness,
+        "Last switchover": _switchover_text(found),
         **{f"Disk of {row['node']}": row["disk_error"] for row in rows if row["disk_error"]},
     }
     tables.show_facts(console, facts)
 
 
-def _switchover_text(state: PairState) -> str:
-    last = state.last_switchover
+def _switchover_text(found: Row) -> str:
+    last = found["last_switchover"]
     if last is None:
-        return "none" if any(role is not None for role in state.roles.values()) else "unknown"
-    kind = "planned" if last.planned else "not planned"
-    return f"at {tables.clock(last.at_s)} from {last.source} to {last.target}, {kind}"
-
-
-def _ask(
-    run: RunState, nodes: Sequence[str], title: str, question: Callable[[PairClient], Awaitable[T]]
-) -> T:
-    async def ask() -> T:
-        network = LiveNetwork(run.addresses.__getitem__)
-        try:
-            return await question(PairClient(nodes, title, network, Patience(clock_of(run))))
-        finally:
-            await network.close()
-
-    return asyncio.run(ask())
+        return "none" if any(node["role"] != "down" for node in found["nodes"]) else "unknown"
+    kind = "planned" if last["planned"] else "not planned"
+    return f"at {tables.clock(last['at_s'])} from {last['from']} to {last['to']}, {kind}"

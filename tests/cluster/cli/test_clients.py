@@ -11,7 +11,9 @@ from typing import Any
 import grpc
 import pytest
 
-from cluster.cli.terminal import gateway_client
+from cluster.api import connection
+from cluster.api.operations.clients import read_clients
+from cluster.cli.terminal.client import ask_parties
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import service_pb2_grpc
@@ -279,7 +281,7 @@ def test_datastores(served: Served, fusion: Fusion) -> None:
 def test_a_gateway_that_keeps_silent(
     served: Served, fusion: Fusion, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(gateway_client, "CONNECT_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(connection, "CONNECT_TIMEOUT_S", 0.2)
     run = a_run("demo", served.port, tmp_path / "run-1")
     replace(run, addresses={**run.addresses, GATEWAY: "127.0.0.1:1"}).save()
     said = fusion("client", "list", "--json")
@@ -294,4 +296,4 @@ def test_nothing_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fusion: F
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     for what in ("client", "failover", "datastore"):
         assert fusion(what, "list").code == 2
-    assert asyncio.run(gateway_client.read_clients(a_run("demo", 1, tmp_path / "run-1"))) == []
+    assert ask_parties(a_run("demo", 1, tmp_path / "run-1"), read_clients) == []

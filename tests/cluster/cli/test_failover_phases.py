@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cluster.cli.resources.failovers import PHASES, ClientGap, gap_of, phases_of, silent_hosts
+from cluster.api.operations.failovers import PHASES, ClientGap, gap_of, phases_of, silent_hosts
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from tests.support.cli_vrm import a_host

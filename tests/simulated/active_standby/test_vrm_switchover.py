@@ -48,9 +48,9 @@ def test_the_last_switchover_outlasts_restarts_and_lost_machines(
         assert it.events().count("vrm.takeover") == 1
         it.pair.kill(SECOND)
         it.restart(FIRST)
-        show_state(it.state(), json=True)
+        show_state(document(it.state()), json=True)
         assert json.loads(capsys.readouterr().out)["last_switchover"] == last
-        show_state(it.state(), json=False)
+        show_state(document(it.state()), json=False)
         assert "from vrm-1 to vrm-2, not planned" in capsys.readouterr().out
 
 

@@ -1,0 +1,124 @@
+"""What an operator has of a datacenter besides the answers of its VRM."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable
+from contextlib import AbstractAsyncContextManager
+from typing import TYPE_CHECKING, Any, TypeVar
+
+if TYPE_CHECKING:
+    import grpc
+
+    from cluster.api.connection import Connection
+    from cluster.live.run.libvirt_places import LibvirtPlaces
+    from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+    from cluster.runtime.clock import Clock
+    from fusion.base.time_status import TimeStatus
+    from fusion.spec import Datacenter
+
+T = TypeVar("T")
+
+
+class Deployment(ABC):
+    """Description, files and neighbours of a running datacenter.
+
+    Operations need them while the VRM is away. A launch has them in the folder of its run, and a
+    simulated world in memory.
+    """
+
+    @abstractmethod
+    def spec(self) -> Datacenter:
+        """Return the description with which it was launched."""
+
+    @property
+    def is_running(self) -> bool:
+        """Whether it has not ended."""
+        return True
+
+    @abstractmethod
+    def has_party(self, name: str) -> bool:
+        """Return whether ``name`` has an address."""
+
+    @abstractmethod
+    def may_call(self, party: str) -> bool:
+        """Return whether the address of ``party`` is near, and still belongs to it."""
+
+    @property
+    @abstractmethod
+    def time(self) -> Clock:
+        """Clock of emulated time."""
+
+    @property
+    @abstractmethod
+    def patience(self) -> Clock:
+        """Clock for time limits, which do not run out while the machine is behind."""
+
+    @abstractmethod
+    def time_status(self) -> TimeStatus:
+        """Return the state of emulated time."""
+
+    @abstractmethod
+    def why_time_waits(self) -> str:
+        """Return a sentence with a remedy if time is paused or slow, and else nothing."""
+
+    @abstractmethod
+    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+        """Return the answers of its gateway, and of one that has come from a lost site.
+
+        Raises ``Unreachable`` where ``question`` raises ``TimeoutError``.
+        """
+
+    @abstractmethod
+    def box_files(self, host: str) -> ReadBlackBoxesReply:
+        """Return the black boxes of ``host`` in the files of hosts."""
+
+    @abstractmethod
+    def stored_boxes(self, host: str) -> ReadBlackBoxesReply:
+        """Return the black boxes of ``host`` in the database of the VRM."""
+
+    @property
+    @abstractmethod
+    def place_of_files(self) -> str:
+        """Place of these files, for messages."""
+
+    def urls(self) -> dict[str, Any]:
+        """Return the addresses of its console and observers, by keys that end in ``_url``."""
+        return dict.fromkeys(("console_url", "prometheus_url", "grafana_url"))
+
+    @property
+    def libvirt(self) -> LibvirtPlaces | None:
+        """Places at which its hosts answer clients of libvirt, if they do."""
+        return None
+
+    @property
+    @abstractmethod
+    def sites(self) -> SiteDirectory:
+        """This datacenter and its other site."""
+
+
+class SiteDirectory(ABC):
+    """Datacenters that are sites of each other, or could be. Any of them may be dead."""
+
+    #: Measures how long operations wait for them.
+    clock: Clock
+
+    @abstractmethod
+    def names(self) -> list[str]:
+        """Return those to be asked, at least one. Raises ``NothingRuns``."""
+
+    @abstractmethod
+    def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:
+        """Connect to the VRM of ``site``. Raises ``FusionError``."""
+
+    @abstractmethod
+    def check_pair(self, site: str, other: str, address: str = "") -> None:
+        """Raise ``FusionError`` if ``site`` cannot reach ``other``, at ``address`` or by name."""
+
+    @abstractmethod
+    def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:
+        """Record the ``other`` site of ``site``, or that it has none."""
+
+    @abstractmethod
+    async def continue_clients(self, site: str, lost: str) -> None:
+        """Have the clients of the ``lost`` site go on at ``site``, if their gateway has ended."""

@@ -1,0 +1,111 @@
+"""Health of a running datacenter, from what its VRM and its gateway answer now."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from cluster.api.operations.services import state_of
+from cluster.api.connection import Connection
+from cluster.api.operations.rows import Row
+from cluster.api.operations.clients import read_clients
+from cluster.live.run.run_state import RunState
+from cluster.rpc.v1 import alarms_pb2, vrm_pb2
+from cluster.rpc.v1 import common_pb2 as pb
+from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.parties import GATEWAY
+from fusion.errors import FusionError
+from fusion.health.verdict import ActiveAlarm, Health, Level, Observations, VmCounts, assess
+
+#: Time limit for the gateway: the rest of a status must not wait for one that hangs.
+GATEWAY_S = 3.0
+
+_HOSTS_DOWN = (pb.HOST_STATE_DISCONNECTED, pb.HOST_STATE_ISOLATED, pb.HOST_STATE_FAULTY)
+_COMING = (pb.VM_STATE_STARTING, pb.VM_STATE_REBOOTING, pb.VM_STATE_RESUMING)
+
+
+async def read_health(
+    connection: Connection, status: vrm_pb2.Status, alarms: Sequence[alarms_pb2.Alarm]
+) -> Health:
+    """Return the health of the datacenter with this ``status`` and these active ``alarms``."""
+    unanswered = await _unanswered(connection)
+    states = Counter(map(_trouble_of, status.vms))
+    return assess(
+        Observations(
+            services={each.name: state_of(each) for each in status.services},
+            unanswered=unanswered or (),
+            vms=VmCounts(
+                silent=states["silent"],
+                frozen=states["frozen"],
+                restarting=states["restarting"],
+                abandoned=await _abandoned(connection) if states["stopped"] else 0,
+                starting=states["starting"],
+            ),
+            hosts_down=[each.spec.name for each in status.hosts if each.state in _HOSTS_DOWN],
+            hosts_without_storage=[
+                each.spec.name
+                for each in status.hosts
+                if each.storage_less and each.state not in _HOSTS_DOWN
+            ],
+            alarms=[_alarm(each) for each in alarms],
+            gateway_answers=unanswered is not None,
+        )
+    )
+
+
+async def active_alarms(connection: Connection) -> list[alarms_pb2.Alarm]:
+    """Return the active alarms, the most urgent first."""
+    query = alarms_pb2.ListAlarmsQuery(status=alarms_pb2.ALARM_STATUS_ACTIVE)
+    try:
+        found = await connection.call(AlarmsStub(connection.channel).ListAlarms, query)
+    except FusionError:  # the VRM is of an older version
+        return []
+    return sorted(found.alarms, key=lambda alarm: alarm.level)
+
+
+def health_row(health: Health) -> Row:
+    return {
+        "level": health.level.value,
+        "summary": health.summary,
+        "problems": [{"level": each.level.value, "text": each.text} for each in health.problems],
+    }
+
+
+def _trouble_of(vm: vrm_pb2.Vm) -> str:
+    if vm.failing_over or vm.state == pb.VM_STATE_FAULT_RESUMING:
+        return "restarting"
+    if vm.state == pb.VM_STATE_PAUSED and vm.held:
+        return "frozen"
+    if vm.state in _COMING:
+        return "starting"
+    return {pb.VM_STATE_UNKNOWN: "silent", pb.VM_STATE_STOPPED: "stopped"}.get(vm.state, "")
+
+
+async def _abandoned(connection: Connection) -> int:
+    """Return the number of VMs that a failure has stopped, and that no other site serves."""
+    try:
+        states = await connection.call(VrmStub(connection.channel).GetStates, vrm_pb2.GetStatesRequest())
+    except FusionError:  # the VRM is of an older version
+        return 0
+    return len(set(states.abandoned_vm) - set(states.elsewhere_vm))
+
+
+async def _unanswered(connection: Connection) -> list[str] | None:
+    """Return the VMs whose clients have lost their answers; None if the gateway gives none."""
+    if not connection.deployment.has_party(GATEWAY):
+        return []
+    try:
+        clients = await read_clients(connection, gaps=True, limit_s=GATEWAY_S)
+    except FusionError:
+        return None
+    waiting = (each for each in clients if each.answered and each.gaps and each.gaps[-1].to_s < 0)
+    return list(dict.fromkeys(each.vm for each in waiting))
+
+
+def _alarm(alarm: alarms_pb2.Alarm) -> ActiveAlarm:
+    level = alarms_pb2.AlarmLevel.Name(alarm.level).removeprefix("ALARM_LEVEL_").lower()
+    about = alarm.vm or alarm.host or alarm.object or alarm.cluster
+    return ActiveAlarm(alarm.name, level, about, alarm.meaning, alarm.raised_s)

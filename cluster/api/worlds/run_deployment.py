@@ -1,0 +1,128 @@
+"""Deployment of a datacenter of this machine's records."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import grpc
+
+from cluster.api import connection
+from cluster.api.deployment import Deployment, SiteDirectory
+from cluster.api.errors import Unreachable
+from cluster.api.worlds.silence import killed, remedy_of_silence, why_time_waits
+from cluster.live.network.addresses import is_loopback
+from cluster.live.network.network import LiveNetwork
+from cluster.live.run import processes
+from cluster.live.run.libvirt_places import LibvirtPlaces
+from cluster.live.run.observer_record import observers_of
+from cluster.live.run.run_state import RunState
+from cluster.live.run.site_gateway import gateway_address
+from cluster.live.timing.patience import Patience
+from cluster.live.timing.shared_clock import clock_of
+from cluster.live.timing.status import status_of
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY
+from fusion.base.time_status import TimeStatus
+
+if TYPE_CHECKING:
+    from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+    from fusion.spec import Datacenter
+
+T = TypeVar("T")
+
+
+class RunDeployment(Deployment):
+    """Reads the files of ``run``. Methods import what only they need, so commands start fast."""
+
+    def __init__(self, run: RunState) -> None:
+        self._run = run
+        self._folder = Path(run.folder)
+
+    def spec(self) -> Datacenter:
+        from cluster.live.run.saved_datacenter import load_datacenter
+
+        return load_datacenter(self._folder)
+
+    @property
+    def is_running(self) -> bool:
+        return processes.alive(self._run.launcher)
+
+    def has_party(self, name: str) -> bool:
+        return name in self._run.addresses
+
+    def may_call(self, party: str) -> bool:
+        # After the end of a launcher, its ports may belong to others.
+        return is_loopback(self._run.addresses.get(party, "")) and self.is_running
+
+    @property
+    def time(self) -> Clock:
+        return clock_of(self._run)
+
+    @property
+    def patience(self) -> Clock:
+        return Patience(clock_of(self._run))
+
+    def time_status(self) -> TimeStatus:
+        return status_of(clock_of(self._run))
+
+    def why_time_waits(self) -> str:
+        return why_time_waits(self._run)
+
+    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+        run = self._run
+        if not self.is_running:
+            raise killed(run)
+        addresses = filter(None, (run.addresses.get(GATEWAY), gateway_address(run)))
+        return [await self._ask_gateway(address, question) for address in addresses]
+
+    async def _ask_gateway(
+        self, address: str, question: Callable[[grpc.aio.Channel], Awaitable[T]]
+    ) -> T:
+        network = LiveNetwork(lambda _: address)
+        try:
+            channel = network.channel(GATEWAY, Plane.SERVICE)
+            await asyncio.wait_for(channel.channel_ready(), connection.CONNECT_TIMEOUT_S)
+            return await question(channel)
+        except TimeoutError:
+            raise Unreachable(
+                f"the gateway of {self._run.datacenter} at {address} does not answer; "
+                f"{remedy_of_silence(self._run, GATEWAY)}"
+            ) from None
+        finally:
+            await network.close()
+
+    def box_files(self, host: str) -> ReadBlackBoxesReply:
+        from cluster.telemetry.black_boxes.run_folder import read_files
+
+        return read_files(self._folder, (host,))
+
+    def stored_boxes(self, host: str) -> ReadBlackBoxesReply:
+        from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+        from cluster.telemetry.black_boxes.run_folder import read_stored
+
+        found = ReadBlackBoxesReply()
+        for database in sorted(self._folder.rglob("vrm.sqlite")):  # two, with a standby
+            found.MergeFrom(read_stored(database, (host,)))
+        return found
+
+    @property
+    def place_of_files(self) -> str:
+        return str(self._folder)
+
+    def urls(self) -> dict[str, Any]:
+        observers = {f"{name}_url": url for name, url in observers_of(self._run).items()}
+        return super().urls() | observers | {"console_url": self._run.console_url or None}
+
+    @property
+    def libvirt(self) -> LibvirtPlaces | None:
+        return self._run.libvirt
+
+    @property
+    def sites(self) -> SiteDirectory:
+        from cluster.api.worlds.remote_sites import RunningSites
+
+        return RunningSites(self._run.datacenter)

@@ -1,0 +1,148 @@
+"""Deployment of a datacenter in a simulated world."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from contextlib import AbstractAsyncContextManager, nullcontext
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any, NoReturn, TypeVar
+
+import grpc
+
+from cluster.api.connection import Connection
+from cluster.api.deployment import Deployment, SiteDirectory
+from cluster.api.errors import Unreachable
+from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import GATEWAY, VRM, VRM_NODES, at_site
+from cluster.simulated.network.names import names_of
+from cluster.simulated.world.world import SimulatedWorld
+from cluster.telemetry.black_boxes.journal import Source, copies_in
+from cluster.telemetry.black_boxes.run_folder import read_stored
+from fusion.base.time_status import TimeStatus
+from fusion.errors import Refused
+from fusion.hosts.chassis import chassis_of
+from fusion.spec import Datacenter
+
+T = TypeVar("T")
+
+
+def connect_to(world: SimulatedWorld, network: Network, clock: Clock, sender: str) -> Connection:
+    """Return a connection over a ``network`` of the first site, which leads to the second too."""
+    connections: dict[str, Connection] = {}
+    sites = _Sites(connections, clock)
+    for site in world.sites:
+        name = site.datacenter.name
+        own = network if site is world else _AtSite(network, name)
+        connections[name] = Connection(name, own, clock, sender, _Deployment(site, own, sites))
+    return connections[world.datacenter.name]
+
+
+class _AtSite:
+    """Network whose names are those of the parties of another site."""
+
+    def __init__(self, network: Network, site: str) -> None:
+        self._network = network
+        self._site = site
+
+    def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
+        return self._network.channel(at_site(peer, self._site), plane)
+
+    async def serve(self, *_: Any, **__: Any) -> NoReturn:
+        raise NotImplementedError("operators serve nothing")
+
+
+class _Deployment(Deployment):
+    def __init__(self, world: SimulatedWorld, network: Network, sites: SiteDirectory) -> None:
+        self._world = world
+        self._network = network
+        self._sites = sites
+
+    def spec(self) -> Datacenter:
+        return self._world.datacenter
+
+    def has_party(self, name: str) -> bool:
+        return name in names_of(self.spec())
+
+    def may_call(self, party: str) -> bool:
+        return self.has_party(party)
+
+    @property
+    def time(self) -> Clock:
+        return self._sites.clock
+
+    @property
+    def patience(self) -> Clock:
+        return self._sites.clock
+
+    def time_status(self) -> TimeStatus:
+        return TimeStatus(self._world.loop.now_s, 1.0, 1.0)
+
+    def why_time_waits(self) -> str:
+        return ""
+
+    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+        if not self.spec().clients:
+            return []
+        try:
+            return [await question(self._network.channel(GATEWAY, Plane.SERVICE))]
+        except TimeoutError:
+            raise Unreachable(f"the gateway of {self.spec().name} does not answer") from None
+
+    def box_files(self, host: str) -> ReadBlackBoxesReply:
+        found = ReadBlackBoxesReply()
+        for chassis in chassis_of(self.spec()):
+            if any(each.name == host for each in chassis.hosts):
+                files = self._world.disk(chassis.name).black_boxes
+                journals = [(name, one) for name, some in files.items() for one in some]
+                if (process := self._world.supply.process(host)) is not None:
+                    journals.append((process.name, process.box_files.read()))
+                for name, journal in journals:
+                    found.copies.extend(copies_in(journal, (host,), Source.FILE, name))
+        return found
+
+    def stored_boxes(self, host: str) -> ReadBlackBoxesReply:
+        found = ReadBlackBoxesReply()
+        with TemporaryDirectory() as folder:
+            for party in VRM_NODES if self.spec().standby_vrm else (VRM,):
+                database = Path(folder) / f"{party}.sqlite"
+                database.write_bytes(self._world.image(party, VRM))
+                found.MergeFrom(read_stored(database, (host,)))
+        return found
+
+    @property
+    def place_of_files(self) -> str:
+        return "the simulated disks"
+
+    @property
+    def sites(self) -> SiteDirectory:
+        return self._sites
+
+
+class _Sites(SiteDirectory):
+    """The sites of one file. A simulated world has no way to any other."""
+
+    def __init__(self, connections: dict[str, Connection], clock: Clock) -> None:
+        self._connections = connections
+        self.clock = clock
+
+    def names(self) -> list[str]:
+        return list(self._connections)
+
+    def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:
+        return nullcontext(self._connections[site])
+
+    def check_pair(self, site: str, other: str, address: str = "") -> None:
+        if address or other not in self._connections:
+            raise Refused(
+                f"{site} is simulated, and cannot reach {address or other}; describe both sites in "
+                "one file"
+            )
+
+    def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:
+        """Do nothing: the file has both names, and the line between them."""
+
+    async def continue_clients(self, site: str, lost: str) -> None:
+        """Do nothing: the gateway is at neither site."""
