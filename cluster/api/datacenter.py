@@ -13,11 +13,19 @@ from typing import TYPE_CHECKING, Self, cast
 
 from cluster.api import values
 from cluster.api.errors import Unreachable, WaitTimeout
+from cluster.api.handles.alarms import WithAlarms
+from cluster.api.handles.availability import WithAvailability
+from cluster.api.handles.clusters import WithClusters
+from cluster.api.handles.events import WithEvents
 from cluster.api.handles.faults import WithFaults
 from cluster.api.handles.hosts import WithHosts
 from cluster.api.handles.networks import WithNetworks
 from cluster.api.handles.notebook import map_html
+from cluster.api.handles.pairs import WithVrm
+from cluster.api.handles.services import WithServices
 from cluster.api.handles.serving import WithServing
+from cluster.api.handles.sites import WithSites
+from cluster.api.handles.status import WithStatus
 from cluster.api.handles.storage import WithStorage
 from cluster.api.handles.vms import WithVms
 from cluster.api.sources import Beginning, Source
@@ -46,7 +54,22 @@ class World(StrEnum):
     LIVE = "live"
 
 
-class Datacenter(WithVms, WithHosts, WithStorage, WithNetworks, WithFaults, WithServing):
+class Datacenter(
+    WithVms,
+    WithHosts,
+    WithSites,
+    WithAlarms,
+    WithStatus,
+    WithAvailability,
+    WithVrm,
+    WithEvents,
+    WithServices,
+    WithClusters,
+    WithStorage,
+    WithNetworks,
+    WithFaults,
+    WithServing,
+):
     """A datacenter of either world. ``simulate``, ``launch`` and ``connect`` give one.
 
     It is closed at the end of a ``with`` block, by ``close``, or at the exit of Python.

@@ -4,27 +4,229 @@ from __future__ import annotations
 
 from cluster.api.connection import Connection, only
 from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.host_resources import BlackBoxes, HostCpu, HostGpus, HostMemory, HostNuma
+from cluster.api.handles.records import Fields, Record, Records
+from cluster.api.handles.tasks import Task, submitted
+from cluster.api.operations import host_resources
+from cluster.api.operations import hosts as operations
+from cluster.api.operations.black_boxes import black_box
 from cluster.api.operations.faults import crash_host
-from cluster.api.operations.hosts import host_row
+from cluster.api.operations.host_gpus import list_gpus
+from cluster.api.operations.hosts import host_details, host_row
 from cluster.api.operations.rows import Row
+from cluster.api.values import Duration
 from fusion.hosts.states import HostState
+from fusion.vms.states import VmState
 
-__all__ = ["Host", "HostState", "Hosts"]
+__all__ = [
+    "Dom0",
+    "Host",
+    "HostDetails",
+    "HostNic",
+    "HostState",
+    "HostSummary",
+    "Hosts",
+    "LibvirtAddresses",
+    "VmSummary",
+]
 
 
-class Host(Handle):
-    """A physical host."""
+class HostFields(Fields):
+    """Attributes of a host."""
 
     state: HostState
+    #: Whether power management has switched it off.
+    standby: bool
+    #: Process of its agent.
+    pid: int | None
+    address: str | None
+    metrics_url: str | None
     cluster: str
     rack: str
+    #: Grows with each boot.
+    incarnation: int
+    #: What VMs can have.
+    cpu_capacity_mhz: float
+    cpu_demand_mhz: float
+    cpu_used_mhz: float
+    #: What VMs can have.
+    memory_bytes: int
+    memory_used_bytes: int
+    #: Number of its VMs.
+    vms: int
+    #: Instant of its last heartbeat.
+    last_report_s: float | None
+
+
+class HostSummary(HostFields, Record):
+    """A host as it was."""
+
+    name: str
+
+
+class VmSummary(Record):
+    """A VM as it was. Its usage is None while its host does not report."""
+
+    id: str
+    name: str
+    state: VmState
+    cluster: str
+    host: str | None
+    vcpus: int
+    memory_bytes: int
+    cpu_demand_mhz: float | None
+    cpu_used_mhz: float | None
+    cpu_ready_s: float
+    disk_wanted_iops: float | None
+    disk_served_iops: float | None
+    #: Its group of VMs that are copied to another site.
+    group: str | None
+    #: Whether it is such a copy.
+    copy: bool
+
+
+class Dom0(Record):
+    """Share of a host that its hypervisor keeps."""
+
+    vcpus: int
+    memory_bytes: int
+
+
+class HostNic(Record):
+    """A network card of a host."""
+
+    name: str
+    link_bps: float
+
+
+class HostDetails(HostSummary):
+    """A host with its hardware and its VMs."""
+
+    sockets: int
+    cores_per_socket: int
+    threads_per_core: int
+    numa_nodes: int
+    core_mhz: float
+    installed_memory_bytes: int
+    dom0: Dom0
+    nics: Records[HostNic]
+    cpu_generation: str | None
+    #: None: unlimited.
+    migration_bps: float | None
+    #: None: all.
+    networks: list[str] | None
+    #: Saved since linked clones share pages.
+    memory_saved_bytes: int | None
+    guests: Records[VmSummary]
+
+
+class LibvirtAddresses(Record):
+    """Addresses of a host for virsh and virt-manager."""
+
+    host: str
+    uri: str
+    tcp_uri: str | None
+
+
+class Host(HostFields, Handle):
+    """A physical host."""
 
     async def _read(self, connection: Connection) -> Row:
         return host_row(only(await connection.hosts([self._key]), "host", self._name))
 
+    def details(self) -> HostDetails:
+        """Return it with its hardware and its VMs."""
+        found = self._driver.do(lambda it: operations.host_with_vms(it, self._key))
+        return HostDetails(host_details(*found))
+
+    def libvirt(self) -> LibvirtAddresses:
+        """Return its addresses for clients of libvirt. Raises ``Refused`` if it has none."""
+        found = self._driver.read(lambda it: operations.libvirt_addresses(it, self._key))
+        return LibvirtAddresses(found)
+
+    def memory(self) -> HostMemory:
+        """Ask it for its frames by use, what it takes from VMs, and what that costs them."""
+        return HostMemory(self._driver.do(lambda it: host_resources.memory(it, self._key)))
+
+    def numa(self) -> HostNuma:
+        """Ask it for its NUMA nodes, and the nodes of each VM."""
+        return HostNuma(self._driver.do(lambda it: host_resources.numa(it, self._key)))
+
+    def cpu(self) -> HostCpu:
+        """Ask it how fast its VMs run on its processors."""
+        return HostCpu(self._driver.do(lambda it: host_resources.processors(it, self._key)))
+
+    def gpus(self) -> HostGpus | None:
+        """Return its GPUs and the VMs that use them; None if it has none."""
+        rows = self._driver.read(lambda it: list_gpus(it, self._key))
+        return HostGpus(rows[0]) if rows else None
+
+    def black_box(
+        self, *, last: Duration | None = None, source: str | None = None, all: bool = False
+    ) -> BlackBoxes:
+        """Return its last minute, and that before its last loss; also without the VRM.
+
+        ``last`` keeps only the last rows. ``source`` is ``host``, ``file``, ``vrm`` or ``array``;
+        by default the newest copy is taken. ``all`` adds earlier losses and incarnations.
+        """
+        return BlackBoxes(
+            self._driver.do(
+                lambda it: black_box(it, self._key, last=last, source=source, everything=all)
+            )
+        )
+
+    def on(self, *, wait: bool = True) -> Task:
+        """Power it on; the task ends when its agent has registered."""
+        return submitted(self._driver, lambda it: operations.power_on(it, self._key), wait)
+
+    def off(
+        self,
+        *,
+        migrate: bool = False,
+        shut_down: bool = False,
+        force: bool = False,
+        wait: bool = True,
+    ) -> Task:
+        """Power it off. With running VMs, it needs one of the three switches.
+
+        ``migrate`` moves them first, and ``shut_down`` stops them. ``force`` cuts the power at
+        once, and protected VMs are restarted on other hosts.
+        """
+        return self._off(wait, migrate=migrate, shut_down=shut_down, force=force)
+
+    def reboot(
+        self,
+        *,
+        migrate: bool = False,
+        shut_down: bool = False,
+        force: bool = False,
+        wait: bool = True,
+    ) -> Task:
+        """Power it off and on again; the switches are those of ``off``."""
+        return self._off(wait, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
+
+    def _off(self, wait: bool, **how: bool) -> Task:
+        return submitted(self._driver, lambda it: operations.power_off(it, self._key, **how), wait)
+
     def crash(self) -> None:
         """Cut its power without notifying the VRM. It stays off until it is powered on."""
         self._driver.do(lambda it: crash_host(it, self._key))
+
+    def enter_maintenance(self, *, shut_down: bool = False, wait: bool = True) -> Task:
+        """Take it out of service. Its VMs are migrated first, or with ``shut_down`` stopped."""
+        return submitted(
+            self._driver,
+            lambda it: operations.enter_maintenance(it, self._key, shut_down=shut_down),
+            wait,
+        )
+
+    def exit_maintenance(self, *, bring_back: bool = False, wait: bool = True) -> Task:
+        """Return it to service; with ``bring_back``, also the VMs that were moved away for it."""
+        return submitted(
+            self._driver,
+            lambda it: operations.exit_maintenance(it, self._key, bring_back=bring_back),
+            wait,
+        )
 
 
 class Hosts(Collection[Host]):
@@ -35,6 +237,10 @@ class Hosts(Collection[Host]):
     async def _read(self, connection: Connection) -> list[Row]:
         return [host_row(host) for host in await connection.hosts()]
 
+    def gpus(self) -> Records[HostGpus]:
+        """Return the GPUs of all hosts that have some."""
+        return Records(map(HostGpus, self._driver.read(list_gpus)))
+
 
 class WithHosts(Driven):
     """Part of ``Datacenter``."""
@@ -43,3 +249,19 @@ class WithHosts(Driven):
     def hosts(self) -> Hosts:
         """Its hosts."""
         return Hosts(self._driver)
+
+
+COMMANDS: dict[str, str] = {
+    "host list": "Datacenter.hosts",
+    "host show": "Host.details",
+    "host memory": "Host.memory",
+    "host numa": "Host.numa",
+    "host cpu": "Host.cpu",
+    "host gpus": "Hosts.gpus",
+    "host black-box": "Host.black_box",
+    "host on": "Host.on",
+    "host off": "Host.off",
+    "host reboot": "Host.reboot",
+    "host maintenance enter": "Host.enter_maintenance",
+    "host maintenance exit": "Host.exit_maintenance",
+}

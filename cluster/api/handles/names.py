@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.api import values
 from cluster.api.handles.handle import Handle, name_of
+from cluster.api.operations.arguments import several
 from cluster.api.worlds.driver import Driver
 from fusion.errors import InvalidInput
 
@@ -17,3 +19,22 @@ def name_in(driver: Driver, given: object, kind: type[Handle], place: str) -> st
 def optional_name(driver: Driver, given: object, kind: type[Handle], place: str) -> str:
     """Return the same as ``name_in``, and an empty text for None."""
     return "" if given is None else name_in(driver, given, kind, place)
+
+
+def plain_name(driver: Driver, given: object, kinds: tuple[type[Handle], ...], place: str) -> str:
+    """Return a name, or that of a handle, for requests that take no ids."""
+    if not isinstance(given, Handle):
+        return values.text(given, place)
+    if not isinstance(given, kinds):
+        raise InvalidInput(f"{place}: {given!r} is no {kinds[0].__name__}")
+    if given._driver is not driver:
+        raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
+    given._row()  # it may be deleted, and another one may have its name
+    return given.name
+
+
+def plain_names(
+    driver: Driver, given: object, kinds: tuple[type[Handle], ...], place: str
+) -> list[str]:
+    """Return the names of one or several; None has none."""
+    return [] if given is None else [plain_name(driver, it, kinds, place) for it in several(given)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.connection import Connection, only
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
@@ -24,4 +25,23 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
         "cpu_used_mhz": cluster.cpu_used_mhz,
         "memory_bytes": cluster.memory_bytes,
         "memory_used_bytes": cluster.memory_used_bytes,
+    }
+
+
+async def cluster_with_hosts(
+    connection: Connection, name: str
+) -> tuple[vrm.Cluster, list[vrm.Host]]:
+    found = only(await connection.clusters([name]), "cluster", name)
+    return found, await connection.hosts(cluster=name)
+
+
+def cluster_details(cluster: vrm.Cluster, hosts: list[vrm.Host]) -> Row:
+    """Return the row of a cluster with its settings for migrations and the names of its hosts."""
+    from cluster.api.operations.migrations import settings_row  # slow to load for a status
+
+    names = [host.spec.name for host in hosts]
+    return {
+        **cluster_row(cluster),
+        "migration": settings_row(cluster.migration),
+        "host_names": names,
     }

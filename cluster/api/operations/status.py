@@ -4,21 +4,22 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
+
 from cluster.api.connection import Connection
+from cluster.api.operations.clusters import cluster_row
 from cluster.api.operations.health import active_alarms, health_row, read_health
-from cluster.api.operations.time import time_row
+from cluster.api.operations.hosts import host_row
+from cluster.api.operations.rows import Row
+from cluster.api.operations.services import service_row
+from cluster.api.operations.time_status import time_row
+from cluster.api.operations.vms import vm_row
 from cluster.rpc.site_groups import group_row, groups_of
+from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.sites_pb2 import GetSitesRequest, SitesStatus
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.base.time_status import TimeStatus
 from fusion.errors import FusionError
 from fusion.health.verdict import Health
-from cluster.api.operations.clusters import cluster_row
-from cluster.api.operations.hosts import host_row
-from cluster.api.operations.rows import Row
-from cluster.api.operations.services import service_row
-from cluster.api.operations.vms import vm_row
-from cluster.rpc.v1 import vrm_pb2 as vrm
 
 
 @dataclass(frozen=True, slots=True)

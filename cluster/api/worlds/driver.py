@@ -25,6 +25,8 @@ class Driver(ABC):
     def __init__(self, name: str) -> None:
         self.name = name
         self.closed = False
+        #: Drivers of other sites, by their names.
+        self.site_drivers: dict[str, Driver] = {}
 
     @abstractmethod
     def do(self, operation: Operation[T]) -> T:

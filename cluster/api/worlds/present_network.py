@@ -8,14 +8,15 @@ import grpc
 
 from cluster.api.errors import Unreachable
 from cluster.runtime.network import Plane
-from cluster.runtime.parties import BMC, VRM, at_site
-from cluster.simulated.network.direct import DirectChannel
+from cluster.runtime.parties import BMC, GATEWAY, VRM, at_site
+from cluster.simulated.network.direct import DirectChannel, failure
+from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 
 
 class PresentNetwork:
-    """Has only the VRMs of both sites, and the service of faults. They answer in the same step."""
+    """Has both VRMs, the gateway and the service of faults. They answer in the same step."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
@@ -27,7 +28,15 @@ class PresentNetwork:
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
         if peer == BMC:
             return DirectChannel(self._world.fabric.services[BMC].handlers, {})
+        if peer == GATEWAY:
+            return DirectChannel(Handlers(), {"/fusion.v1.Gateway/ReadClients": self._clients})
         return self._vrms[peer]
+
+    def _clients(self, request: Any) -> Any:
+        gateway, process = self._world.gateway, self._world.gateway_process
+        if not (gateway and gateway.service and process and process.alive) or process.party.frozen:
+            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not answer")
+        return gateway.service.recorded_clients(request)
 
     async def serve(self, *_: Any, **__: Any) -> NoReturn:
         raise NotImplementedError("readers serve nothing")

@@ -8,10 +8,11 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations.time_status import time_row
 from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.time_rows import time_lines, time_row
+from cluster.cli.terminal.time_rows import time_lines
 from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
 from fusion.base.time_status import TimeStatus, check_new_speed

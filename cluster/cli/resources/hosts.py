@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any
-from cluster.api.operations import hosts as operations
-from cluster.cli.terminal.client import ask_parties
-from cluster.live.run.run_state import find
-import asyncio
-from collections.abc import Callable
-from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
 from cluster.api.connection import only
+from cluster.api.operations import hosts as operations
 from cluster.api.operations.hosts import host_details, host_row, host_state
 from cluster.api.operations.tasks import ENDED, task_status
 from cluster.api.worlds.remote import RemoteConnection
@@ -26,21 +20,16 @@ from cluster.cli.resources.host_memory import show_memory
 from cluster.cli.resources.host_numa import show_numa
 from cluster.cli.resources.host_processors import show_processors
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.client import ask, ask_parties
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json
 from cluster.cli.terminal.submission import (
-    Send,
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
 from cluster.cli.terminal.task_lines import took
-from cluster.live.run import run_state
-from cluster.live.run.libvirt_places import LibvirtPlaces
-from cluster.live.run.run_state import RunState
+from cluster.live.run.run_state import find
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.base.names import closest
-from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.units import format_mhz, format_rate, format_size
 
 hosts = typer.Typer(help="Physical hosts.", no_args_is_help=True)
@@ -196,7 +185,7 @@ hosts.add_typer(maintenance, name="maintenance")
 
 def _power_off(names: list[str], options: SubmitOptions, *, reboot: bool, **vms: bool) -> None:
     operations.vms_of_host(**vms)  # a contradiction is one mistake, and not one for each host
-    _submit(names, partial(operations.power_off, reboot=reboot, **vms), options)
+    _submit(names, lambda it, host: operations.power_off(it, host, reboot=reboot, **vms), options)
 
 
 def _submit(

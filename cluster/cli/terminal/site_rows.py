@@ -3,27 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote_sites import Sites
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
-from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.base.names import some_of
 from fusion.units import format_duration, format_size
 
+if TYPE_CHECKING:
+    from cluster.api.operations.sites import Sites
+
 #: VMs of one step that a line names; the rest are counted.
 VMS_NAMED = 6
-
-
-def site_row(site: pb.SitesStatus) -> Row:
-    return {
-        "name": site.site,
-        "other": site.other,
-        "address": site.address or None,
-        "other_answers": site.answers,
-        "other_silent_s": site.silent_s if site.silent_s >= 0 else None,
-    }
 
 
 def group_columns(rows: Sequence[Row]) -> list[Column]:
@@ -96,30 +87,6 @@ def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
         yield f"{name}: {row['reason']}"
     if row["uncopied"] and row["age_s"] is not None:
         yield f"{name} has no copy of {some_of(row['uncopied'])} yet"
-
-
-def recovery_row(recovery: Recovery) -> Row:
-    """Return a start of a group as ``--json`` prints it; times count from the order."""
-
-    def after(instant_s: float) -> float | None:
-        return instant_s - recovery.began_s if instant_s >= 0 else None
-
-    return {
-        "kind": recovery.kind,
-        "took_s": after(recovery.ended_s),
-        "bound_s": recovery.bound_s or None,
-        "copy_age_s": max(recovery.began_s - recovery.copy_s, 0.0),
-        "steps": [
-            {
-                "vms": list(step.vms),
-                "started_s": after(step.started_s),
-                "answered_s": after(step.answered_s),
-            }
-            for step in recovery.steps
-        ],
-        "uncopied": list(recovery.uncopied),
-        "problem": recovery.problem or None,
-    }
 
 
 def recovery_lines(row: Row, title: str) -> Iterator[str]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
 
 from cluster.api.worlds.silence import why_time_waits
 from cluster.cli.terminal import output
@@ -17,20 +16,6 @@ from fusion.units import format_duration
 
 #: Wall time between two looks at the time while a command waits.
 _LOOK_S = 1.0
-
-
-def time_row(status: TimeStatus) -> dict[str, Any]:
-    return {
-        "now_s": status.now_s,
-        "speed": status.speed,
-        "reached_speed": status.reached_speed,
-        "paused": status.paused,
-        "behind": status.is_behind,
-        "waits_for": status.waits_for or None,
-        "waits_for_disk": status.waits_for_disk,
-        "follows_wall_clock": status.follows_wall_clock,
-        **{f"{cause}_s": waited_s for cause, waited_s in status.waited_s.items()},
-    }
 
 
 def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:

@@ -13,7 +13,7 @@ from fusion.availability.sites import LineSpec
 from fusion.errors import NotFound
 
 #: Parties that are at neither site. They have the delay of the line, and none of its faults.
-OUTSIDE = GATEWAY, "operator"
+OUTSIDE = GATEWAY, "operator", "outside"
 
 
 class SiteLine:

@@ -7,6 +7,7 @@ from typing import cast
 import grpc
 
 from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.guest_clusters.service import GuestClustersService
 from cluster.simulated.network.direct import DirectChannel
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.array_answers import ArrayAnswers
@@ -28,4 +29,11 @@ class PresentVrm(DirectChannel):
             if facts is not None:
                 facts.register(cast(grpc.aio.Server, handlers))
             self._methods = handlers.methods
-            self._replaced = ArrayAnswers(world, handlers).methods
+            self._replaced = {
+                **ArrayAnswers(world, handlers).methods,
+                "/fusion.v1.GuestClusters/ListGuestClusters": self._guest_clusters,
+            }
+
+    def _guest_clusters(self, _: object) -> object:
+        assert self._facts is not None
+        return self._facts.part(GuestClustersService).last_seen()

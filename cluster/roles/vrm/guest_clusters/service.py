@@ -11,7 +11,7 @@ from cluster.rpc.errors import NO_ANSWER, error_of, unary
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub, GuestClustersServicer
 from cluster.runtime.network import Stubs
-from fusion.availability.guest_clusters.roles import Role
+from fusion.availability.guest_clusters.roles import UNKNOWN, Role
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.base.names import suggestion
 from fusion.errors import FusionError, NotFound, Refused
@@ -33,6 +33,15 @@ class GuestClustersService(GuestClustersServicer):
         self, request: pb.ListGuestClustersRequest
     ) -> pb.ListGuestClustersReply:
         found = await self._watch.read(list(self._watch.clusters.values()))
+        return pb.ListGuestClustersReply(guest_clusters=map(_message, found))
+
+    def last_seen(self) -> pb.ListGuestClustersReply:
+        """Return the guest clusters as members have reported last, without asking them."""
+        watch = self._watch
+        found = (
+            watch.last.get(name) or Condition(each, dict.fromkeys(each.vms, UNKNOWN), {}, 0)
+            for name, each in watch.clusters.items()
+        )
         return pb.ListGuestClustersReply(guest_clusters=map(_message, found))
 
     @unary

@@ -1,0 +1,137 @@
+"""Failovers of VMs, and guest clusters."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Self
+
+from cluster.api.connection import Connection, only
+from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.names import plain_name
+from cluster.api.handles.records import Record, Records
+from cluster.api.handles.vms import Vm
+from cluster.api.operations.failovers import list_failovers
+from cluster.api.operations.guest_clusters import list_guest_clusters, switch_guest_cluster
+from cluster.api.operations.rows import Row
+
+__all__ = [
+    "Failover",
+    "FailoverPhases",
+    "GuestCluster",
+    "GuestClusterMember",
+    "GuestClusterState",
+    "GuestClusters",
+]
+
+
+class FailoverPhases(Record):
+    """Durations of the phases of a failover; None where one has not ended."""
+
+    detect_s: float | None
+    fence_s: float | None
+    queue_s: float | None
+    place_s: float | None
+    boot_s: float | None
+    first_answer_s: float | None
+
+
+class Failover(Record):
+    """Restart of a VM whose host was lost. Instants that were not reached are None."""
+
+    number: int
+    #: Its id.
+    vm: str
+    vm_name: str
+    from_host: str | None
+    to_host: str | None
+    #: ``dead``, ``isolated``, ``storage-less`` or ``powered-off``.
+    cause: str
+    #: ``under way``, ``running``, or ``gave up`` with the reason.
+    outcome: str
+    attempts: int
+    last_seen_s: float | None
+    detected_s: float | None
+    fenced_s: float | None
+    queued_s: float | None
+    placed_s: float | None
+    started_s: float | None
+    running_s: float | None
+    #: Client with the longest gap, or None without an answer of the gateway.
+    client: str | None
+    last_answer_s: float | None
+    first_answer_s: float | None
+    #: Time without answers, to which the phases add up.
+    gap_s: float | None
+    phases: FailoverPhases
+
+
+class GuestClusterState(StrEnum):
+    """State of a guest cluster."""
+
+    REDUNDANT = "redundant"
+    NO_STANDBY = "no-standby"
+    NO_WRITES = "no-writes"
+    NO_ACTIVE = "no-active"
+    UNKNOWN = "unknown"
+
+
+class GuestClusterMember(Record):
+    """A VM of a guest cluster."""
+
+    vm: str
+    host: str | None
+    #: ``active``, ``standby``, ``joining``, ``down`` or ``unknown``.
+    role: str
+
+
+class GuestCluster(Handle):
+    """VMs that serve from one shared volume. A simulation shows the last look of its VRM."""
+
+    #: ``failover`` or ``together``.
+    mode: str
+    takeover_s: float
+    state: GuestClusterState
+    takeovers: int
+    #: Names of the active members.
+    active: list[str]
+    members: Records[GuestClusterMember]
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = [row for row in await list_guest_clusters(connection) if row["name"] == self._key]
+        return only(rows, "guest cluster", self._name)
+
+    def switch(self, to: Vm | str | None = None) -> Self:
+        """Let the standby ``to``, or the next one, take over; return when it is active."""
+        name = "" if to is None else plain_name(self._driver, to, (Vm,), "to")
+        self._driver.do(lambda it: switch_guest_cluster(it, self._key, name))
+        return self
+
+
+class GuestClusters(Collection[GuestCluster]):
+    """The guest clusters of a datacenter, by their names."""
+
+    _handle, _noun = GuestCluster, "guest cluster"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await list_guest_clusters(connection)
+
+
+class WithAvailability(Driven):
+    """Part of ``Datacenter``."""
+
+    @property
+    def failovers(self) -> Records[Failover]:
+        """Its failovers up to now, oldest first."""
+        return Records(map(Failover, self._driver.read(list_failovers).rows))
+
+    @property
+    def guest_clusters(self) -> GuestClusters:
+        """Its guest clusters."""
+        return GuestClusters(self._driver)
+
+
+COMMANDS: dict[str, str] = {
+    "failover list": "Datacenter.failovers",
+    "guest-cluster list": "Datacenter.guest_clusters",
+    "guest-cluster switch": "GuestCluster.switch",
+}

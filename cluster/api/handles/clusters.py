@@ -1,0 +1,109 @@
+"""Clusters of hosts."""
+
+from __future__ import annotations
+
+from cluster.api.connection import Connection, only
+from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.hosts import Host
+from cluster.api.handles.records import Fields, Record, Records
+from cluster.api.operations.clusters import cluster_details, cluster_row, cluster_with_hosts
+from cluster.api.operations.hosts import host_row
+from cluster.api.operations.rows import Row
+
+__all__ = ["Cluster", "ClusterDetails", "ClusterMigration", "ClusterSummary", "Clusters"]
+
+
+class ClusterFields(Fields):
+    """Attributes of a cluster."""
+
+    #: Policy that chooses hosts for VMs.
+    placement: str
+    ha: bool
+    drs: bool
+    memory_overcommit: bool
+    cpu_baseline: str | None
+    #: Number of its hosts.
+    hosts: int
+    hosts_normal: int
+    hosts_standby: int
+    #: Number of its VMs.
+    vms: int
+    vms_running: int
+    vms_unknown: int
+    cpu_capacity_mhz: float
+    cpu_used_mhz: float
+    memory_bytes: int
+    memory_used_bytes: int
+
+
+class ClusterSummary(ClusterFields, Record):
+    """A cluster as it was."""
+
+    name: str
+
+
+class ClusterMigration(Record):
+    """Settings of a cluster for migrations."""
+
+    compression: str | None
+    compression_threads: int
+    downtime_s: float
+    rounds: int
+    sent_share: float
+    no_convergence: str | None
+    skip_hot: bool
+    floor_bps: float | None
+    step_bps: float | None
+    ceiling_bps: float | None
+    #: Migrations at once.
+    per_host: int
+    per_cluster: int | None
+
+
+class ClusterDetails(ClusterSummary):
+    """A cluster with its settings and its hosts."""
+
+    migration: ClusterMigration
+    host_names: list[str]
+
+
+class Cluster(ClusterFields, Handle):
+    """A cluster of hosts."""
+
+    async def _read(self, connection: Connection) -> Row:
+        return cluster_row(only(await connection.clusters([self._key]), "cluster", self._name))
+
+    @property
+    def members(self) -> Records[Host]:
+        """Its hosts."""
+        found = self._driver.read(lambda it: it.hosts(cluster=self._key))
+        return Records(Host(self._driver, host_row(each)) for each in found)
+
+    def details(self) -> ClusterDetails:
+        """Return it with its settings and the names of its hosts."""
+        found = self._driver.read(lambda it: cluster_with_hosts(it, self._key))
+        return ClusterDetails(cluster_details(*found))
+
+
+class Clusters(Collection[Cluster]):
+    """The clusters of a datacenter, by their names."""
+
+    _handle, _noun = Cluster, "cluster"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return [cluster_row(each) for each in await connection.clusters()]
+
+
+class WithClusters(Driven):
+    """Part of ``Datacenter``."""
+
+    @property
+    def clusters(self) -> Clusters:
+        """Its clusters of hosts."""
+        return Clusters(self._driver)
+
+
+COMMANDS: dict[str, str] = {
+    "cluster list": "Datacenter.clusters",
+    "cluster show": "Cluster.details",
+}

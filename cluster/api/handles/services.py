@@ -1,0 +1,152 @@
+"""Services and clients: what users get of a datacenter."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from cluster.api.connection import Connection, only
+from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.records import Fields, Record, Records
+from cluster.api.operations.clients import list_clients
+from cluster.api.operations.rows import Row
+from cluster.api.operations.services import list_services
+
+__all__ = [
+    "Client",
+    "Clients",
+    "Service",
+    "ServiceState",
+    "ServiceSummary",
+    "Services",
+    "SilentVm",
+    "VerifiedClient",
+]
+
+
+class ServiceState(StrEnum):
+    """State of a service."""
+
+    UNKNOWN = "unknown"
+    UP = "up"
+    DEGRADED = "degraded"
+    PARTLY_DOWN = "partly down"
+    DOWN = "down"
+
+
+class SilentVm(Record):
+    """A VM of a service that does not answer."""
+
+    vm: str
+    host: str | None
+
+
+class ServiceFields(Fields):
+    """Attributes of a service."""
+
+    state: ServiceState
+    #: Instant at which that state began.
+    since_s: float
+    #: What it lacks.
+    reason: str | None
+    silent_vms: Records[SilentVm]
+    #: Share of its users that have answers.
+    answered_share: float | None
+    #: Time without answers since the launch, weighted by the share of users.
+    lost_s: float
+    #: Availability that it should have.
+    objective: float
+
+
+class ServiceSummary(ServiceFields, Record):
+    """A service as it was."""
+
+    name: str
+
+
+class Service(ServiceFields, Handle):
+    """A service of the datacenter file."""
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = [row for row in await list_services(connection) if row["name"] == self._key]
+        return only(rows, "service", self._name)
+
+
+class Services(Collection[Service]):
+    """The services of a datacenter, by their names."""
+
+    _handle, _noun = Service, "service"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await list_services(connection)
+
+
+class ClientFields(Fields):
+    """Attributes of a client. Figures that were not measured are None."""
+
+    vm: str
+    #: ``ram`` or ``disk``: where an entry is when it is acknowledged.
+    durability: str
+    requests: int
+    answered: int
+    failed: int
+    latency_p50_s: float | None
+    latency_p95_s: float | None
+    latency_p99_s: float | None
+    #: Longest time between two answers.
+    longest_gap_s: float | None
+    #: Old requests that are kept as sums.
+    summed: int | None
+    guest_cluster: str | None
+
+
+class VerifiedClient(ClientFields, Record):
+    """A client whose ledger was read. The figures are None where that failed."""
+
+    name: str
+    #: Acknowledged entries that its VM no longer has.
+    lost: int | None
+    #: Those of them that were acknowledged as written to disk.
+    lost_durable: int | None
+    #: Entries that an operator has given up.
+    rolled_back: int | None
+    #: True where the array did not answer.
+    memory_only: bool | None
+
+
+class Client(ClientFields, Handle):
+    """A client that sends requests to a VM. It can be read without the VRM."""
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = [row for row in await list_clients(connection) if row["name"] == self._key]
+        return only(rows, "client", self._name)
+
+
+class Clients(Collection[Client]):
+    """The clients of a datacenter, by their names."""
+
+    _handle, _noun = Client, "client"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await list_clients(connection)
+
+    def verify(self) -> Records[VerifiedClient]:
+        """Read the ledgers of all, and count the acknowledged entries that are lost."""
+        rows = self._driver.do(lambda it: list_clients(it, verify=True))
+        return Records(map(VerifiedClient, rows))
+
+
+class WithServices(Driven):
+    """Part of ``Datacenter``."""
+
+    @property
+    def services(self) -> Services:
+        """The services of its file."""
+        return Services(self._driver)
+
+    @property
+    def clients(self) -> Clients:
+        """The clients of its VMs."""
+        return Clients(self._driver)
+
+
+COMMANDS: dict[str, str] = {"client list": "Datacenter.clients"}

@@ -1,0 +1,269 @@
+"""Two sites, and the groups of VMs that are copied between them."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from typing import Literal, overload
+
+from cluster.api import values
+from cluster.api.connection import Connection
+from cluster.api.deployment import SiteDirectory
+from cluster.api.handles.alarms import WithAlarms
+from cluster.api.handles.availability import WithAvailability
+from cluster.api.handles.clusters import WithClusters
+from cluster.api.handles.events import WithEvents
+from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.hosts import WithHosts
+from cluster.api.handles.names import plain_names
+from cluster.api.handles.networks import WithNetworks
+from cluster.api.handles.pairs import WithVrm
+from cluster.api.handles.site_records import Recovery, SiteGroupFields, SitesStatus, SiteSummary
+from cluster.api.handles.status import WithStatus
+from cluster.api.handles.storage import WithStorage
+from cluster.api.handles.tasks import Task, submitted
+from cluster.api.handles.vms import Vm, WithVms
+from cluster.api.operations import site_protection, site_recovery
+from cluster.api.operations import sites as operations
+from cluster.api.operations.rows import Row
+from cluster.api.values import Duration
+from cluster.api.worlds.site_driver import driver_at
+from cluster.rpc.site_groups import group_row
+from fusion.errors import FusionError, NotFound
+
+__all__ = ["Site", "SiteGroup", "SiteGroups", "Sites"]
+
+
+class Site(
+    WithVms,
+    WithHosts,
+    WithClusters,
+    WithStorage,
+    WithNetworks,
+    WithEvents,
+    WithAlarms,
+    WithAvailability,
+    WithVrm,
+    WithStatus,
+):
+    """One of two sites, with its own ``vms``, ``hosts`` and so on, as a ``Datacenter`` has them."""
+
+    @property
+    def name(self) -> str:
+        """Its name."""
+        return self._driver.name
+
+    def __repr__(self) -> str:
+        return f"<Site {self.name}>"
+
+
+class SiteGroup(SiteGroupFields, Handle):
+    """A group of VMs that is copied to the other site. It can be used while one site is lost."""
+
+    async def _read(self, connection: Connection) -> Row:
+        return group_row((await operations.ask_sites(connection.deployment.sites)).group(self._key))
+
+    @overload
+    def test(self, *, keep: Duration = 0, wait: Literal[True] = True) -> Recovery: ...
+    @overload
+    def test(self, *, keep: Duration = 0, wait: Literal[False]) -> Task: ...
+    def test(self, *, keep: Duration = 0, wait: bool = True) -> Recovery | Task:
+        """Start copies in a network of their own, and remove them ``keep`` after all answer."""
+        return self._recover(lambda sites: site_recovery.try_recovery(sites, self._key, keep), wait)
+
+    @overload
+    def fail_over(
+        self, *, to: Site | str | None = None, force: bool = False, wait: Literal[True] = True
+    ) -> Recovery: ...
+    @overload
+    def fail_over(
+        self, *, to: Site | str | None = None, force: bool = False, wait: Literal[False]
+    ) -> Task: ...
+    def fail_over(
+        self, *, to: Site | str | None = None, force: bool = False, wait: bool = True
+    ) -> Recovery | Task:
+        """Start it at its second site, or at ``to``. The other site sends the last changes first.
+
+        With ``force`` that site need not answer; what came after the last copy is lost then.
+        """
+        named = _site_name(to, "to")
+        return self._recover(
+            lambda sites: site_recovery.fail_over(sites, self._key, named, force=force), wait
+        )
+
+    @overload
+    def fail_back(self, *, force: bool = False, wait: Literal[True] = True) -> Recovery: ...
+    @overload
+    def fail_back(self, *, force: bool = False, wait: Literal[False]) -> Task: ...
+    def fail_back(self, *, force: bool = False, wait: bool = True) -> Recovery | Task:
+        """Return it to the site at which it was protected; changes that only that has are lost."""
+        return self._recover(
+            lambda sites: site_recovery.fail_back(sites, self._key, force=force), wait
+        )
+
+    def discard(self, *, at: Site | str | None = None) -> str:
+        """Give up what a site has of it since the other took it by force; return that site."""
+        named = _site_name(at, "at")
+        return self._driver.do(
+            lambda it: site_recovery.discard(it.deployment.sites, self._key, named)
+        )
+
+    def unprotect(
+        self, *, at: Site | str | None = None, force: bool = False, wait: bool = True
+    ) -> Task:
+        """Stop copying it, and delete its copies; with ``force``, at one site alone."""
+        named = _site_name(at, "at")
+        return self._submit(
+            lambda sites: site_recovery.unprotect(sites, self._key, named, force=force), wait
+        )
+
+    def _submit(
+        self, choose: Callable[[SiteDirectory], Awaitable[site_recovery.GroupOrder]], wait: bool
+    ) -> Task:
+        async def chosen(connection: Connection) -> site_recovery.GroupOrder:
+            return await choose(connection.deployment.sites)
+
+        values.switch(wait, "wait")
+        order = self._driver.do(chosen)
+        return submitted(driver_at(self._driver, order.site), order.send, wait)
+
+    def _recover(
+        self, choose: Callable[[SiteDirectory], Awaitable[site_recovery.GroupOrder]], wait: bool
+    ) -> Recovery | Task:
+        task = self._submit(choose, wait)
+        if not wait:
+            return task
+        ended = task._row()
+        row = task._driver.read(lambda it: site_recovery.recovery_of(it, ended))
+        if row is None:
+            raise FusionError(f"{task.kind} of {self._name} has succeeded, and left no record")
+        return Recovery(row)
+
+
+class SiteGroups(Collection[SiteGroup]):
+    """The protected groups of both sites, by their names."""
+
+    _handle, _noun = SiteGroup, "group"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        found = await operations.ask_sites(connection.deployment.sites)
+        return [group_row(places) for places in found.groups()]
+
+
+class Sites(Driven):
+    """A datacenter and its other site, by their names."""
+
+    def __iter__(self) -> Iterator[Site]:
+        async def names(connection: Connection) -> list[str]:
+            return connection.deployment.sites.names()
+
+        return (Site(driver_at(self._driver, name)) for name in self._driver.read(names))
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
+
+    def __contains__(self, wanted: object) -> bool:
+        name = wanted.name if isinstance(wanted, Site) else wanted
+        return any(site.name == name for site in self)
+
+    def __getitem__(self, name: str) -> Site:
+        found = {site.name: site for site in self}
+        if values.text(name, "site") not in found:
+            raise NotFound(f"there is no site {name!r}; there is {' and '.join(found)}")
+        return found[name]
+
+    @property
+    def groups(self) -> SiteGroups:
+        """The groups of VMs that are copied between them."""
+        return SiteGroups(self._driver)
+
+    def status(self) -> SitesStatus:
+        """Let both sites call each other, and return their state and that of their groups."""
+        found = self._driver.do(
+            lambda it: operations.ask_sites(it.deployment.sites, of_each_other=True)
+        )
+        return SitesStatus(operations.sites_row(found))
+
+    def pair(
+        self, other: Site | str, *, address: str = "", bandwidth: float | str = "1Gbit/s"
+    ) -> SiteSummary:
+        """Make the running datacenter ``other`` the other site; a simulation has only its own.
+
+        ``address`` is the ``HOST:PORT`` of its VRM, if that was launched elsewhere.
+        """
+        name = other.name if isinstance(other, Site) else values.text(other, "other")
+        return SiteSummary(
+            self._driver.do(
+                lambda it: operations.pair(
+                    it.deployment.sites, it.name, name, address=address, bandwidth=bandwidth
+                )
+            )
+        )
+
+    def unpair(self) -> list[str]:
+        """Separate both sites, which have no groups, and return their names."""
+        return self._driver.do(lambda it: operations.unpair(it.deployment.sites, it.name))
+
+    def protect(
+        self,
+        group: str,
+        vms: Vm | str | Iterable[Vm | str],
+        *,
+        every: Duration = "15m",
+        order: Vm | str | Iterable[Vm | str] = (),
+        port_group: Mapping[str, str] | None = None,
+        at: Site | str | None = None,
+        wait: bool = True,
+    ) -> SiteGroup:
+        """Copy ``vms``, names or patterns, to the other site; repeat it to change the group.
+
+        ``every`` is the greatest age of a copy, and ``order`` that in which they start there.
+        ``port_group`` maps those of this site to those of the other. ``at`` is the site of the VMs,
+        if both have such ones. With ``wait``, it returns when the first copy is complete.
+        """
+        values.text(group, "group")
+        values.switch(wait, "wait")
+        named = None if at is None else self[_site_name(at, "at") or ""].name
+        driver = driver_at(self._driver, named) if named else self._driver
+        names = plain_names(driver, vms, (Vm,), "vms")
+        first = plain_names(driver, order, (Vm,), "order")
+        pairs = () if port_group is None else port_group
+
+        async def protect(connection: Connection) -> Row:
+            sites = connection.deployment.sites
+            site = await site_protection.protect(
+                sites, named, group, names, every=every, order=first, port_groups=pairs
+            )
+            return await site_protection.first_copy(sites, site, group, wait=wait)
+
+        return SiteGroup(self._driver, self._driver.do(protect))
+
+    def __repr__(self) -> str:
+        return f"<Sites of {self._driver.name}>"
+
+
+def _site_name(site: Site | str | None, place: str) -> str | None:
+    if isinstance(site, Site):
+        return site.name
+    return None if site is None else values.text(site, place)
+
+
+class WithSites(Driven):
+    """Part of ``Datacenter``."""
+
+    @property
+    def sites(self) -> Sites:
+        """Itself and its other site, for disaster recovery."""
+        return Sites(self._driver)
+
+
+COMMANDS: dict[str, str] = {
+    "site status": "Sites.status",
+    "site pair": "Sites.pair",
+    "site unpair": "Sites.unpair",
+    "site protect": "Sites.protect",
+    "site test": "SiteGroup.test",
+    "site fail-over": "SiteGroup.fail_over",
+    "site fail-back": "SiteGroup.fail_back",
+    "site discard": "SiteGroup.discard",
+    "site unprotect": "SiteGroup.unprotect",
+}

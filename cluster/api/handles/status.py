@@ -1,0 +1,102 @@
+"""Summary of a datacenter."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from cluster.api.handles.clusters import ClusterSummary
+from cluster.api.handles.handle import Driven
+from cluster.api.handles.hosts import HostSummary, LibvirtAddresses, VmSummary
+from cluster.api.handles.records import Record, Records
+from cluster.api.handles.services import ServiceSummary
+from cluster.api.handles.site_records import SiteGroupSummary
+from cluster.api.operations.status import read_summary, status_row
+
+__all__ = ["Health", "HealthLevel", "HealthProblem", "Status", "TimeSummary", "VrmProcess"]
+
+
+class HealthLevel(StrEnum):
+    """Health of a datacenter, the worst first."""
+
+    OUTAGE = "outage"
+    UNKNOWN = "unknown"
+    DEGRADED = "degraded"
+    OK = "ok"
+
+
+class HealthProblem(Record):
+    """A reason why a datacenter is not healthy."""
+
+    level: HealthLevel
+    text: str
+
+
+class Health(Record):
+    """Whether users have answers, and what is wrong."""
+
+    level: HealthLevel
+    summary: str
+    problems: Records[HealthProblem]
+
+
+class VrmProcess(Record):
+    """The process of the active VRM."""
+
+    address: str
+    pid: int
+    metrics_url: str
+    #: Grows with each start.
+    generation: int
+
+
+class TimeSummary(Record):
+    """State of emulated time. The last figures are the wall time for which it has waited."""
+
+    now_s: float
+    speed: float
+    reached_speed: float
+    paused: bool
+    behind: bool
+    #: The slowest process, while time waits for it.
+    waits_for: str | None
+    waits_for_disk: bool
+    follows_wall_clock: bool
+    paused_s: float
+    disk_s: float
+    starting_s: float
+    behind_s: float
+    stalled_s: float
+
+
+class Status(Record):
+    """A whole datacenter at one instant."""
+
+    datacenter: str
+    world: str
+    now_s: float
+    speed: float
+    vrm: VrmProcess
+    clusters: Records[ClusterSummary]
+    hosts: Records[HostSummary]
+    vms: Records[VmSummary]
+    services: Records[ServiceSummary]
+    console_url: str | None
+    prometheus_url: str | None
+    grafana_url: str | None
+    libvirt: Records[LibvirtAddresses] | None
+    time: TimeSummary
+    health: Health
+    site_groups: Records[SiteGroupSummary]
+    #: Numbers of the active alarms, by name.
+    alarms: dict[str, int]
+
+
+class WithStatus(Driven):
+    """Part of ``Datacenter``."""
+
+    def status(self) -> Status:
+        """Return its health, clusters, hosts, VMs and services as they are now."""
+        return Status(status_row(self._driver.read(read_summary)))
+
+
+COMMANDS: dict[str, str] = {"status": "Datacenter.status"}
