@@ -82,7 +82,7 @@ class AlarmForwarding:
                 yield alarm
             if is_last:
                 return
-            await asyncio.sleep(0 if self._closing.is_set() else _LOOK_S)
+            await asyncio.to_thread(self._closing.wait, _LOOK_S)
             is_last = self._closing.is_set()
             try:
                 question = partial(operations.changed_alarms, after=revision)

@@ -100,7 +100,7 @@ async def pair(
     address: str = "",
     bandwidth: float | str = "1Gbit/s",
 ) -> Row:
-    """Make two datacenters each other's site; with the ``address`` of the second, only the first."""
+    """Make two datacenters each other's site; with an ``address``, only the first is changed."""
     if first == second:
         raise InvalidInput(f"{first} cannot be its own other site; name two datacenters")
     bandwidth_bps = values.parsed(parse_rate, bandwidth, "--bandwidth")
