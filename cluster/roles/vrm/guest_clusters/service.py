@@ -11,7 +11,8 @@ from cluster.rpc.errors import NO_ANSWER, error_of, unary
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub, GuestClustersServicer
 from cluster.runtime.network import Stubs
-from fusion.availability.guest_clusters.roles import UNKNOWN, Role
+from fusion.availability.guest_clusters.condition import UNKNOWN
+from fusion.availability.guest_clusters.roles import Role
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.base.names import suggestion
 from fusion.errors import FusionError, NotFound, Refused
