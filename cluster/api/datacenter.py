@@ -15,6 +15,7 @@ from cluster.api import values
 from cluster.api.errors import Unreachable, WaitTimeout
 from cluster.api.handles.alarms import WithAlarms
 from cluster.api.handles.availability import WithAvailability
+from cluster.api.handles.balancing import WithBalancing
 from cluster.api.handles.clusters import WithClusters
 from cluster.api.handles.events import WithEvents
 from cluster.api.handles.faults import WithFaults
@@ -57,6 +58,7 @@ class World(StrEnum):
 class Datacenter(
     WithVms,
     WithHosts,
+    WithBalancing,
     WithSites,
     WithAlarms,
     WithStatus,

@@ -7,6 +7,7 @@ from cluster.api.errors import *
 from cluster.api.handles.alarm_forwarding import *
 from cluster.api.handles.alarms import *
 from cluster.api.handles.availability import *
+from cluster.api.handles.balancing import *
 from cluster.api.handles.clusters import *
 from cluster.api.handles.datastores import *
 from cluster.api.handles.events import *
@@ -17,7 +18,12 @@ from cluster.api.handles.handle import *
 from cluster.api.handles.host_resources import *
 from cluster.api.handles.hosts import *
 from cluster.api.handles.migrations import *
+from cluster.api.handles.network_parts import *
+from cluster.api.handles.network_records import *
+from cluster.api.handles.networks import *
 from cluster.api.handles.pairs import *
+from cluster.api.handles.placement_rules import *
+from cluster.api.handles.ports import *
 from cluster.api.handles.records import *
 from cluster.api.handles.reservations import *
 from cluster.api.handles.services import *

@@ -15,10 +15,10 @@ import typer
 from typer.core import TyperGroup
 
 from cluster.api.values import duration
+from cluster.api.writable_places import check_folder
 from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.options import Datasets, Json, Speed
-from cluster.cli.terminal.writable_places import check_folder
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.addresses import first_page

@@ -10,6 +10,7 @@ from cluster.api.connection import Connection
 from cluster.api.deployment import SiteDirectory
 from cluster.api.handles.alarms import WithAlarms
 from cluster.api.handles.availability import WithAvailability
+from cluster.api.handles.balancing import WithBalancing
 from cluster.api.handles.clusters import WithClusters
 from cluster.api.handles.events import WithEvents
 from cluster.api.handles.handle import Collection, Driven, Handle
@@ -43,6 +44,7 @@ class Site(
     WithAlarms,
     WithAvailability,
     WithVrm,
+    WithBalancing,
     WithStatus,
 ):
     """One of two sites, with its own ``vms``, ``hosts`` and so on, as a ``Datacenter`` has them."""

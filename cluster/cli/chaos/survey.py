@@ -12,9 +12,9 @@ from typing import Annotated
 import typer
 
 from cluster.api.values import duration
+from cluster.api.writable_places import check_folder
 from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
 from cluster.cli.terminal.time_limit import without_interrupts
-from cluster.cli.terminal.writable_places import check_folder
 from fusion.errors import InvalidInput
 
 chaos_survey = typer.Typer(no_args_is_help=True)

@@ -7,11 +7,11 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal import network_rows, network_tables, output, tables
-from cluster.cli.terminal.firewall_rules import parse_rule
-from cluster.cli.terminal.networks_client import ask_networks, positive
+from cluster.api.operations import firewalls as operations
+from cluster.api.operations.rows import Row
+from cluster.cli.terminal import network_tables, output, tables
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import network_pb2 as pb
 
 firewalls = typer.Typer(help="Rules for connections of hosts.", no_args_is_help=True)
 
@@ -49,20 +49,16 @@ def add_rule(
 
     fusion net firewall add 'cna-*' 'allow migration,storage to any' --number 1
     """
-    request = pb.AddFirewallRuleRequest(
-        host=host, rule=parse_rule(rule), number=positive("--number", number)
-    )
-    changed = ask_networks(datacenter, lambda stub: stub.AddFirewallRule, request).firewalls
+    changed = ask(datacenter, lambda it: operations.add_rule(it, host, rule, number))
     _print_changed(changed, "rule added", json=json)
 
 
 @firewalls.command("list")
 def list_rules(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the rules of all hosts that have some."""
-    request = pb.GetNetworkRequest(parts=["firewalls"])
-    found = ask_networks(datacenter, lambda stub: stub.GetNetwork, request).firewalls
+    found = ask(datacenter, operations.list_firewalls)
     if json:
-        output.document({"firewalls": [network_rows.firewall_row(each) for each in found]})
+        output.document({"firewalls": found})
     else:
         columns = network_tables.firewall_columns(found)
         tables.show(output.console(), columns, "No host has firewall rules.")
@@ -78,14 +74,13 @@ def remove_rule(
     json: Json = False,
 ) -> None:
     """Remove a rule of a host, or all of them."""
-    request = pb.RemoveFirewallRuleRequest(host=host, number=positive("N", number))
-    changed = ask_networks(datacenter, lambda stub: stub.RemoveFirewallRule, request).firewalls
+    changed = ask(datacenter, lambda it: operations.remove_rule(it, host, number))
     _print_changed(changed, "rule removed" if number else "all rules removed", json=json)
 
 
-def _print_changed(changed: Sequence[pb.Firewall], done: str, *, json: bool) -> None:
+def _print_changed(changed: Sequence[Row], done: str, *, json: bool) -> None:
     if json:
-        output.document({"firewalls": [network_rows.firewall_row(each) for each in changed]})
+        output.document({"firewalls": changed})
         return
     more = f" and {len(changed) - 1} more" if len(changed) > 1 else ""
-    print(f"{changed[0].host}{more}: {done}")
+    print(f"{changed[0]['host']}{more}: {done}")

@@ -6,14 +6,11 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal import network_rows, network_tables, output, tables
-from cluster.cli.terminal.networks_client import ask_networks, positive, print_row
+from cluster.api.operations import mirrors as operations
+from cluster.cli.terminal import network_tables, output, tables
+from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc import network_objects as objects
-from cluster.rpc.v1 import network_pb2 as pb
-from fusion.errors import InvalidInput
-from fusion.networks.switching.config import Direction, Mirror, ToTunnel
-from fusion.networks.switching.mirror_checks import target_of
 
 mirrors = typer.Typer(help="Copies of the frames of ports.", no_args_is_help=True)
 
@@ -59,25 +56,19 @@ def add_mirror(
 
     fusion net mirror add db-01 --to 192.0.2.9 --session 7
     """
-    target = target_of(to.strip())
-    if isinstance(target, ToTunnel):
-        target = ToTunnel(target.address, positive("--session", session))
-    if direction.lower() not in ("both", *Direction):
-        raise InvalidInput(f"--direction: {direction!r} is not possible; write in, out or both")
-    both = direction.lower() == "both"
-    directions = frozenset(Direction if both else [Direction(direction.lower())])
-    mirror = objects.mirror_to_message(Mirror(name, tuple(sources), target, directions))
-    request = pb.AddMirrorRequest(mirror=mirror)
-    mirror = ask_networks(datacenter, lambda stub: stub.AddMirror, request)
-    print_row(network_rows.mirror_row(mirror), f"mirror {mirror.name} added", json=json)
+    row = ask(
+        datacenter,
+        lambda it: operations.add_mirror(
+            it, sources, to, direction=direction, session=session, name=name
+        ),
+    )
+    print_row(row, f"mirror {row['name']} added", json=json)
 
 
 @mirrors.command("list")
 def list_mirrors(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List the mirrors."""
-    request = pb.GetNetworkRequest(parts=["mirrors"])
-    found = ask_networks(datacenter, lambda stub: stub.GetNetwork, request).mirrors
-    rows = [network_rows.mirror_row(mirror) for mirror in found]
+    rows = ask(datacenter, operations.list_mirrors)
     if json:
         output.document({"mirrors": rows})
     else:
@@ -91,6 +82,5 @@ def remove_mirror(
     json: Json = False,
 ) -> None:
     """Remove a mirror."""
-    request = pb.RemoveMirrorRequest(name=name)
-    mirror = ask_networks(datacenter, lambda stub: stub.RemoveMirror, request)
-    print_row(network_rows.mirror_row(mirror), f"mirror {name} removed", json=json)
+    row = ask(datacenter, lambda it: operations.remove_mirror(it, name))
+    print_row(row, f"mirror {name} removed", json=json)

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from cluster.api.operations import network_traffic as operations
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import capture_pb2 as pb
-from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
 from fusion.units import format_rate
 
 if TYPE_CHECKING:
@@ -43,9 +43,9 @@ def top(
     """
     console = output.console()
     if json or once or not output.watched(console):
-        found = asyncio.run(_read_once(datacenter))
+        found = ask(datacenter, operations.top)
         if json:
-            output.document(traffic_row(found))
+            output.document(found)
         else:
             _show(console, found)
         return
@@ -55,16 +55,6 @@ def top(
         return
 
 
-async def _read_once(datacenter: str | None) -> pb.ReadPortUseResponse:
-    async with connect(datacenter) as client:
-        return await _read(client)
-
-
-async def _read(client: RemoteConnection, most: int = 0) -> pb.ReadPortUseResponse:
-    stub = PortTrafficStub(client.channel)
-    return await client.call(stub.ReadPortUse, pb.ReadPortUseRequest(most=most))
-
-
 async def _keep_showing(console: Console, datacenter: str | None) -> None:
     """Show the traffic on the whole terminal until cancelled."""
     from rich.live import Live
@@ -72,68 +62,28 @@ async def _keep_showing(console: Console, datacenter: str | None) -> None:
     async with connect(datacenter) as client:
         with Live(console=console, screen=True, auto_refresh=False) as live:
             while True:
-                found = await _read(client, most=console.height)
+                found = await operations.top(client, most=console.height)
                 live.update(picture(found, *console.size), refresh=True)
                 await asyncio.sleep(_PAUSE_S)
 
 
-def picture(found: pb.ReadPortUseResponse, width: int, height: int) -> Text:
+def picture(found: Row, width: int, height: int) -> Text:
     """Return the busiest ports and uplinks as ``height`` lines; ports have two thirds of them."""
     from rich.console import Console
     from rich.text import Text
 
-    shown = pb.ReadPortUseResponse()
-    uplinks = min(len(found.uplinks), max(height // 3 - 2, 1))
-    shown.uplinks.extend(found.uplinks[:uplinks])
-    shown.ports.extend(found.ports[: max(height - uplinks - 3, 1)])
+    uplinks = found["uplinks"][: max(height // 3 - 2, 1)]
+    shown = {"uplinks": uplinks, "ports": found["ports"][: max(height - len(uplinks) - 3, 1)]}
     paper = io.StringIO()
     _show(Console(file=paper, width=width, force_terminal=True, highlight=False), shown)
     return Text("\n").join(Text.from_ansi(paper.getvalue()).split("\n")[:height])
 
 
-def _show(console: Console, found: pb.ReadPortUseResponse) -> None:
-    rows = traffic_row(found)
+def _show(console: Console, rows: Row) -> None:
     tables.show(console, port_columns(rows["ports"]), "No port has had traffic yet.")
     if rows["uplinks"]:
         console.print()
         tables.show(console, uplink_columns(rows["uplinks"]), "")
-
-
-def traffic_row(found: pb.ReadPortUseResponse) -> Row:
-    return {
-        "ports": [
-            {
-                "name": each.port,
-                "vm": each.vm,
-                "host": each.host or None,
-                "port_group": each.port_group,
-                "sent_bps": 8 * each.per_second.sent_bytes,
-                "received_bps": 8 * each.per_second.received_bytes,
-                "sent_packets_per_s": each.per_second.sent_packets,
-                "received_packets_per_s": each.per_second.received_packets,
-                "dropped_packets_per_s": each.per_second.dropped_packets,
-                "peak_bps": each.peak_bps,
-                "sent_bytes": each.total.sent_bytes,
-                "received_bytes": each.total.received_bytes,
-                "sent_packets": each.total.sent_packets,
-                "received_packets": each.total.received_packets,
-                "dropped_packets": each.total.dropped_packets,
-            }
-            for each in found.ports
-        ],
-        "uplinks": [
-            {
-                "host": each.host,
-                "nic": each.nic,
-                "up": each.capacity_bps > 0,
-                "sent_bps": each.sent_bps,
-                "received_bps": each.received_bps,
-                "capacity_bps": each.capacity_bps,
-                "peak_bps": each.peak_bps,
-            }
-            for each in found.uplinks
-        ],
-    }
 
 
 def port_columns(rows: list[Row]) -> list[Column]:

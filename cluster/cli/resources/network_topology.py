@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Annotated
 
 import typer
-from google.protobuf.field_mask_pb2 import FieldMask
 
-from cluster.cli.terminal import network_rows
-from cluster.cli.terminal.networks_client import ask_networks, positive, print_row, words
+from cluster.api.operations import network_topology as operations
+from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import network_pb2 as pb
-from fusion.networks.switching.vlans import tidy
 
 subnets = typer.Typer(help="Networks that give ports their addresses.", no_args_is_help=True)
 switches = typer.Typer(help="Distributed switches and their uplinks.", no_args_is_help=True)
@@ -58,8 +55,13 @@ def add_subnet(
     json: Json = False,
 ) -> None:
     """Add a subnet. The router has its first address, unless another is given."""
-    subnet = _subnet(name, vlan, network, gateway, reserved)
-    _put_subnet(datacenter, pb.PutSubnetRequest(subnet=subnet), json=json)
+    row = ask(
+        datacenter,
+        lambda it: operations.put_subnet(
+            it, name, vlan=vlan, network=network, gateway=gateway, reserved=reserved
+        ),
+    )
+    print_row(row, f"subnet {name} added", json=json)
 
 
 @subnets.command("set")
@@ -76,44 +78,20 @@ def set_subnet(
     json: Json = False,
 ) -> None:
     """Change a subnet. Ports keep their addresses."""
-    given = {"vlan": vlan, "network": network, "gateway": gateway, "reserved": reserved}
-    request = pb.PutSubnetRequest(
-        subnet=_subnet(name, vlan or 0, network or "", gateway, reserved),
-        replace=True,
-        mask=_mask(given),
+    row = ask(
+        datacenter,
+        lambda it: operations.put_subnet(
+            it, name, vlan=vlan, network=network, gateway=gateway, reserved=reserved, replace=True
+        ),
     )
-    _put_subnet(datacenter, request, json=json)
+    print_row(row, f"subnet {name} changed", json=json)
 
 
 @subnets.command("remove")
 def remove_subnet(name: Name, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Remove a subnet that no port group uses."""
-    request = pb.RemoveSubnetRequest(name=name)
-    subnet = ask_networks(datacenter, lambda stub: stub.RemoveSubnet, request)
-    print_row(network_rows.subnet_row(subnet), f"subnet {name} removed", json=json)
-
-
-def _subnet(
-    name: str, vlan: int, network: str, gateway: str | None, reserved: list[str] | None
-) -> pb.Subnet:
-    return pb.Subnet(
-        name=name,
-        vlan=positive("--vlan", vlan),
-        network=network,
-        gateway=gateway or "",
-        reserved=[part for text in reserved or () for part in words(text)],
-    )
-
-
-def _put_subnet(datacenter: str | None, request: pb.PutSubnetRequest, *, json: bool) -> None:
-    subnet = ask_networks(datacenter, lambda stub: stub.PutSubnet, request)
-    done = "changed" if request.replace else "added"
-    print_row(network_rows.subnet_row(subnet), f"subnet {subnet.name} {done}", json=json)
-
-
-def _mask(given: Mapping[str, object]) -> FieldMask:
-    """Return the fields that have a value."""
-    return FieldMask(paths=[field for field, value in given.items() if value is not None])
+    row = ask(datacenter, lambda it: operations.remove_subnet(it, name))
+    print_row(row, f"subnet {name} removed", json=json)
 
 
 @switches.command("add")
@@ -127,8 +105,11 @@ def add_switch(
     json: Json = False,
 ) -> None:
     """Add a distributed switch over all hosts."""
-    request = pb.PutSwitchRequest(switch=_switch(name, uplinks, vlans, bonding))
-    _put_switch(datacenter, request, json=json)
+    row = ask(
+        datacenter,
+        lambda it: operations.put_switch(it, name, uplinks=uplinks, vlans=vlans, bonding=bonding),
+    )
+    print_row(row, f"switch {name} added", json=json)
 
 
 @switches.command("set")
@@ -142,34 +123,17 @@ def set_switch(
     json: Json = False,
 ) -> None:
     """Change a distributed switch. Hosts follow within two heartbeats."""
-    request = pb.PutSwitchRequest(
-        switch=_switch(name, uplinks, vlans, bonding),
-        replace=True,
-        mask=_mask({"uplinks": uplinks, "vlans": vlans, "bonding": bonding}),
+    row = ask(
+        datacenter,
+        lambda it: operations.put_switch(
+            it, name, uplinks=uplinks, vlans=vlans, bonding=bonding, replace=True
+        ),
     )
-    _put_switch(datacenter, request, json=json)
+    print_row(row, f"switch {name} changed", json=json)
 
 
 @switches.command("remove")
 def remove_switch(name: Name, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Remove a distributed switch without port groups."""
-    request = pb.RemoveSwitchRequest(name=name)
-    switch = ask_networks(datacenter, lambda stub: stub.RemoveSwitch, request)
-    print_row(network_rows.switch_row(switch), f"switch {name} removed", json=json)
-
-
-def _switch(
-    name: str, uplinks: str | None, vlans: str | None, bonding: str | None
-) -> pb.DistributedSwitch:
-    return pb.DistributedSwitch(
-        name=name,
-        uplinks=[] if uplinks in (None, "all") else words(uplinks or ""),
-        vlans=tidy(vlans or ""),
-        bonding=(bonding or "").lower(),
-    )
-
-
-def _put_switch(datacenter: str | None, request: pb.PutSwitchRequest, *, json: bool) -> None:
-    switch = ask_networks(datacenter, lambda stub: stub.PutSwitch, request)
-    done = "changed" if request.replace else "added"
-    print_row(network_rows.switch_row(switch), f"switch {switch.name} {done}", json=json)
+    row = ask(datacenter, lambda it: operations.remove_switch(it, name))
+    print_row(row, f"switch {name} removed", json=json)

@@ -6,19 +6,15 @@ from typing import Annotated
 
 import typer
 
-from cluster.cli.terminal import network_rows, output
-from cluster.cli.terminal.networks_client import ask_networks, positive
+from cluster.api.operations import networks as operations
+from cluster.api.operations.rows import Row
+from cluster.cli.terminal import output
+from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import network_pb2 as pb
-from fusion.errors import InvalidInput
-from fusion.networks.addresses import plain_address
-from fusion.units import format_count, parse_rate
+from fusion.units import format_count
 
-#: Word for the answer of a DHCP server, with its ports.
-_DHCP, _SERVER, _CLIENT = "dhcp", 67, 68
-
-#: Destination that stands for all ports of a VLAN, and the number of them in a verdict.
-_TO_ALL, _PORTS_NAMED = "broadcast", 10
+#: Ports that a verdict names.
+_PORTS_NAMED = 10
 
 
 def add_to(net: typer.Typer) -> None:
@@ -70,44 +66,37 @@ def trace(
 
     fusion net trace web-01 broadcast --rate 500kbit/s
     """
-    protocol = protocol.lower() or ("arp" if destination == _TO_ALL and not port else "tcp")
-    if protocol == _DHCP:
-        protocol, sender_port, port = "udp", _SERVER, _CLIENT
-    request = pb.TracePacketRequest(
-        source=source,
-        destination=destination,
-        protocol=protocol,
-        port=positive("--port", port),
-        sender=plain_address(sender),
-        sender_mac=sender_mac,
-        sender_port=positive("--sender-port", sender_port),
-        rate_bps=_rate(rate),
+    found = ask(
+        datacenter,
+        lambda it: operations.trace(
+            it,
+            source,
+            destination,
+            port=port,
+            protocol=protocol,
+            sender=sender,
+            sender_mac=sender_mac,
+            sender_port=sender_port,
+            rate=rate,
+        ),
     )
-    found = ask_networks(datacenter, lambda stub: stub.TracePacket, request)
     if json:
-        output.document(network_rows.trace_row(found))
+        output.document(found)
         return
-    width = max((len(step.place) for step in found.steps), default=0)
-    for step in found.steps:
-        print(f"{step.stage:<16}{step.place:<{width + 2}}{step.text}")
+    width = max((len(step["place"]) for step in found["steps"]), default=0)
+    for step in found["steps"]:
+        print(f"{step['stage']:<16}{step['place']:<{width + 2}}{step['text']}")
     print(f"\nThe packet {_verdict(found, destination)}")
-    for copy in found.copies:
-        print(f"Mirror {copy.mirror} copies it to {copy.port or copy.address}")
+    for copy in found["copies"]:
+        print(f"Mirror {copy['mirror']} copies it to {copy['port'] or copy['address']}")
 
 
-def _verdict(found: pb.TracePacketResponse, destination: str) -> str:
-    if not found.reached:
-        where = "any port" if destination == _TO_ALL else destination
-        return f"does not reach {where}" + (f": {found.sentence}" if found.sentence else "")
-    if destination != _TO_ALL:
+def _verdict(found: Row, destination: str) -> str:
+    if not found["reached"]:
+        where = "any port" if destination == operations.TO_ALL else destination
+        return f"does not reach {where}" + (f": {found['sentence']}" if found["sentence"] else "")
+    if destination != operations.TO_ALL:
         return f"reaches {destination}"
-    count = format_count(len(found.ports), "port")
-    more = ", …" if len(found.ports) > _PORTS_NAMED else ""
-    return f"reaches {count}: {', '.join(found.ports[:_PORTS_NAMED])}{more}"
-
-
-def _rate(text: str) -> float:
-    try:
-        return parse_rate(text) if text else 0.0
-    except InvalidInput as mistake:
-        raise InvalidInput(f"--rate: {mistake}") from None
+    count = format_count(len(found["ports"]), "port")
+    more = ", …" if len(found["ports"]) > _PORTS_NAMED else ""
+    return f"reaches {count}: {', '.join(found['ports'][:_PORTS_NAMED])}{more}"

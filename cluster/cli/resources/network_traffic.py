@@ -6,14 +6,12 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations import network_traffic as operations
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import traffic_pb2 as pb
-from cluster.rpc.v1.traffic_pb2_grpc import TrafficStub
 from fusion.units import format_duration
 
 
@@ -33,37 +31,11 @@ def traffic(
 
     With --json also all gaps that are longer than the interval and the time limit together.
     """
-
-    async def question(client: RemoteConnection) -> pb.ReadTrafficResponse:
-        stub = TrafficStub(client.channel)
-        return await client.call(stub.ReadTraffic, pb.ReadTrafficRequest(name=name))
-
-    rows = list(map(pair_row, ask(datacenter, question).pairs))
+    rows = ask(datacenter, lambda it: operations.traffic(it, name))
     if json:
         output.document({"traffic": rows})
     else:
         tables.show(output.console(), _columns(rows), "No VMs send each other requests.")
-
-
-def pair_row(pair: pb.ReadTrafficResponse.Pair) -> Row:
-    """Return a pair of VMs as ``--json`` prints it; figures that were not measured are null."""
-    answered = pair.answered > 0
-    return {
-        "name": pair.name,
-        "from": pair.sender,
-        "to": pair.receiver,
-        "port": pair.port,
-        "requests": pair.requests,
-        "answered": pair.answered,
-        "lost": pair.lost,
-        "latency_p50_s": pair.latency_p50_s if answered else None,
-        "latency_p95_s": pair.latency_p95_s if answered else None,
-        "latency_p99_s": pair.latency_p99_s if answered else None,
-        "longest_gap_s": pair.longest_gap_s if answered else pair.longest_gap_s or None,
-        "gaps": [
-            {"from_s": gap.from_s, "to_s": None if gap.to_s < 0 else gap.to_s} for gap in pair.gaps
-        ],
-    }
 
 
 def _columns(rows: list[Row]) -> list[Column]:

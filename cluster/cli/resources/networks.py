@@ -6,6 +6,8 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.operations import network_rows
+from cluster.api.operations import networks as operations
 from cluster.cli.resources import (
     network_captures,
     network_firewalls,
@@ -16,12 +18,10 @@ from cluster.cli.resources import (
     network_traffic,
 )
 from cluster.cli.resources.network_groups import port_groups, security_groups
-from cluster.cli.terminal import network_rows, network_tables, output, tables
-from cluster.cli.terminal.networks_client import ask_networks, print_row, words
+from cluster.cli.terminal import network_tables, output, tables
+from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import network_pb2 as pb
-from fusion.errors import InvalidInput, NotFound
-from fusion.networks.addresses import plain_address
 
 net = typer.Typer(help="The distributed switch between VMs and clients.", no_args_is_help=True)
 ports = typer.Typer(help="Ports: connections of VMs to port groups.", no_args_is_help=True)
@@ -37,7 +37,7 @@ def list_networks(datacenter: DatacenterName = None, json: Json = False) -> None
 
     Limits, use and peak are those of each port group's ports, and of each uplink.
     """
-    network = ask_networks(datacenter, lambda stub: stub.GetNetwork, pb.GetNetworkRequest())
+    network = ask(datacenter, operations.read_network)
     if json:
         output.document(network_rows.network_row(network))
         return
@@ -81,10 +81,7 @@ def list_ports(
     json: Json = False,
 ) -> None:
     """List the ports of all VMs, with their addresses and hosts."""
-    found = ask_networks(
-        datacenter, lambda stub: stub.ListPorts, pb.ListPortsRequest(name=vm)
-    ).ports
-    rows = [network_rows.port_row(status) for status in found]
+    rows = ask(datacenter, lambda it: operations.list_ports(it, vm))
     if json:
         output.document({"ports": rows})
     else:
@@ -94,15 +91,7 @@ def list_ports(
 @ports.command("show")
 def show_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show a port."""
-    found = ask_networks(
-        datacenter, lambda stub: stub.ListPorts, pb.ListPortsRequest(name=name)
-    ).ports
-    if not found:
-        raise NotFound(f"{name} has no port while the VM is off; start it first")
-    if len(found) > 1:
-        names = ", ".join(status.port.name for status in found)
-        raise InvalidInput(f"VM {name} has several ports; name one of {names}")
-    print_row(network_rows.port_row(found[0]), json=json)
+    print_row(ask(datacenter, lambda it: operations.show_port(it, name)), json=json)
 
 
 @ports.command("set")
@@ -143,35 +132,18 @@ def set_port(
 
     fusion net port set db-01.1 --port-group backup --address 10.0.30.7
     """
-    request = pb.SetPortRequest(name=name)
-    if port_group is not None:
-        request.port_group = port_group
-    if security_group is not None:
-        groups = [each for text in security_group for each in words(text)]
-        request.security_groups.extend([] if groups == ["none"] else groups)
-    if address is not None:
-        request.address = "" if address.lower() == "any" else plain_address(address)
-    if ip_mac_binding is not None and ip_mac_binding.lower() != "group":
-        request.ip_mac_binding = _switch("--ip-mac-binding", ip_mac_binding)
-    given = {
-        "port_group": port_group,
-        "security_groups": security_group,
-        "address": address,
-        "ip_mac_binding": ip_mac_binding,
-    }
-    paths = [field for field, value in given.items() if value is not None]
-    if not paths:
-        raise InvalidInput("nothing to change; give at least one option, such as --port-group")
-    request.mask.paths.extend(paths)
-    status = ask_networks(datacenter, lambda stub: stub.SetPort, request)
-    print_row(network_rows.port_row(status), f"port {status.port.name} changed", json=json)
-
-
-def _switch(option: str, word: str) -> bool:
-    """Return whether ``word`` is on. Raises ``InvalidInput`` unless it is on or off."""
-    if word.lower() not in ("on", "off"):
-        raise InvalidInput(f"{option}: {word!r} is not possible; write on, off or group")
-    return word.lower() == "on"
+    row = ask(
+        datacenter,
+        lambda it: operations.set_port(
+            it,
+            name,
+            port_group=port_group,
+            security_group=security_group,
+            address=address,
+            ip_mac_binding=ip_mac_binding,
+        ),
+    )
+    print_row(row, f"port {row['name']} changed", json=json)
 
 
 @ports.command("up")
@@ -187,9 +159,5 @@ def close_port(name: PortName, datacenter: DatacenterName = None, json: Json = F
 
 
 def _set_port(datacenter: str | None, name: str, *, down: bool, json: bool) -> None:
-    request = pb.SetPortRequest(name=name, down=down)
-    status = ask_networks(datacenter, lambda stub: stub.SetPort, request)
-    if json:
-        output.document(network_rows.port_row(status))
-    else:
-        print(f"port {status.port.name} is {'down' if down else 'up'}")
+    row = ask(datacenter, lambda it: operations.switch_port(it, name, up=not down))
+    print_row(row, f"port {row['name']} is {'down' if down else 'up'}", json=json)

@@ -7,16 +7,15 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations import placement_rules as operations
 from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.placement_rules_client import RulesClient
 from cluster.rpc.balancing import rule_from_message
-from cluster.rpc.v1 import balancing_pb2 as pb
-from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import Across, RuleKind, Strength
+from fusion.policy.balancing.settings import Across
 
 rules = typer.Typer(
     help="Rules that keep VMs together, apart, or on certain hosts.", no_args_is_help=True
@@ -83,42 +82,25 @@ def add_rule(
 
     fusion drs rule add licence --vms 'db-*' --must-run-on cna-01 --must-run-on cna-02
     """
-    demands = {
-        "--keep-together": (RuleKind.TOGETHER, Strength.MUST, keep_together),
-        "--keep-apart": (RuleKind.APART, Strength.MUST, keep_apart),
-        "--must-run-on": (RuleKind.HOSTS, Strength.MUST, must_run_on),
-        "--should-run-on": (RuleKind.HOSTS, Strength.SHOULD, should_run_on),
-        "--must-not-run-on": (RuleKind.HOSTS, Strength.MUST_NOT, must_not_run_on),
-        "--should-not-run-on": (RuleKind.HOSTS, Strength.SHOULD_NOT, should_not_run_on),
-    }
-    given = {option: demanded for option, demanded in demands.items() if demanded[2]}
-    if len(given) != 1:
-        raise InvalidInput(
-            f"{' and '.join(given)} are two rules; add one after the other"
-            if given
-            else f"a rule needs one of {', '.join(demands)}"
-        )
-    ((option, (kind, strength, names)),) = given.items()
-    of_hosts = kind is RuleKind.HOSTS
-    if of_hosts and not vms:
-        raise InvalidInput(f"{option} needs --vms, the VMs to which it applies")
-    if vms and not of_hosts:
-        raise InvalidInput(f"--vms: {option} names the VMs already; repeat that option for more")
-    if across is Across.RACKS and kind is not RuleKind.APART:
-        raise InvalidInput("--across: only with --keep-apart")
-    if should and of_hosts:
-        raise InvalidInput("--should: use --should-run-on or --should-not-run-on")
-    rule = pb.PlacementRule(
-        cluster=cluster,
-        name=name,
-        kind=kind,
-        strength=Strength.SHOULD if should else strength,
-        vms=vms if of_hosts else names,
-        hosts=names if of_hosts else [],
-        enabled=True,
-        across=across,
+    _change(
+        datacenter,
+        lambda client: operations.add_rule(
+            client,
+            name,
+            keep_together=keep_together,
+            keep_apart=keep_apart,
+            vms=vms,
+            must_run_on=must_run_on,
+            should_run_on=should_run_on,
+            must_not_run_on=must_not_run_on,
+            should_not_run_on=should_not_run_on,
+            should=should,
+            across=across,
+            cluster=cluster,
+        ),
+        "added",
+        json=json,
     )
-    _change(datacenter, lambda client: client.add(rule), "added", json=json)
 
 
 @rules.command("list")
@@ -130,9 +112,9 @@ def list_rules(
     json: Json = False,
 ) -> None:
     """List the rules, and the VMs that break them now."""
-    found = ask(datacenter, lambda client: RulesClient(client).rules(cluster))
+    found = ask(datacenter, lambda client: operations.list_rules(client, cluster))
     if json:
-        output.document({"rules": [rule_row(rule) for rule in found]})
+        output.document({"rules": [operations.rule_row(rule) for rule in found]})
         return
     from fusion.policy.rules import demand  # with numpy, which no other command needs
 
@@ -151,7 +133,12 @@ def remove_rule(
     name: Name, cluster: OfCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
     """Remove a rule."""
-    _change(datacenter, lambda client: client.remove(name, cluster), "removed", json=json)
+    _change(
+        datacenter,
+        lambda client: operations.remove_rule(client, name, cluster),
+        "removed",
+        json=json,
+    )
 
 
 @rules.command("enable")
@@ -160,7 +147,10 @@ def enable_rule(
 ) -> None:
     """Enable a rule again."""
     _change(
-        datacenter, lambda client: client.enable(name, cluster, enabled=True), "enabled", json=json
+        datacenter,
+        lambda client: operations.enable_rule(client, name, cluster, enabled=True),
+        "enabled",
+        json=json,
     )
 
 
@@ -171,38 +161,23 @@ def disable_rule(
     """Disable a rule until it is enabled again, for example during maintenance."""
     _change(
         datacenter,
-        lambda client: client.enable(name, cluster, enabled=False),
+        lambda client: operations.enable_rule(client, name, cluster, enabled=False),
         "disabled",
         json=json,
     )
 
 
-def rule_row(rule: pb.PlacementRule) -> Row:
-    """Return ``rule`` as ``--json`` prints it."""
-    return {
-        "name": rule.name,
-        "cluster": rule.cluster,
-        "kind": rule.kind,
-        "strength": rule.strength,
-        "vms": list(rule.vms),
-        "hosts": list(rule.hosts),
-        "across": rule.across or Across.HOSTS,
-        "enabled": rule.enabled,
-        "broken": rule.broken or None,
-    }
-
-
 def _change(
     datacenter: str | None,
-    request: Callable[[RulesClient], Coroutine[Any, Any, pb.PlacementRule]],
+    request: Callable[[RemoteConnection], Coroutine[Any, Any, Row]],
     done: str,
     *,
     json: bool,
 ) -> None:
-    rule = ask(datacenter, lambda client: request(RulesClient(client)))
+    rule = ask(datacenter, request)
     if json:
-        output.document(rule_row(rule))
+        output.document(rule)
         return
-    print(f"rule {rule.name} of cluster {rule.cluster} {done}")
-    if rule.broken and rule.enabled and done != "removed":
-        output.warning(f"VMs break it now: {rule.broken}")
+    print(f"rule {rule['name']} of cluster {rule['cluster']} {done}")
+    if rule["broken"] and rule["enabled"] and done != "removed":
+        output.warning(f"VMs break it now: {rule['broken']}")

@@ -8,6 +8,7 @@ from math import isfinite
 from pathlib import Path
 from typing import Any
 
+from cluster.api.writable_places import check_folder
 from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.study.basis import basis_text
 from cluster.cli.study.conditions import (
@@ -20,7 +21,6 @@ from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.result_files import deliver
 from cluster.cli.terminal.text import paragraph, table_width
-from cluster.cli.terminal.writable_places import check_folder
 from cluster.files.output_files import write_text
 from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from cluster.api.operations.rows import Row
-from cluster.cli.terminal import firewall_rules
+from cluster.api.operations.security_rules import rule_text
 from cluster.cli.terminal.columns import Column
-from cluster.cli.terminal.security_rules import rule_text
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.units import format_rate
 
@@ -112,11 +111,11 @@ def _destination(row: Row) -> str:
     return f"VLAN {row['to_vlan']}" if row["to_vlan"] else f"tunnel to {row['to_address']}"
 
 
-def firewall_columns(firewalls: Sequence[pb.Firewall]) -> list[Column]:
+def firewall_columns(firewalls: Sequence[Row]) -> list[Column]:
     rows = [
-        (firewall.host if number == 1 else "", str(number), firewall_rules.rule_text(rule))
+        (firewall["host"] if number == 1 else "", str(number), rule)
         for firewall in firewalls
-        for number, rule in enumerate(firewall.rules, 1)
+        for number, rule in enumerate(firewall["rules"], 1)
     ]
     return [
         Column("HOST", [host for host, _, _ in rows]),

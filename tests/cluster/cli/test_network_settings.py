@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.cli.terminal.firewall_rules import parse_rule, rule_text
+from cluster.api.operations.firewall_rules import parse_rule, rule_text
 from tests.support.cli_output import Fusion
 from tests.support.served_networks import served_networks
 from tests.support.switched_datacenter import web_datacenter

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.cli.terminal.security_rules import parse_rule, rule_text
+from cluster.api.operations.security_rules import parse_rule, rule_text
 from fusion.spec import Datacenter
 from tests.support.cli_output import Fusion
 from tests.support.served_networks import served_networks

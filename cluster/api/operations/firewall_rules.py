@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.networks_client import words
-from cluster.cli.terminal.security_rules import ACTIONS, DIRECTIONS
+from cluster.api.operations.arguments import words
+from cluster.api.operations.security_rules import ACTIONS, DIRECTIONS
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.errors import InvalidInput
 
@@ -24,8 +24,8 @@ def parse_rule(text: str) -> pb.Firewall.Rule:
         raise InvalidInput(f"RULE: {action!r} is neither allow nor refuse; {_EXAMPLE}")
     return pb.Firewall.Rule(
         direction=DIRECTIONS[direction.lower()],
-        planes=words(planes[0].lower()) if planes else [],
-        peers=[] if peers.lower() == "any" else words(peers),
+        planes=words(planes[0].lower(), "RULE") if planes else [],
+        peers=[] if peers.lower() == "any" else words(peers, "RULE"),
         allow=action.lower() == "allow",
     )
 

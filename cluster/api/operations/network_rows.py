@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.api.operations import firewall_rules
 from cluster.api.operations.rows import Row
-from cluster.cli.terminal import firewall_rules
-from cluster.cli.terminal.security_rules import rule_text
+from cluster.api.operations.security_rules import rule_text
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.networks.shaping.settings import LAST_PRIORITY, USUAL_WEIGHT
 

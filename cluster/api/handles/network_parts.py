@@ -1,0 +1,287 @@
+"""Switches, subnets, port groups and security groups."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Unpack
+
+from cluster.api import values
+from cluster.api.connection import Connection, only
+from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.names import optional_name
+from cluster.api.handles.network_records import RateLimit
+from cluster.api.operations import (
+    network_topology,
+    networks,
+    port_groups,
+)
+from cluster.api.operations.network_rows import network_row
+from cluster.api.operations.port_groups import PortGroupOptions
+from cluster.api.operations.rows import Row
+
+__all__ = [
+    "PortGroup",
+    "PortGroupOptions",
+    "PortGroups",
+    "SecurityGroup",
+    "SecurityGroups",
+    "Subnet",
+    "Subnets",
+    "Switch",
+    "Switches",
+]
+
+
+async def _rows(connection: Connection, part: str) -> list[Row]:
+    return list(network_row(await networks.read_network(connection))[part])
+
+
+class Switch(Handle):
+    """A distributed switch over all hosts."""
+
+    vlans: str
+    #: Network cards. None: all.
+    uplinks: list[str] | None
+    bonding: str
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = await _rows(connection, "switches")
+        return only([row for row in rows if row["name"] == self._key], "switch", self._name)
+
+    def set(
+        self,
+        *,
+        uplinks: str | Iterable[str] | None = None,
+        vlans: int | str | Iterable[int | str] | None = None,
+        bonding: str | None = None,
+    ) -> None:
+        """Change the given settings, which are those of ``Switches.add``."""
+        self._driver.do(
+            lambda it: network_topology.put_switch(
+                it, self._key, uplinks=uplinks, vlans=vlans, bonding=bonding, replace=True
+            )
+        )
+
+    def remove(self) -> None:
+        """Remove it, if it has no port groups."""
+        self._driver.do(lambda it: network_topology.remove_switch(it, self._key))
+
+
+class Switches(Collection[Switch]):
+    """The switches of a datacenter, by their names."""
+
+    _handle, _noun = Switch, "switch"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await _rows(connection, "switches")
+
+    def add(
+        self,
+        name: str,
+        *,
+        uplinks: str | Iterable[str] | None = None,
+        vlans: int | str | Iterable[int | str] | None = None,
+        bonding: str | None = None,
+    ) -> Switch:
+        """Add one, by default with all cards and VLANs; ``active-backup`` or ``balanced``."""
+        values.text(name, "name")
+        row = self._driver.do(
+            lambda it: network_topology.put_switch(
+                it, name, uplinks=uplinks, vlans=vlans, bonding=bonding
+            )
+        )
+        return Switch(self._driver, row)
+
+
+class Subnet(Handle):
+    """A network that gives ports their addresses."""
+
+    vlan: int
+    network: str
+    gateway: str | None
+    #: Ranges of addresses for no port.
+    reserved: list[str]
+    free_addresses: int
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = await _rows(connection, "subnets")
+        return only([row for row in rows if row["name"] == self._key], "subnet", self._name)
+
+    def set(
+        self,
+        *,
+        vlan: int | None = None,
+        network: str | None = None,
+        gateway: str | None = None,
+        reserved: str | Iterable[str] | None = None,
+    ) -> None:
+        """Change the given settings. Ports keep their addresses."""
+        self._driver.do(
+            lambda it: network_topology.put_subnet(
+                it,
+                self._key,
+                vlan=vlan,
+                network=network,
+                gateway=gateway,
+                reserved=reserved,
+                replace=True,
+            )
+        )
+
+    def remove(self) -> None:
+        """Remove it, if no port group uses it."""
+        self._driver.do(lambda it: network_topology.remove_subnet(it, self._key))
+
+
+class Subnets(Collection[Subnet]):
+    """The subnets of a datacenter, by their names."""
+
+    _handle, _noun = Subnet, "subnet"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await _rows(connection, "subnets")
+
+    def add(
+        self,
+        name: str,
+        *,
+        vlan: int,
+        network: str,
+        gateway: str | None = None,
+        reserved: str | Iterable[str] | None = None,
+    ) -> Subnet:
+        """Add one. The router has its first address, or ``gateway``, which may be ``"none"``."""
+        values.text(name, "name")
+        row = self._driver.do(
+            lambda it: network_topology.put_subnet(
+                it, name, vlan=vlan, network=network, gateway=gateway, reserved=reserved
+            )
+        )
+        return Subnet(self._driver, row)
+
+
+class PortGroup(Handle):
+    """Settings that ports share."""
+
+    switch: str
+    #: ``access`` or ``trunk``.
+    mode: str
+    vlans: str | None
+    native: int | None
+    subnet: str | None
+    up: bool
+    #: ``static`` or ``dynamic``.
+    binding: str
+    sent: RateLimit | None
+    received: RateLimit | None
+    priority: int
+    weight: int
+    dhcp_isolation: bool
+    ip_mac_binding: bool
+    arp_suppression_kbps: int | None
+    ip_suppression_kbps: int | None
+    ports: int
+    #: Those of VMs that are on.
+    ports_on: int
+    sent_bps: float | None
+    received_bps: float | None
+    peak_bps: float | None
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = await _rows(connection, "port_groups")
+        return only([row for row in rows if row["name"] == self._key], "port group", self._name)
+
+    def set(
+        self,
+        *,
+        subnet: Subnet | str | None = None,
+        up: bool | None = None,
+        **options: Unpack[PortGroupOptions],
+    ) -> None:
+        """Change the given settings; ``subnet`` may be ``"none"``. Ports follow within seconds."""
+        name = optional_name(self._driver, subnet, Subnet, "subnet") or None
+        self._driver.do(
+            lambda it: port_groups.set_port_group(it, self._key, subnet=name, up=up, **options)
+        )
+
+    def remove(self) -> None:
+        """Remove it, if it has no ports."""
+        self._driver.do(lambda it: port_groups.remove_port_group(it, self._key))
+
+
+class PortGroups(Collection[PortGroup]):
+    """The port groups of a datacenter, by their names."""
+
+    _handle, _noun = PortGroup, "port group"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await _rows(connection, "port_groups")
+
+    def add(
+        self,
+        name: str,
+        *,
+        subnet: Subnet | str | None = None,
+        switch: Switch | str | None = None,
+        **options: Unpack[PortGroupOptions],
+    ) -> PortGroup:
+        """Add one with a ``vlan``, a ``trunk``, or the VLAN of a ``subnet``."""
+        values.text(name, "name")
+        of = optional_name(self._driver, subnet, Subnet, "subnet")
+        at = optional_name(self._driver, switch, Switch, "switch")
+        row = self._driver.do(
+            lambda it: port_groups.add_port_group(it, name, subnet=of, switch=at, **options)
+        )
+        return PortGroup(self._driver, row)
+
+
+class SecurityGroup(Handle):
+    """Ports that reach each other, and others by rules."""
+
+    #: The first that fits decides.
+    rules: list[str]
+
+    async def _read(self, connection: Connection) -> Row:
+        rows = await _rows(connection, "security_groups")
+        return only([row for row in rows if row["name"] == self._key], "security group", self._name)
+
+    def set(self, rule: str | Iterable[str]) -> None:
+        """Replace all its rules."""
+        self._driver.do(
+            lambda it: port_groups.put_security_group(it, self._key, rule, replace=True)
+        )
+
+    def remove(self) -> None:
+        """Remove it, if no port or rule uses it."""
+        self._driver.do(lambda it: port_groups.remove_security_group(it, self._key))
+
+
+class SecurityGroups(Collection[SecurityGroup]):
+    """The security groups of a datacenter, by their names."""
+
+    _handle, _noun = SecurityGroup, "security group"
+
+    async def _read(self, connection: Connection) -> list[Row]:
+        return await _rows(connection, "security_groups")
+
+    def add(self, name: str, rule: str | Iterable[str] = ()) -> SecurityGroup:
+        """Add one, with rules such as ``"allow tcp 80 from 10.0.0.0/8"``."""
+        values.text(name, "name")
+        row = self._driver.do(lambda it: port_groups.put_security_group(it, name, rule))
+        return SecurityGroup(self._driver, row)
+
+
+COMMANDS: dict[str, str] = {
+    "net switch add": "Switches.add",
+    "net switch set": "Switch.set",
+    "net switch remove": "Switch.remove",
+    "net subnet add": "Subnets.add",
+    "net subnet set": "Subnet.set",
+    "net subnet remove": "Subnet.remove",
+    "net port-group add": "PortGroups.add",
+    "net port-group set": "PortGroup.set",
+    "net port-group remove": "PortGroup.remove",
+    "net security-group add": "SecurityGroups.add",
+    "net security-group set": "SecurityGroup.set",
+    "net security-group remove": "SecurityGroup.remove",
+}
