@@ -88,6 +88,7 @@ def test_nodes_of_pairs_leave_the_witness_when_a_third_machine_is_there(cluster)
     def with_witness() -> int:
         return actors_on(head).count("NodeActor")
 
+    wait_until_whole(head)  # a standby that still copies could not take over
     lost.lose()
     becomes(with_witness, 2, PATIENCE_S)
     lost.switch_on()
