@@ -19,4 +19,10 @@ def tour(dc: Datacenter) -> list[object]:
     dc.fault("clock_offset", host, offset="1s")
     dc.faults.heal()
     found.append(len(dc.faults) == 0)
+    spare = min(dc.hosts, key=lambda each: (each.to_dict()["vms"] != 0, each.name))
+    spare.crash()
+    dc.wait_until(lambda: spare.state == "faulty")
+    found.append(spare.on().status)
+    dc.wait_until(lambda: spare.state == "normal")
+    dc.wait_until(lambda: all(each.state == "running" for each in dc.vms.matching("web-*")))
     return found
