@@ -6,6 +6,7 @@ from cluster.api.datacenter import *
 from cluster.api.errors import *
 from cluster.api.handles.alarm_forwarding import *
 from cluster.api.handles.alarms import *
+from cluster.api.handles.arrays import *
 from cluster.api.handles.availability import *
 from cluster.api.handles.balancing import *
 from cluster.api.handles.clusters import *

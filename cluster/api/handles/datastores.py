@@ -8,12 +8,13 @@ from typing import Literal, TypeAlias, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection
-from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.arrays import Array
+from cluster.api.handles.handle import Collection
 from cluster.api.handles.names import name_in, optional_name
 from cluster.api.handles.records import Record, Records
 from cluster.api.handles.tasks import Orderable, Task, submitted
 from cluster.api.operations import datastores as operations
-from cluster.api.operations.quantities import several
+from cluster.api.operations.arguments import several
 from cluster.api.operations.rows import Row
 from cluster.api.values import Size
 
@@ -100,7 +101,7 @@ class Datastores(Collection[Datastore]):
         size: Size | None = ...,
         *,
         device: Devices = ...,
-        array: Handle | str | None = ...,
+        array: Array | str | None = ...,
         wait: Literal[True] = ...,
     ) -> Datastore: ...
 
@@ -111,7 +112,7 @@ class Datastores(Collection[Datastore]):
         size: Size | None = ...,
         *,
         device: Devices = ...,
-        array: Handle | str | None = ...,
+        array: Array | str | None = ...,
         wait: Literal[False],
     ) -> Task: ...
 
@@ -121,7 +122,7 @@ class Datastores(Collection[Datastore]):
         size: Size | None = None,
         *,
         device: Devices = (),
-        array: Handle | str | None = None,
+        array: Array | str | None = None,
         wait: bool = True,
     ) -> Datastore | Task:
         """Create one of a ``size``, or on one free ``device`` or several of an ``array``."""
@@ -129,7 +130,7 @@ class Datastores(Collection[Datastore]):
             operations.create_datastore,
             name=values.text(name, "name"),
             space=_space(device, size),
-            array=optional_name(self._driver, array, Handle, "array"),
+            array=optional_name(self._driver, array, Array, "array"),
         )
         task = submitted(self._driver, order, wait)
         return Datastore(self._driver, {"name": name}) if wait else task

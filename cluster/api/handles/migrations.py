@@ -13,7 +13,7 @@ from cluster.api.handles.records import Record, Records
 from cluster.api.handles.tasks import MigrationProgress, Task
 from cluster.api.handles.vm_life_cycle import VmHandle
 from cluster.api.operations import migrations as operations
-from cluster.api.operations.quantities import several
+from cluster.api.operations.arguments import several
 from cluster.api.values import Duration
 from fusion.migration.settings import Compression, NoConvergence
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.handles.arrays import Arrays
 from cluster.api.handles.datastores import Datastores
 from cluster.api.handles.handle import Driven
 from cluster.api.handles.templates import Templates
@@ -10,6 +11,11 @@ from cluster.api.handles.volumes import Volumes
 
 class WithStorage(Driven):
     """Part of ``Datacenter``."""
+
+    @property
+    def arrays(self) -> Arrays:
+        """Its storage arrays."""
+        return Arrays(self._driver)
 
     @property
     def datastores(self) -> Datastores:

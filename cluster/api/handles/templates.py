@@ -7,8 +7,9 @@ from typing import Literal, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection
+from cluster.api.handles.clusters import Cluster
 from cluster.api.handles.datastores import Datastore
-from cluster.api.handles.handle import Collection, Handle
+from cluster.api.handles.handle import Collection
 from cluster.api.handles.names import name_in, optional_name
 from cluster.api.handles.records import Records
 from cluster.api.handles.tasks import Orderable, Task, submitted
@@ -46,7 +47,7 @@ class Template(Orderable):
         count: None = ...,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[True] = ...,
     ) -> Vm: ...
@@ -59,7 +60,7 @@ class Template(Orderable):
         count: int,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[True] = ...,
     ) -> Records[Vm]: ...
@@ -72,7 +73,7 @@ class Template(Orderable):
         count: int | None = ...,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[False],
     ) -> Task: ...
@@ -84,7 +85,7 @@ class Template(Orderable):
         count: int | None = None,
         linked: bool = False,
         start: bool = False,
-        cluster: Handle | str | None = None,
+        cluster: Cluster | str | None = None,
         datastore: Datastore | str | None = None,
         wait: bool = True,
     ) -> Vm | Records[Vm] | Task:
@@ -94,7 +95,7 @@ class Template(Orderable):
             count=1 if count is None else count,
             linked=linked,
             start=start,
-            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            cluster=optional_name(self._driver, cluster, Cluster, "cluster"),
             datastore=optional_name(self._driver, datastore, Datastore, "datastore"),
         )
         task = self._order(partial(operations.deploy_template, clones=clones), wait)

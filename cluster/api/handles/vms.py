@@ -8,9 +8,10 @@ from typing import Literal, TypedDict, Unpack, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection
+from cluster.api.handles.clusters import Cluster
 from cluster.api.handles.datastores import Datastore
 from cluster.api.handles.fault_tolerance import FtPair, ProtectableVm
-from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.handle import Collection, Driven
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.migrations import MigratableVm, Migration
 from cluster.api.handles.names import name_in, optional_name
@@ -54,7 +55,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         from_snapshot: Snapshot | str | None = ...,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[True] = ...,
     ) -> Vm: ...
@@ -68,7 +69,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         from_snapshot: Snapshot | str | None = ...,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[True] = ...,
     ) -> Records[Vm]: ...
@@ -82,7 +83,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         from_snapshot: Snapshot | str | None = ...,
         linked: bool = ...,
         start: bool = ...,
-        cluster: Handle | str | None = ...,
+        cluster: Cluster | str | None = ...,
         datastore: Datastore | str | None = ...,
         wait: Literal[False],
     ) -> Task: ...
@@ -95,7 +96,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         from_snapshot: Snapshot | str | None = None,
         linked: bool = False,
         start: bool = False,
-        cluster: Handle | str | None = None,
+        cluster: Cluster | str | None = None,
         datastore: Datastore | str | None = None,
         wait: bool = True,
     ) -> Vm | Records[Vm] | Task:
@@ -109,7 +110,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
             count=1 if count is None else count,
             linked=linked,
             start=start,
-            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            cluster=optional_name(self._driver, cluster, Cluster, "cluster"),
             datastore=optional_name(self._driver, datastore, Datastore, "datastore"),
         )
         snapshot = optional_name(self._driver, from_snapshot, Snapshot, "from_snapshot")
@@ -131,7 +132,7 @@ def made_clones(driver: Driver, name: str, count: int | None) -> Vm | Records[Vm
 class VmOptions(TypedDict, total=False):
     """Options of ``Vms.create``."""
 
-    cluster: Handle | str | None
+    cluster: Cluster | str | None
     vcpus: int
     mhz: Frequency
     memory: Size
@@ -166,10 +167,10 @@ class Vms(Collection[Vm]):
         return vm_row(await find_vm(connection, name))
 
     def where(
-        self, *, cluster: Handle | str | None = None, host: Host | str | None = None
+        self, *, cluster: Cluster | str | None = None, host: Host | str | None = None
     ) -> Records[Vm]:
         """Return those that are now in a cluster, or on a host."""
-        within = optional_name(self._driver, cluster, Handle, "cluster")
+        within = optional_name(self._driver, cluster, Cluster, "cluster")
         on = optional_name(self._driver, host, Host, "host")
         found = self._driver.read(lambda it: it.vms(cluster=within, host=on))
         return Records(Vm(self._driver, vm_row(vm)) for vm in found)
@@ -186,7 +187,7 @@ class Vms(Collection[Vm]):
         self,
         name: str,
         *,
-        cluster: Handle | str | None = None,
+        cluster: Cluster | str | None = None,
         vcpus: int = 1,
         mhz: Frequency = 2000,
         memory: Size = "2GiB",
@@ -215,7 +216,7 @@ class Vms(Collection[Vm]):
         """
         spec = new_vm(
             values.text(name, "name"),
-            cluster=optional_name(self._driver, cluster, Handle, "cluster"),
+            cluster=optional_name(self._driver, cluster, Cluster, "cluster"),
             vcpus=vcpus,
             mhz=mhz,
             memory=memory,
@@ -244,7 +245,7 @@ class Vms(Collection[Vm]):
         file: str | PathLike[str],
         name: str | None = None,
         *,
-        cluster: Handle | str | None = None,
+        cluster: Cluster | str | None = None,
         datastore: Datastore | Renaming | None = None,
         network: Renaming | None = None,
         port_group: Renaming | None = None,
@@ -263,7 +264,7 @@ class Vms(Collection[Vm]):
             datastore = name_in(driver, datastore, Datastore, "datastore")
         settings = export_import.import_settings(
             "" if name is None else values.text(name, "name"),
-            cluster=optional_name(driver, cluster, Handle, "cluster"),
+            cluster=optional_name(driver, cluster, Cluster, "cluster"),
             datastore=datastore,
             network=network,
             port_group=port_group,

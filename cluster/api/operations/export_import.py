@@ -13,7 +13,7 @@ import grpc
 
 from cluster.api import values
 from cluster.api.connection import Connection
-from cluster.api.operations.quantities import several
+from cluster.api.operations.arguments import several
 from cluster.api.operations.rows import Row
 from cluster.files.output_files import title_of
 from cluster.rpc.v1 import transfers_pb2 as pb

@@ -1,11 +1,10 @@
-"""Plain numbers and lists in the options of orders.
+"""Plain numbers in the options of orders.
 
 Each function raises ``InvalidInput`` that begins with ``place``, the name of the option.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
 from numbers import Real
 
 from cluster.api import values
@@ -26,13 +25,6 @@ def percent(value: object, place: str) -> float:
     if found > 100:
         raise InvalidInput(f"{place}: {value} is over 100 %")
     return found
-
-
-def several(given: object) -> list[object]:
-    """Return the values of an option that may be repeated; a single one needs no list."""
-    if isinstance(given, Iterable) and not isinstance(given, str | bytes | Mapping):
-        return list(given)
-    return [given]
 
 
 def is_none(value: object) -> bool:

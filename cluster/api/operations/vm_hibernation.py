@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from cluster.api import values
-from cluster.api.operations.quantities import is_none, percent, several
+from cluster.api.operations.arguments import several
+from cluster.api.operations.quantities import is_none, percent
 from cluster.api.values import Duration
 from cluster.rpc.enumerations import WAKES_ON_REQUEST
 from cluster.rpc.v1 import common_pb2 as common

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import TypeAlias
 
 from cluster.api import values
-from cluster.api.operations.quantities import several
+from cluster.api.operations.arguments import several
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
 from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers

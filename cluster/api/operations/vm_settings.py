@@ -15,6 +15,7 @@ from google.protobuf.field_mask_pb2 import FieldMask
 from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.operations import quantities
+from cluster.api.operations.arguments import several
 from cluster.api.operations.quantities import is_none
 from cluster.api.operations.vm_hibernation import set_plan
 from cluster.api.operations.vm_numa import Numbers, binding, set_binding
@@ -277,7 +278,7 @@ def _scale_bounds(given: tuple[int, int] | str) -> ScaleBounds | None:
     if is_none(given):
         return None
     try:
-        return parse_bounds("..".join(map(str, quantities.several(given))))
+        return parse_bounds("..".join(map(str, several(given))))
     except InvalidInput as mistake:
         raise InvalidInput(f"--auto-scale: {mistake}, or none") from None
 

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Annotated, Any
+from typing import Annotated
 
 import typer
 
 from cluster.api.connection import only
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.hosts import host_details, host_row, host_state
-from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.operations.tasks import ENDED, Order, task_status
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.host_black_box import show_black_box
 from cluster.cli.resources.host_crash import crash
@@ -188,12 +187,8 @@ def _power_off(names: list[str], options: SubmitOptions, *, reboot: bool, **vms:
     _submit(names, lambda it, host: operations.power_off(it, host, reboot=reboot, **vms), options)
 
 
-def _submit(
-    names: list[str],
-    order: Callable[[RemoteConnection, str], Coroutine[Any, Any, vrm.Task]],
-    options: SubmitOptions,
-) -> None:
-    submission.submit("host", names, lambda client: partial(order, client), _describe, options)
+def _submit(names: list[str], order: Order, options: SubmitOptions) -> None:
+    submission.submit("host", names, order, _describe, options)
 
 
 async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:

@@ -18,7 +18,6 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.site_rows import recovery_lines
 from cluster.cli.terminal.submission import (
-    Send,
     SubmissionOutcome,
     SubmitOptions,
     submit,
@@ -109,9 +108,6 @@ def _submit(order: operations.GroupOrder, options: SubmitOptions, done: str) -> 
     """Request a task about a group at one site, and print its outcome."""
     name = order.group
 
-    def sender(client: RemoteConnection) -> Send:
-        return lambda _: order.send(client)
-
     async def describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         recovery = await _recovery(client, outcome)
         if recovery is None or outcome.failures:
@@ -125,7 +121,14 @@ def _submit(order: operations.GroupOrder, options: SubmitOptions, done: str) -> 
         return {"site": order.site, "group": next(rows, None), "recovery": recovery}
 
     options = replace(options, datacenter=order.site)
-    submit("group", [name], sender, describe, options, read_details=details)
+    submit(
+        "group",
+        [name],
+        lambda client, _: order.send(client),
+        describe,
+        options,
+        read_details=details,
+    )
 
 
 async def _recovery(client: RemoteConnection, outcome: SubmissionOutcome) -> Row | None:

@@ -139,4 +139,4 @@ def _submit(name: str, order: Order, done: str, options: SubmitOptions) -> None:
     async def describe(_: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda _: done)
 
-    submission.submit("template", [name], lambda client: partial(order, client), describe, options)
+    submission.submit("template", [name], order, describe, options)

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.connection import Connection
 from cluster.api.operations import fault_tolerance as operations
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import RemoteConnection
@@ -14,7 +15,6 @@ from cluster.cli.terminal import output, submission
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.plans import show_plans
 from cluster.cli.terminal.submission import (
-    Send,
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
@@ -62,16 +62,13 @@ def protect_vms(
         show_plans(ask(options.datacenter, plans), "protected", _texts, json=options.json)
         return
 
-    def sender(client: RemoteConnection) -> Send:
-        async def send(vm: str) -> vrm.Task:
-            plan = await operations.plan_protection(client, vm, to, settings)
-            if plan["forecast"] is not None and all(each["passed"] for each in plan["checks"]):
-                output.note(f"{vm}: expected: {_overhead(plan['forecast'])}")
-            return await operations.protect_vm(client, vm, to, settings)
+    async def order(client: Connection, vm: str) -> vrm.Task:
+        plan = await operations.plan_protection(client, vm, to, settings)
+        if plan["forecast"] is not None and all(each["passed"] for each in plan["checks"]):
+            output.note(f"{vm}: expected: {_overhead(plan['forecast'])}")
+        return await operations.protect_vm(client, vm, to, settings)
 
-        return send
-
-    submission.submit("vm", names, sender, _describe_protected, options)
+    submission.submit("vm", names, order, _describe_protected, options)
 
 
 @vm_fault_tolerance.command("unprotect")

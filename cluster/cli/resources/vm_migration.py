@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated
 
 import typer
@@ -17,7 +18,6 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.migration_figures import forecast_sentence, outcome_lines
 from cluster.cli.terminal.plans import show_plans
 from cluster.cli.terminal.submission import (
-    Send,
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
@@ -97,10 +97,8 @@ def migrate_vms(
         show_plans(ask(options.datacenter, plans), "migrated", _texts, json=options.json)
         return
 
-    def sender(client: RemoteConnection) -> Send:
-        return lambda vm: operations.migrate_vm(client, vm, to, settings, names)
-
-    submission.submit("vm", names, sender, _describe, options, read_details=_details)
+    order = partial(operations.migrate_vm, to=to, settings=settings, together=names)
+    submission.submit("vm", names, order, _describe, options, read_details=_details)
 
 
 async def _check_no_host(client: RemoteConnection, name: str) -> None:

@@ -307,7 +307,7 @@ def set_vms(
 def submit_orders(names: list[str], order: Order, done: str, options: SubmitOptions) -> None:
     """Send ``order`` for every VM of ``names``; ``done`` describes the VMs afterwards."""
     describe = partial(_describe, done=done)
-    submission.submit("vm", names, lambda client: partial(order, client), describe, options)
+    submission.submit("vm", names, order, describe, options)
 
 
 async def _describe(client: RemoteConnection, outcome: SubmissionOutcome, done: str) -> list[str]:

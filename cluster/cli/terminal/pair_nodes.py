@@ -3,31 +3,9 @@
 from __future__ import annotations
 
 from cluster.api.operations.rows import Row
-from cluster.api.operations import pairs
-from cluster.cli.terminal.client import ask_parties
-import asyncio
-from collections.abc import Awaitable, Callable, Sequence
-from typing import TypeVar
-
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
-from cluster.live.network.network import LiveNetwork
-from cluster.live.run.run_state import RunState
-from cluster.live.timing.patience import Patience
-from cluster.live.timing.shared_clock import clock_of
-from cluster.roles.active_standby.switchover import PairClient
-from cluster.rpc.pair_state import PairState, document, switchover_row
 from fusion.units import format_count
-
-
-def show_status(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
-    """Print the state of the pair of ``nodes``, whichever of them answer."""
-    show_state(ask_parties(run, lambda it: pairs.pair_status(it, nodes, title)), json=json)
-
-
-def switch_over(run: RunState, nodes: Sequence[str], title: str, *, json: bool) -> None:
-    """Let the standby of ``nodes`` take over. ``title`` names the pair: ``the VRM``."""
-    show_switchover(ask_parties(run, lambda it: pairs.switch_pair(it, nodes, title)), json=json)
 
 
 def show_switchover(done: Row, *, json: bool) -> None:

@@ -11,7 +11,7 @@ from functools import wraps
 from typing import TYPE_CHECKING, Any
 
 from cluster.api.operations.rows import Row
-from cluster.api.operations.tasks import ENDED, failure_of, task_row, task_status
+from cluster.api.operations.tasks import ENDED, Order, failure_of, task_row, task_status
 from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
@@ -25,9 +25,6 @@ if TYPE_CHECKING:
 
 #: Failures that one message names; the rest are counted.
 FAILURES_NAMED = 5
-
-#: Requests a task on the VM or host of that name.
-Send = Callable[[str], Coroutine[Any, Any, vrm.Task]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,7 +120,7 @@ ReadDetails = Callable[[RemoteConnection, SubmissionOutcome], Coroutine[Any, Any
 def submit(
     kind: str,
     names: Sequence[str],
-    sender: Callable[[RemoteConnection], Send],
+    order: Order,
     describe: Describe,
     options: SubmitOptions,
     *,
@@ -136,7 +133,7 @@ def submit(
 
     async def session() -> tuple[SubmissionOutcome, list[str]]:
         async with connect(options.datacenter) as client:
-            outcome = await _send_all(client, kind, names, sender(client), options.wait)
+            outcome = await _send_all(client, kind, names, order, options.wait)
             if options.json and read_details is not None:
                 outcome.details = await read_details(client, outcome)
             return outcome, [] if options.json else await describe(client, outcome)
@@ -150,13 +147,13 @@ def submit(
 
 
 async def _send_all(
-    client: RemoteConnection, kind: str, names: Sequence[str], send: Send, wait: bool
+    client: RemoteConnection, kind: str, names: Sequence[str], order: Order, wait: bool
 ) -> SubmissionOutcome:
     """Send a request for each of ``names``; with ``wait``, watch the tasks until they end."""
     outcome = SubmissionOutcome(kind)
     for name in dict.fromkeys(names):
         try:
-            outcome.tasks.append(await send(name))
+            outcome.tasks.append(await order(client, name))
         except FusionError as error:
             outcome.refused[name] = error
     if wait and outcome.tasks:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import partial
 
 from cluster.api.connection import Connection
 from cluster.api.operations.tasks import ENDED, Order, task_status
@@ -20,7 +19,7 @@ def submit_timed(
     async def describe(_: Connection, outcome: SubmissionOutcome) -> list[str]:
         return task_lines(outcome, lambda task: f"{done} {took(task)}")
 
-    submit(kind, names, lambda client: partial(order, client), describe, options)
+    submit(kind, names, order, describe, options)
 
 
 def took(task: vrm.Task) -> str:

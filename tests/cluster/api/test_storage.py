@@ -52,7 +52,7 @@ def test_the_tour() -> None:
         found = tour(dc)
         assert (list(dc.volumes), list(dc.datastores)) == before
     assert found[:7] == [["lun-2", "lun-3"], 2 * GIB, 100, ["first"], True, "gold", False]
-    assert found[7:12] == ["web-2", True, None, [None, None], []]
+    assert found[7:] == ["web-2", True, None, [None, None], [], True, True, True]
 
 
 def test_rows_are_those_of_commands(dc: Datacenter, printed: Printed) -> None:
@@ -114,7 +114,7 @@ def test_a_volume_leaves_snapshots_only_if_told_so(dc: Datacenter, volume: Volum
 
 
 def test_datastores_by_size(dc: Datacenter, volume: Volume) -> None:
-    small = dc.datastores.create("small", "100GiB", array="san")
+    small = dc.datastores.create("small", "100GiB", array=dc.arrays["san"])
     dc.datastores.create("other", "100GiB", wait=False).wait()
     small.expand("200GiB")
     volume.migrate(small)
@@ -176,3 +176,17 @@ def test_a_deleted_volume_is_not_its_successor(dc: Datacenter, volume: Volume) -
     for use in (volume.delete, volume.to_dict):
         with pytest.raises(NotFound, match="volume data was deleted"):
             use()
+
+
+def test_an_array_without_a_standby_refuses(dc: Datacenter) -> None:
+    assert dc.arrays.to_dicts() == [{"name": "san", "standby": False}]
+    for use in (dc.arrays["san"].status, dc.arrays["san"].switch):
+        with pytest.raises(Refused, match="array san has no standby"):
+            use()
+
+
+def test_an_array_is_switched_without_the_vrm() -> None:
+    with Datacenter.simulate({**FILE, "storage": STORAGE}, seed=1) as dc, dc.fault("vrm_hang"):
+        array = dc.arrays["san"]
+        before = array.status()
+        assert array.switch().active == before.standby == array.status().active

@@ -81,7 +81,7 @@ def test_the_tour() -> None:
 def test_a_new_vm_has_every_option(dc: Datacenter) -> None:
     vm = dc.vms.create(
         "db",
-        cluster=dc.vms["web-1"].cluster,
+        cluster=dc.clusters["default"],
         vcpus=2,
         mhz="1GHz",
         memory=4 * GIB,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cluster.cli.resources.array_nodes import paired_array
+from cluster.api.operations.arrays import paired_array
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec
 

@@ -1,4 +1,4 @@
-"""Datastores and volumes."""
+"""Datastores, volumes and arrays."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def tour(dc: Datacenter) -> list[object]:
     datastore.reopen()
     for part in (copy, volume, datastore):
         part.delete()
-    return [*found, *_reservations(dc), dc.volumes.audit().differences]
+    return [*found, *_reservations(dc), dc.volumes.audit().differences, *_switchover(dc)]
 
 
 def _reservations(dc: Datacenter) -> list[object]:
@@ -46,3 +46,12 @@ def _reservations(dc: Datacenter) -> list[object]:
         volume.detach(vm)
     volume.delete()
     return found
+
+
+def _switchover(dc: Datacenter) -> list[object]:
+    array = dc.arrays["san"]
+    dc.wait_until(lambda: array.status().standby)
+    standby = array.status().standby
+    done = array.switch()
+    dc.wait_until(lambda: array.status().standby and dc.volumes.audit().agrees)
+    return [array.standby, done.active == standby, done.last_switchover.planned]
