@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cluster.api.worlds.simulated_deployment import connect_to
 import asyncio
 import math
 from collections import deque
@@ -14,12 +13,12 @@ from itertools import count
 from pathlib import Path
 from typing import TypeVar
 
-from cluster.api.connection import Connection
 from cluster.api.errors import SimulationFailed
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.api.worlds.guest import TURN, taking_turn
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.present_network import PresentNetwork
+from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.changes import CallHead, CallStep
@@ -129,7 +128,7 @@ class Simulation(Driver):
     def check_end(self) -> None:
         """Raise ``SimulationFailed`` if an invariant does not hold that is checked at the end."""
         with self.turn(), self._checking():
-            self._watch.finish(self.world.loop.now_s)
+            self._watch.finish(self.world.loop.now_s, interrupted=True)
 
     @property
     def request(self) -> RunRequest:
