@@ -2,27 +2,25 @@
 
 from __future__ import annotations
 
-from cluster.api.deployment import Deployment
-from fusion.errors import Refused
+from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import AbstractAsyncContextManager
 from functools import cached_property
 from itertools import count
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import grpc
 
+from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.live.run.run_state import launched_by_other_version
 from cluster.rpc.errors import NO_ANSWER, error_of
-from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.services_pb2 import ListServicesRequest, Service
-from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
-from fusion.errors import FusionError, InvalidInput, NotFound
+from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
 if TYPE_CHECKING:
     from cluster.runtime.faults import FaultControl
@@ -49,11 +47,21 @@ class Connection:
     wait. Ids of requests begin with ``sender``, which no other connection may have.
     """
 
-    def __init__(self, name: str, network: Network, clock: Clock, sender: str, deployment: Deployment | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        network: Network,
+        clock: Clock,
+        sender: str,
+        *,
+        deployment: Deployment | None = None,
+        sites: SiteDirectory | None = None,
+    ) -> None:
         self.name = name
         self.network = network
         self.clock = clock
         self._deployment = deployment
+        self._sites = sites
         #: Channel to the VRM, for the stubs of its services.
         self.channel = network.channel(VRM)
         self._stub = VrmStub(self.channel)
@@ -68,10 +76,17 @@ class Connection:
 
     @property
     def deployment(self) -> Deployment:
-        """Description, files and neighbours of the datacenter. Raises ``Refused``."""
+        """Description, files and clocks of the datacenter. Raises ``Refused``."""
         if self._deployment is None:
             raise Refused(f"this request needs the files of {self.name}, which are not at hand")
         return self._deployment
+
+    @property
+    def sites(self) -> SiteDirectory:
+        """The datacenter and its other site. Raises ``Refused``."""
+        if self._sites is None:
+            raise Refused(f"this connection to {self.name} leads to no other site")
+        return self._sites
 
     def request_id(self) -> str:
         """Return a new id, by which the VRM recognises a request that is sent again."""
@@ -104,7 +119,6 @@ class Connection:
     async def tasks(self, ids: Sequence[str] = ()) -> list[vrm.Task]:
         request = vrm.ListTasksQuery(ids=ids)
         return list((await self.call(self._stub.ListTasks, request)).tasks)
-
 
     async def watch_task(self, task_id: str) -> AsyncIterator[vrm.Task]:
         """Yield the current state of the task and every change, until it has ended."""
@@ -176,6 +190,33 @@ class Connection:
     def unreachable(self) -> FusionError:
         """Return the error for a VRM that does not answer, with the reason if one is known."""
         return Unreachable(f"the VRM of {self.name} does not answer")
+
+
+class SiteDirectory(ABC):
+    """Datacenters that are sites of each other, or could be. Any of them may be dead."""
+
+    #: Measures how long operations wait for them.
+    clock: Clock
+
+    @abstractmethod
+    def names(self) -> list[str]:
+        """Return those to be asked, at least one. Raises ``NothingRuns``."""
+
+    @abstractmethod
+    def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:
+        """Connect to the VRM of ``site``. Raises ``FusionError``."""
+
+    @abstractmethod
+    def check_pair(self, site: str, other: str, address: str = "") -> None:
+        """Raise ``FusionError`` if ``site`` cannot reach ``other``, at ``address`` or by name."""
+
+    @abstractmethod
+    def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:
+        """Record the ``other`` site of ``site``, or that it has none."""
+
+    @abstractmethod
+    async def continue_clients(self, site: str, lost: str) -> None:
+        """Have the clients of the ``lost`` site go on at ``site``, if their gateway has ended."""
 
 
 def only(found: Sequence[Result], what: str, name: str) -> Result:

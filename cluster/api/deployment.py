@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
-from contextlib import AbstractAsyncContextManager
 from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
     import grpc
 
-    from cluster.api.connection import Connection
     from cluster.live.run.libvirt_places import LibvirtPlaces
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
     from cluster.runtime.clock import Clock
@@ -21,7 +19,7 @@ T = TypeVar("T")
 
 
 class Deployment(ABC):
-    """Description, files and neighbours of a running datacenter.
+    """Description, files and clocks of a running datacenter.
 
     Operations need them while the VRM is away. A launch has them in the folder of its run, and a
     simulated world in memory.
@@ -90,35 +88,3 @@ class Deployment(ABC):
     def libvirt(self) -> LibvirtPlaces | None:
         """Places at which its hosts answer clients of libvirt, if they do."""
         return None
-
-    @property
-    @abstractmethod
-    def sites(self) -> SiteDirectory:
-        """This datacenter and its other site."""
-
-
-class SiteDirectory(ABC):
-    """Datacenters that are sites of each other, or could be. Any of them may be dead."""
-
-    #: Measures how long operations wait for them.
-    clock: Clock
-
-    @abstractmethod
-    def names(self) -> list[str]:
-        """Return those to be asked, at least one. Raises ``NothingRuns``."""
-
-    @abstractmethod
-    def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:
-        """Connect to the VRM of ``site``. Raises ``FusionError``."""
-
-    @abstractmethod
-    def check_pair(self, site: str, other: str, address: str = "") -> None:
-        """Raise ``FusionError`` if ``site`` cannot reach ``other``, at ``address`` or by name."""
-
-    @abstractmethod
-    def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:
-        """Record the ``other`` site of ``site``, or that it has none."""
-
-    @abstractmethod
-    async def continue_clients(self, site: str, lost: str) -> None:
-        """Have the clients of the ``lost`` site go on at ``site``, if their gateway has ended."""

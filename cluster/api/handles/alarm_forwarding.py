@@ -73,7 +73,8 @@ class AlarmForwarding:
         while not work.done() and delivered < len(self.delivered):
             delivered = len(self.delivered)
             await asyncio.wait([work], timeout=TIME_LIMIT_S)
-        work.cancel()
+        if not work.cancel():
+            work.result()  # a defect must not pass unseen
 
     async def _changes(self) -> AsyncIterator[pb.Alarm]:
         changed, revision, is_last = self._active, self._revision, False
@@ -82,7 +83,7 @@ class AlarmForwarding:
                 yield alarm
             if is_last:
                 return
-            await asyncio.to_thread(self._closing.wait, _LOOK_S)
+            await asyncio.sleep(0 if self._closing.is_set() else _LOOK_S)  # noqa: TID251 - wall time
             is_last = self._closing.is_set()
             try:
                 question = partial(operations.changed_alarms, after=revision)

@@ -6,8 +6,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from typing import Literal, overload
 
 from cluster.api import values
-from cluster.api.connection import Connection
-from cluster.api.deployment import SiteDirectory
+from cluster.api.connection import Connection, SiteDirectory
 from cluster.api.handles.alarms import WithAlarms
 from cluster.api.handles.availability import WithAvailability
 from cluster.api.handles.balancing import WithBalancing
@@ -62,7 +61,7 @@ class SiteGroup(SiteGroupFields, Handle):
     """A group of VMs that is copied to the other site. It can be used while one site is lost."""
 
     async def _read(self, connection: Connection) -> Row:
-        return group_row((await operations.ask_sites(connection.deployment.sites)).group(self._key))
+        return group_row((await operations.ask_sites(connection.sites)).group(self._key))
 
     @overload
     def test(self, *, keep: Duration = 0, wait: Literal[True] = True) -> Recovery: ...
@@ -105,9 +104,7 @@ class SiteGroup(SiteGroupFields, Handle):
     def discard(self, *, at: Site | str | None = None) -> str:
         """Give up what a site has of it since the other took it by force; return that site."""
         named = _site_name(at, "at")
-        return self._driver.do(
-            lambda it: site_recovery.discard(it.deployment.sites, self._key, named)
-        )
+        return self._driver.do(lambda it: site_recovery.discard(it.sites, self._key, named))
 
     def unprotect(
         self, *, at: Site | str | None = None, force: bool = False, wait: bool = True
@@ -122,7 +119,7 @@ class SiteGroup(SiteGroupFields, Handle):
         self, choose: Callable[[SiteDirectory], Awaitable[site_recovery.GroupOrder]], wait: bool
     ) -> Task:
         async def chosen(connection: Connection) -> site_recovery.GroupOrder:
-            return await choose(connection.deployment.sites)
+            return await choose(connection.sites)
 
         values.switch(wait, "wait")
         order = self._driver.do(chosen)
@@ -147,7 +144,7 @@ class SiteGroups(Collection[SiteGroup]):
     _handle, _noun = SiteGroup, "group"
 
     async def _read(self, connection: Connection) -> list[Row]:
-        found = await operations.ask_sites(connection.deployment.sites)
+        found = await operations.ask_sites(connection.sites)
         return [group_row(places) for places in found.groups()]
 
 
@@ -156,7 +153,7 @@ class Sites(Driven):
 
     def __iter__(self) -> Iterator[Site]:
         async def names(connection: Connection) -> list[str]:
-            return connection.deployment.sites.names()
+            return connection.sites.names()
 
         return (Site(driver_at(self._driver, name)) for name in self._driver.read(names))
 
@@ -180,9 +177,7 @@ class Sites(Driven):
 
     def status(self) -> SitesStatus:
         """Let both sites call each other, and return their state and that of their groups."""
-        found = self._driver.do(
-            lambda it: operations.ask_sites(it.deployment.sites, of_each_other=True)
-        )
+        found = self._driver.do(lambda it: operations.ask_sites(it.sites, of_each_other=True))
         return SitesStatus(operations.sites_row(found))
 
     def pair(
@@ -196,14 +191,14 @@ class Sites(Driven):
         return SiteSummary(
             self._driver.do(
                 lambda it: operations.pair(
-                    it.deployment.sites, it.name, name, address=address, bandwidth=bandwidth
+                    it.sites, it.name, name, address=address, bandwidth=bandwidth
                 )
             )
         )
 
     def unpair(self) -> list[str]:
         """Separate both sites, which have no groups, and return their names."""
-        return self._driver.do(lambda it: operations.unpair(it.deployment.sites, it.name))
+        return self._driver.do(lambda it: operations.unpair(it.sites, it.name))
 
     def protect(
         self,
@@ -231,7 +226,7 @@ class Sites(Driven):
         pairs = () if port_group is None else port_group
 
         async def protect(connection: Connection) -> Row:
-            sites = connection.deployment.sites
+            sites = connection.sites
             site = await site_protection.protect(
                 sites, named, group, names, every=every, order=first, port_groups=pairs
             )

@@ -13,7 +13,6 @@ from cluster.api.connection import Connection
 from cluster.api.operations.alarms import read_alarms
 from cluster.api.operations.arguments import Texts, texts
 from cluster.rpc.v1 import alarms_pb2 as pb
-from cluster.runtime.parties import VRM
 from cluster.telemetry.notifications.changes import alarm_changes
 from cluster.telemetry.notifications.forwarding import forward
 from cluster.telemetry.notifications.notification import Notification
@@ -27,7 +26,9 @@ def receivers_of(webhooks: Texts, syslogs: Texts) -> list[Receiver]:
     """Return the receivers at these addresses, at least one. Raises ``InvalidInput``."""
 
     def made(kind: Callable[[str], Receiver], given: Texts, option: str) -> list[Receiver]:
-        return [values.parsed(lambda it: kind(str(it)), one, option) for one in texts(given, option)]
+        return [
+            values.parsed(lambda it: kind(str(it)), one, option) for one in texts(given, option)
+        ]
 
     receivers = made(Webhook, webhooks, "--webhook") + made(Syslog, syslogs, "--syslog")
     if not receivers:

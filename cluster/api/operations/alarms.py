@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import getpass
 from collections.abc import Iterable, Mapping
+
 from cluster.api import values
 from cluster.api.connection import Connection
-from cluster.api.operations.rows import Row
 from cluster.api.operations.arguments import MOST_64, Texts, any_text, count, texts
+from cluster.api.operations.rows import Row
 from cluster.rpc.alarms import LEVELS, alarm_row
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -128,5 +129,3 @@ def _operator() -> str:
         return getpass.getuser()
     except (KeyError, OSError):  # no variable has it, nor has the system's list of users
         return ""
-
-

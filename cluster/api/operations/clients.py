@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import grpc
+
 from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
@@ -71,5 +72,3 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
         **({"summed": client.summed} if client.summed else {}),
         **({"guest_cluster": client.vm} if client.guest_cluster else {}),
     }
-
-

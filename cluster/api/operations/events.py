@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import grpc
-from cluster.api.connection import CALL_TIMEOUT_S, Connection
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 
 
 async def list_events(connection: Connection, *, last: int = 0, after: int = 0) -> list[Row]:
     """Return the ``last`` events (0: all) with a number above ``after``, oldest first."""
     request = vrm.WatchEventsRequest(after=after, last=last)
 
-    async def collect(request: vrm.WatchEventsRequest, timeout: float) -> list[Row]:  # noqa: ASYNC109
+    async def collect(request: vrm.WatchEventsRequest, timeout: float) -> list[Row]:
         stream = VrmStub(connection.channel).WatchEvents(request, timeout=timeout)
         return [event_row(event) async for event in stream]
 

@@ -11,10 +11,11 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from statistics import median
+
 from cluster.api.connection import Connection
-from cluster.api.operations.rows import Row
 from cluster.api.errors import Unreachable
 from cluster.api.operations.clients import read_clients
+from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -161,5 +162,3 @@ def failover_row(failover: vrm.Failover, gap: ClientGap | None) -> Row:
 
 def _instant(at_s: float) -> float | None:
     return at_s if at_s >= 0 else None
-
-

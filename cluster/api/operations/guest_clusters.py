@@ -35,5 +35,3 @@ def guest_cluster_row(cluster: pb.GuestCluster) -> Row:
             for each in cluster.members
         ],
     }
-
-

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
 
-from cluster.api.operations.services import state_of
 from cluster.api.connection import Connection
-from cluster.api.operations.rows import Row
 from cluster.api.operations.clients import read_clients
-from cluster.live.run.run_state import RunState
+from cluster.api.operations.rows import Row
+from cluster.api.operations.services import state_of
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import GATEWAY
 from fusion.errors import FusionError
-from fusion.health.verdict import ActiveAlarm, Health, Level, Observations, VmCounts, assess
+from fusion.health.verdict import ActiveAlarm, Health, Observations, VmCounts, assess
 
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
@@ -87,7 +84,9 @@ def _trouble_of(vm: vrm_pb2.Vm) -> str:
 async def _abandoned(connection: Connection) -> int:
     """Return the number of VMs that a failure has stopped, and that no other site serves."""
     try:
-        states = await connection.call(VrmStub(connection.channel).GetStates, vrm_pb2.GetStatesRequest())
+        states = await connection.call(
+            VrmStub(connection.channel).GetStates, vrm_pb2.GetStatesRequest()
+        )
     except FusionError:  # the VRM is of an older version
         return 0
     return len(set(states.abandoned_vm) - set(states.elsewhere_vm))

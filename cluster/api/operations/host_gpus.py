@@ -32,5 +32,3 @@ def _row(host: pb.GpusOfHost) -> Row:
             for user in host.users
         ],
     }
-
-

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Any
+
 from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import agent_pb2 as agent
@@ -131,5 +132,3 @@ def _speed_of_vm(vm: agent.HostProcessors.Vm) -> Row:
         "memory_share": vm.memory_share,
         "wake_s": vm.wake_s,
     }
-
-

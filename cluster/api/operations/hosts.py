@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.api import values
 from cluster.api.connection import Connection, only
-from fusion.base.names import closest
-from fusion.errors import InvalidInput, NotFound, Refused
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
 from cluster.rpc.enumerations import HOST_STATE_OF
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from fusion.base.names import closest
+from fusion.errors import InvalidInput, NotFound, Refused
 
 
 def host_row(host: vrm.Host) -> Row:

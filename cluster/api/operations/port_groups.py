@@ -118,6 +118,9 @@ async def remove_security_group(connection: Connection, name: str) -> Row:
 
 def vlan_list(given: object) -> str:
     """Return one VLAN or several as messages have them. Raises ``InvalidInput``."""
+    for each in several(given):
+        if not isinstance(each, str):
+            count(each, "VLAN")
     return tidy(",".join(map(str, several(given))))
 
 

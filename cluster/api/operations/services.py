@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from cluster.api.connection import Connection
-from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import services_pb2 as pb
+from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 
 
 async def list_services(connection: Connection) -> list[Row]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
 
 from cluster.api import values
-from cluster.api.deployment import SiteDirectory
+from cluster.api.connection import SiteDirectory
 from cluster.api.operations.arguments import Texts, words
 from cluster.api.operations.rows import Row
 from cluster.api.operations.sites import NO_PAIR, Sites, ask_sites, site_status, sites_call

@@ -10,8 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from cluster.api import values
-from cluster.api.connection import Connection
-from cluster.api.deployment import SiteDirectory
+from cluster.api.connection import Connection, SiteDirectory
 from cluster.api.errors import Unreachable
 from cluster.api.operations.rows import Row
 from cluster.api.operations.sites import ask_sites, sites_call

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from cluster.api import values
-from cluster.api.deployment import SiteDirectory
+from cluster.api.connection import SiteDirectory
 from cluster.api.errors import Unreachable
 from cluster.api.operations.arguments import any_text
 from cluster.api.operations.rows import Row

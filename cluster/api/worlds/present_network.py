@@ -9,8 +9,7 @@ import grpc
 from cluster.api.errors import Unreachable
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC, GATEWAY, VRM, at_site
-from cluster.simulated.network.direct import DirectChannel, failure
-from cluster.simulated.network.serving import Handlers
+from cluster.simulated.network.direct import DirectChannel
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 
@@ -29,14 +28,15 @@ class PresentNetwork:
         if peer == BMC:
             return DirectChannel(self._world.fabric.services[BMC].handlers, {})
         if peer == GATEWAY:
-            return DirectChannel(Handlers(), {"/fusion.v1.Gateway/ReadClients": self._clients})
+            return self._gateway()
         return self._vrms[peer]
 
-    def _clients(self, request: Any) -> Any:
-        gateway, process = self._world.gateway, self._world.gateway_process
-        if not (gateway and gateway.service and process and process.alive) or process.party.frozen:
-            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not answer")
-        return gateway.service.recorded_clients(request)
+    def _gateway(self) -> grpc.aio.Channel:
+        served = self._world.fabric.services.get(GATEWAY)
+        process = self._world.gateway_process
+        if not (served and process and process.alive) or process.party.frozen:
+            raise Unreachable(f"the gateway of {self._world.datacenter.name} does not answer")
+        return DirectChannel(served.handlers, {})
 
     async def serve(self, *_: Any, **__: Any) -> NoReturn:
         raise NotImplementedError("readers serve nothing")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cluster.api.deployment import Deployment
 import asyncio
 import uuid
 from collections.abc import AsyncIterator
@@ -11,6 +10,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from cluster.api import connection
+from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.api.worlds.silence import find_living, killed, remedy_of_silence
 from cluster.live.network.network import LiveNetwork
@@ -50,6 +50,12 @@ class RemoteConnection(connection.Connection):
         from cluster.api.worlds.run_deployment import RunDeployment  # most commands need none
 
         return RunDeployment(self.run)
+
+    @property
+    def sites(self) -> connection.SiteDirectory:
+        from cluster.api.worlds.remote_sites import RunningSites  # most commands need none
+
+        return RunningSites(connect, self.name)
 
     async def wait_until_ready(self, patience_s: float) -> None:
         try:

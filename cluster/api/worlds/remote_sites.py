@@ -6,9 +6,7 @@ import asyncio
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 
-from cluster.api.connection import Connection
-from cluster.api.deployment import SiteDirectory
-from cluster.api.worlds.remote import connect
+from cluster.api.connection import Connection, SiteDirectory
 from cluster.live.network.addresses import is_loopback
 from cluster.live.run.run_state import find, running
 from cluster.live.run.site_gateway import gateway_address, start_gateway
@@ -20,17 +18,19 @@ _POLL_S = 0.2
 
 
 class RunningSites(SiteDirectory):
-    """``datacenter`` and its other site, or all that run.
+    """``datacenter`` and its other site, or all that run, which ``connect`` reaches.
 
     ``note`` and ``warn`` get sentences about the clients of a lost site.
     """
 
     def __init__(
         self,
+        connect: Callable[[str], AbstractAsyncContextManager[Connection]],
         datacenter: str | None,
         note: Callable[[str], None] = lambda _: None,
         warn: Callable[[str], None] = lambda _: None,
     ) -> None:
+        self._connect = connect
         self._datacenter = datacenter
         self._note, self._warn = note, warn
         self.clock = LiveClock(0.0, 1.0)
@@ -42,7 +42,7 @@ class RunningSites(SiteDirectory):
         return [name for name in (run.datacenter, other_site(run.folder)) if name]
 
     def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:
-        return connect(site)
+        return self._connect(site)
 
     def check_pair(self, site: str, other: str, address: str = "") -> None:
         if address:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import grpc
 
 from cluster.api import connection
-from cluster.api.deployment import Deployment, SiteDirectory
+from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.api.worlds.silence import killed, remedy_of_silence, why_time_waits
 from cluster.live.network.addresses import is_loopback
@@ -120,9 +120,3 @@ class RunDeployment(Deployment):
     @property
     def libvirt(self) -> LibvirtPlaces | None:
         return self._run.libvirt
-
-    @property
-    def sites(self) -> SiteDirectory:
-        from cluster.api.worlds.remote_sites import RunningSites
-
-        return RunningSites(self._run.datacenter)

@@ -10,8 +10,8 @@ from typing import Any, NoReturn, TypeVar
 
 import grpc
 
-from cluster.api.connection import Connection
-from cluster.api.deployment import Deployment, SiteDirectory
+from cluster.api.connection import Connection, SiteDirectory
+from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
 from cluster.runtime.clock import Clock
@@ -36,7 +36,9 @@ def connect_to(world: SimulatedWorld, network: Network, clock: Clock, sender: st
     for site in world.sites:
         name = site.datacenter.name
         own = network if site is world else _AtSite(network, name)
-        connections[name] = Connection(name, own, clock, sender, _Deployment(site, own, sites))
+        connections[name] = Connection(
+            name, own, clock, sender, deployment=_Deployment(site, own, clock), sites=sites
+        )
     return connections[world.datacenter.name]
 
 
@@ -55,10 +57,10 @@ class _AtSite:
 
 
 class _Deployment(Deployment):
-    def __init__(self, world: SimulatedWorld, network: Network, sites: SiteDirectory) -> None:
+    def __init__(self, world: SimulatedWorld, network: Network, clock: Clock) -> None:
         self._world = world
         self._network = network
-        self._sites = sites
+        self._clock = clock
 
     def spec(self) -> Datacenter:
         return self._world.datacenter
@@ -71,11 +73,11 @@ class _Deployment(Deployment):
 
     @property
     def time(self) -> Clock:
-        return self._sites.clock
+        return self._clock
 
     @property
     def patience(self) -> Clock:
-        return self._sites.clock
+        return self._clock
 
     def time_status(self) -> TimeStatus:
         return TimeStatus(self._world.loop.now_s, 1.0, 1.0)
@@ -115,10 +117,6 @@ class _Deployment(Deployment):
     @property
     def place_of_files(self) -> str:
         return "the simulated disks"
-
-    @property
-    def sites(self) -> SiteDirectory:
-        return self._sites
 
 
 class _Sites(SiteDirectory):

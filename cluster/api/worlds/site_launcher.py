@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from cluster.api.operations.sites import pair_by_names, site_status
 from cluster.api.worlds.launcher_process import LauncherProcess
+from cluster.api.worlds.remote import connect
 from cluster.api.worlds.remote_sites import RunningSites
 from cluster.live.launch.site_launch import SECOND_SITE, groups_at, waiting_site
 from cluster.live.run.progress import LaunchProgress, LaunchStep
@@ -121,13 +122,15 @@ async def _pair_again(run: RunState, other: RunState, *, second: bool) -> None:
         bandwidth_bps=line.bandwidth_bps,
         loss=line.loss,
     )
-    await pair_by_names(RunningSites(None), run.datacenter, other.datacenter, line.bandwidth_bps)
+    await pair_by_names(
+        RunningSites(connect, None), run.datacenter, other.datacenter, line.bandwidth_bps
+    )
 
 
 async def _until_protected(run: RunState, groups: set[str]) -> None:
     """Wait until the VRM has paired the sites of its file, and has protected ``groups``."""
     while True:
-        status = await site_status(RunningSites(None), run.datacenter, ask=True)
+        status = await site_status(RunningSites(connect, None), run.datacenter, ask=True)
         if status.answers and groups <= {group.name for group in status.groups}:
             return
         await asyncio.sleep(POLL_S)

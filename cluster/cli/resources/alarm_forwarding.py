@@ -2,24 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
+
 from cluster.api.operations.alarm_forwarding import active_alarms, deliver, follow_alarms
-import asyncio
-from collections.abc import AsyncIterator, Collection, Sequence
-from functools import partial
-
-import grpc
-
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.alarm_rows import about
-from cluster.live.run import processes
-from cluster.rpc.v1 import alarms_pb2 as pb
-from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
-from cluster.telemetry.notifications.changes import alarm_changes
-from cluster.telemetry.notifications.forwarding import forward
 from cluster.telemetry.notifications.notification import Notification
 from cluster.telemetry.notifications.receiver import Receiver
-from fusion.errors import NothingRuns
 
 
 async def forward_until_interrupted(

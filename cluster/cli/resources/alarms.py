@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
-from typing import Any
-from cluster.api.operations import alarms as operations
-from cluster.api.operations.arguments import MOST_32, MOST_64
 import asyncio
-import getpass
-from collections.abc import Awaitable, Callable
-from typing import Annotated, TypeVar
+from collections.abc import Callable, Coroutine
+from typing import Annotated, Any
 
 import typer
 
+from cluster.api.operations import alarms as operations
+from cluster.api.operations.arguments import MOST_32, MOST_64
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.alarm_rows import (
     about,
@@ -25,11 +21,7 @@ from cluster.cli.terminal.alarm_rows import (
 )
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.alarms import LEVELS, alarm_row
-from cluster.rpc.v1 import alarms_pb2 as pb
-from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
-from fusion.errors import InvalidInput, NotFound
-from fusion.units import parse_percent
+from cluster.rpc.alarms import LEVELS
 
 alarms = typer.Typer(help="Alarms, and the thresholds that raise some.", no_args_is_help=True)
 

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
-from cluster.api.operations.rows import Row
-from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.columns import Column
 from cluster.api.operations import clients as operations
+from cluster.api.operations.rows import Row
 from cluster.api.worlds.silence import find_living
+from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask_parties
+from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.live.run.run_state import find
-from cluster.rpc.v1 import service_pb2 as pb
 from fusion.units import format_duration
 
 clients = typer.Typer(help="Clients of VMs and the responses they got.", no_args_is_help=True)
@@ -39,7 +36,9 @@ def list_clients(
     json: Json = False,
 ) -> None:
     """List the clients with their response times and their longest gap without a response."""
-    rows = ask_parties(find_living(datacenter), lambda it: operations.list_clients(it, verify=verify))
+    rows = ask_parties(
+        find_living(datacenter), lambda it: operations.list_clients(it, verify=verify)
+    )
     if json:
         output.document({"clients": rows})
     else:

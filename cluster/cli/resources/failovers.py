@@ -2,26 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
-import math
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
-from statistics import median
+from collections.abc import Sequence
 
 import typer
 
-from cluster.api.errors import Unreachable
-from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import connect
-from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.columns import Column
 from cluster.api.operations import failovers as operations
+from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import RemoteConnection
+from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import common_pb2 as common
-from cluster.rpc.v1 import service_pb2 as service
-from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.base.names import format_names
 from fusion.units import format_duration
 

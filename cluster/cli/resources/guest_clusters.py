@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from cluster.api.operations import guest_clusters as operations
 from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
+from cluster.api.operations import guest_clusters as operations
 from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import guest_clusters_pb2 as pb
-from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
 
 guest_clusters = typer.Typer(help="VMs that serve from one shared volume.", no_args_is_help=True)
 

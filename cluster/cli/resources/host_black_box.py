@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from cluster.cli.terminal.client import ask_parties
-import math
-from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
-from cluster.api.values import duration
 from cluster.cli.terminal import output
+from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.live.run.run_state import find
 from cluster.telemetry.black_boxes.journal import Source
-from fusion.errors import NotFound
+
 
 def show_black_box(
     name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from cluster.api.operations.host_gpus import list_gpus
 from typing import Annotated
 
 import typer
 
+from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import devices_pb2 as pb
-from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
 
 
 def show_gpus(

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-from cluster.api.operations import host_resources
-from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
+from cluster.api.operations import host_resources
 from cluster.api.operations.rows import Row
-from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.rpc.v1 import agent_pb2 as agent
 from fusion.hosts.numa.rules import format_numbers
 from fusion.units import format_mhz, format_percent, format_size
-from fusion.vms.states import vm_id
 
 #: Share below which nothing is worth a figure.
 _LITTLE = 0.0005

@@ -12,7 +12,7 @@ from cluster.api.operations import site_recovery as operations
 from cluster.api.operations.rows import Row
 from cluster.api.operations.sites import site_status
 from cluster.api.operations.tasks import task_row
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.api.worlds.remote_sites import RunningSites
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import DatacenterName, Json
@@ -101,7 +101,7 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
 
 
 def _sites(datacenter: str | None) -> RunningSites:
-    return RunningSites(datacenter, output.note, output.warning)
+    return RunningSites(connect, datacenter, output.note, output.warning)
 
 
 def _submit(order: operations.GroupOrder, options: SubmitOptions, done: str) -> None:

@@ -11,6 +11,7 @@ import typer
 from cluster.api.operations import site_protection
 from cluster.api.operations import sites as operations
 from cluster.api.operations.rows import Row
+from cluster.api.worlds.remote import connect
 from cluster.api.worlds.remote_sites import RunningSites
 from cluster.cli.resources import site_recovery
 from cluster.cli.terminal import output, tables
@@ -45,7 +46,9 @@ def pair(
 ) -> None:
     """Make two running datacenters each other's site."""
     row = asyncio.run(
-        operations.pair(RunningSites(first), first, second, address=address, bandwidth=bandwidth)
+        operations.pair(
+            RunningSites(connect, first), first, second, address=address, bandwidth=bandwidth
+        )
     )
     if json:
         output.document(row)
@@ -59,7 +62,7 @@ def pair(
 @sites.command("unpair")
 def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
     """Separate two sites that have no groups."""
-    names = asyncio.run(operations.unpair(RunningSites(datacenter), datacenter))
+    names = asyncio.run(operations.unpair(RunningSites(connect, datacenter), datacenter))
     if json:
         output.document({"unpaired": names})
     else:
@@ -101,7 +104,7 @@ def protect(
     """Copy a group of VMs to the other site at an interval; repeat it to change the group."""
 
     async def first_copy() -> Row:
-        directory = RunningSites(datacenter)
+        directory = RunningSites(connect, datacenter)
         site = await site_protection.protect(
             directory,
             datacenter,
@@ -136,7 +139,7 @@ def protect(
 @sites.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show the groups: their site and size, the age of the last complete copy, and the next one."""
-    found = asyncio.run(operations.ask_sites(RunningSites(datacenter), of_each_other=True))
+    found = asyncio.run(operations.ask_sites(RunningSites(connect, datacenter), of_each_other=True))
     document = operations.sites_row(found)
     rows = document["groups"]
     if json:

@@ -2,23 +2,13 @@
 
 from __future__ import annotations
 
-from cluster.api.operations.pairs import switch_vrm, vrm_status
-from cluster.api.worlds.silence import find_living
-from cluster.cli.terminal.client import ask_parties
-import asyncio
-from contextlib import suppress
-
 import typer
 
-from cluster.api.worlds.remote import RemoteConnection
-from cluster.api.worlds.silence import killed
+from cluster.api.operations.pairs import switch_vrm, vrm_status
+from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import pair_nodes
-from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.live.run import processes
-from cluster.live.run.run_state import RunState, find
-from cluster.runtime.parties import VRM_NODES
-from fusion.errors import FusionError, Refused
 
 vrm_nodes = typer.Typer(help="Active and standby VRM.", no_args_is_help=True)
 

@@ -8,7 +8,6 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import tables
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.alarms import LEVELS
-from cluster.rpc.v1 import alarms_pb2 as pb
 
 #: Characters that a terminal would execute; messages contain names that users chose.
 _CONTROL = dict.fromkeys((*range(32), *range(127, 160)), "\N{REPLACEMENT CHARACTER}")

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from cluster.api.worlds.remote import opened
-from cluster.live.run.run_state import RunState
 import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import RemoteConnection, connect, opened
+from cluster.live.run.run_state import RunState
 
 Result = TypeVar("Result")
 

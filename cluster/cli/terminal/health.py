@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
+
 from fusion.health.verdict import Health, Level
 
 if TYPE_CHECKING:
@@ -16,5 +17,3 @@ def health_line(health: Health) -> Text:
     texts = "; ".join(problem.text for problem in health.problems) or health.summary
     style = {Level.OUTAGE: "bold red", Level.OK: ""}.get(health.level, "yellow")
     return Text(f"health: {health.level} · {texts}", style)
-
-

@@ -60,7 +60,6 @@ class Gateway:
         self._counters = [ClientCounters(client.name, client.vm) for client in clients]
         #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
         self.facts: GatewayInspection | None = None
-        self.service: GatewayService | None = None
 
     def collectors(self, datacenter: str) -> list[Collector]:
         """Return the metrics of the gateway of ``datacenter``."""
@@ -81,7 +80,7 @@ class Gateway:
     async def _serve(self, log: ClientLog, serving: Callable[[], None]) -> None:
         guests = GuestClient(clock=self._clock, network=self._network, interval_s=self._interval_s)
         self.facts = GatewayInspection(self._clients, log, guests, self._clock)
-        service = self.service = GatewayService(guests, self.facts, self._clock)
+        service = GatewayService(guests, self.facts, self._clock)
         server = await self._network.serve(
             self._endpoint.name,
             lambda server: add_services(server, service),

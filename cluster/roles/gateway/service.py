@@ -89,16 +89,6 @@ class GatewayService(GatewayServicer):
             )
         return pb.ReadClientsReply(clients=clients)
 
-    def recorded_clients(self, request: pb.ReadClientsRequest) -> pb.ReadClientsReply:
-        """Return the clients without their ledgers, in one step: for readers beside a run."""
-        now_s, attempts, sums = self._clock.now(), self._facts.attempts(), self._facts.sums
-        return pb.ReadClientsReply(
-            clients=[
-                self._client(row, sums[row], attempts[row], now_s, request.gaps)
-                for row in self._rows(list(request.names))
-            ]
-        )
-
     @unary
     async def ReadAttempts(self, request: pb.ReadAttemptsRequest) -> pb.ReadAttemptsReply:
         return attempts_answer(self._facts, request)

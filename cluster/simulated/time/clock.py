@@ -21,6 +21,8 @@ class SimulatedClock:
         if self._cut:
             raise asyncio.CancelledError
         loop = self._loop
+        if duration_s <= 0.0 and asyncio._get_running_loop() is None:
+            return  # a reader beside the run has nobody to give a turn to
         awake = loop.create_future()
         wake_s = loop.now_s + duration_s if duration_s > 0.0 else loop.now_s
         timer = loop.call_at(wake_s, _wake, awake)

@@ -22,4 +22,7 @@ FILE: dict[str, object] = {
     "hosts": [{"name": "cna-{}", "count": 3, **HOST}],
     "storage": STORAGE,
     "vms": [{"name": "web-{}", "count": 3, **VM}],
+    "clients": [{"name": "visits", "vms": "web-1", "every": "1s"}],
+    "traffic": [{"name": "calls", "from": "web-1", "to": "web-2", "port": 80, "every": "1s"}],
+    "services": [{"name": "shop", "needs": [{"any": "web-*"}]}],
 }
