@@ -52,7 +52,7 @@ class SimulatedStores:
         if any(store.is_open and store.name == name for store in self._opened):
             raise sqlite3.OperationalError(f"store {name} is open already")
         factory: Any = partial(_Store, disk=self._disk, name=name)
-        store: _Store = sqlite3.connect(":memory:", factory=factory)
+        store: _Store = sqlite3.connect(":memory:", factory=factory, check_same_thread=False)
         image = self._disk.images.get(name)
         if image:
             store.deserialize(image)

@@ -72,7 +72,7 @@ def test_the_tour() -> None:
         "vm.reboot",
         "running",
     ]
-    assert found[13:19] == [1000, 1, 1, "toured", 0, True]
+    assert found[13:19] == [1000, 2, 1, "toured", 1, True]
     assert found[19:27] == [True, True, True, "moved", True, True, True, None]
     made = [(f"toured-{name}", "stopped") for name in ("clone", "desk-1", "desk-2", "import")]
     assert found[27:] == [True, ["before"], 2, made, 0, 0, False]

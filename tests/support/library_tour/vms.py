@@ -22,7 +22,7 @@ def _life_cycle(dc: Datacenter, vm: Vm) -> list[object]:
     for order in (vm.pause, vm.resume, vm.hibernate, vm.wake, vm.reboot):
         found += [order().kind, vm.state]
     vm.set(cpu_limit="1GHz")
-    vm.attach(nic="default")
+    vm.attach(port_group="default")
     found += [vm.cpu_limit_mhz, len(vm.nics), vm.show().vcpus, vm.to_dict()["name"]]
     vm.detach(nic=f"{vm}.{len(vm.nics) - 1}")
     return [*found, len(vm.nics), vm in dc.vms.where(host=vm.host)]
