@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from functools import partial
 
 from cluster.api import values
-from cluster.api.handles.handle import Handle
 from cluster.api.handles.names import optional_name
+from cluster.api.handles.network_parts import PortGroup
 from cluster.api.handles.tasks import Task
 from cluster.api.handles.vm_details import (
     DiskDevice,
@@ -92,7 +92,7 @@ class ConfigurableVm(VmHandle):
         self,
         *,
         nic: str | None = None,
-        port_group: Handle | str | None = None,
+        port_group: PortGroup | str | None = None,
         address: str | None = None,
         kind: VnicKind | str | None = None,
         gpu: str | None = None,
@@ -119,7 +119,7 @@ class ConfigurableVm(VmHandle):
             order = partial(
                 vm_devices.attach_nic,
                 network="" if nic is None else values.text(nic, "nic"),
-                port_group=optional_name(self._driver, port_group, Handle, "port_group"),
+                port_group=optional_name(self._driver, port_group, PortGroup, "port_group"),
                 address="" if address is None else values.text(address, "address"),
                 kind=VnicKind.VIRTIO if kind is None else kind,
                 at_restart=at_restart,

@@ -11,10 +11,11 @@ from cluster.api.connection import Connection
 from cluster.api.handles.clusters import Cluster
 from cluster.api.handles.datastores import Datastore
 from cluster.api.handles.fault_tolerance import FtPair, ProtectableVm
-from cluster.api.handles.handle import Collection, Driven
+from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.migrations import MigratableVm, Migration
 from cluster.api.handles.names import name_in, optional_name
+from cluster.api.handles.network_parts import PortGroup, SecurityGroup
 from cluster.api.handles.records import Records
 from cluster.api.handles.tasks import Task, Tasks, submitted
 from cluster.api.handles.vm_details import (
@@ -248,8 +249,8 @@ class Vms(Collection[Vm]):
         cluster: Cluster | str | None = None,
         datastore: Datastore | Renaming | None = None,
         network: Renaming | None = None,
-        port_group: Renaming | None = None,
-        security_group: Renaming | None = None,
+        port_group: PortGroup | Renaming | None = None,
+        security_group: SecurityGroup | Renaming | None = None,
         host: Host | str | None = None,
         new_addresses: bool = False,
         start: bool = False,
@@ -260,15 +261,13 @@ class Vms(Collection[Vm]):
         may be ``"any"``. ``new_addresses`` gives its network cards others.
         """
         driver = self._driver
-        if isinstance(datastore, Datastore):
-            datastore = name_in(driver, datastore, Datastore, "datastore")
         settings = export_import.import_settings(
             "" if name is None else values.text(name, "name"),
             cluster=optional_name(driver, cluster, Cluster, "cluster"),
-            datastore=datastore,
+            datastore=self._renaming(datastore, Datastore, "datastore"),
             network=network,
-            port_group=port_group,
-            security_group=security_group,
+            port_group=self._renaming(port_group, PortGroup, "port_group"),
+            security_group=self._renaming(security_group, SecurityGroup, "security_group"),
             host=optional_name(driver, host, Host, "host") or None,
             new_addresses=new_addresses,
         )
@@ -279,6 +278,11 @@ class Vms(Collection[Vm]):
         if start:
             vm.start()
         return vm
+
+    def _renaming(
+        self, given: Handle | Renaming | None, kind: type[Handle], place: str
+    ) -> Renaming | None:
+        return name_in(self._driver, given, kind, place) if isinstance(given, Handle) else given
 
     def _made_by(self, task: Task) -> Vm:
         return Vm(self._driver, {"id": task.entity, "name": task.entity_name})

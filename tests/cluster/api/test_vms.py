@@ -302,6 +302,7 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--disk: \\[1\\] is not a disk load": lambda dc, vm: vm.set(disk=[1]),
     "--guest: 'False' is not one of": lambda dc, vm: vm.set(guest=False),
     "either --nic or --gpu": lambda dc, vm: vm.attach(nic="default", gpu="a40"),
+    "port_group: <Vm web-1> is no PortGroup": lambda dc, vm: vm.attach(port_group=vm),
     "only go with gpu": lambda dc, vm: vm.attach(nic="default", shared=True),
     "--downtime: 0 leaves no time": lambda dc, vm: vm.migrate(downtime=0),
     "--threads: 0 is not": lambda dc, vm: vm.migrate(threads=0),
