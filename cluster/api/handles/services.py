@@ -97,13 +97,7 @@ class ClientFields(Fields):
     #: Old requests that are kept as sums.
     summed: int | None
     guest_cluster: str | None
-
-
-class VerifiedClient(ClientFields, Record):
-    """A client whose ledger was read. The figures are None where that failed."""
-
-    name: str
-    #: Acknowledged entries that its VM no longer has.
+    #: Acknowledged entries that its VM no longer has; only ``Clients.verify`` counts them.
     lost: int | None
     #: Those of them that were acknowledged as written to disk.
     lost_durable: int | None
@@ -111,6 +105,12 @@ class VerifiedClient(ClientFields, Record):
     rolled_back: int | None
     #: True where the array did not answer.
     memory_only: bool | None
+
+
+class VerifiedClient(ClientFields, Record):
+    """A client whose ledger was read. The figures are None where that failed."""
+
+    name: str
 
 
 class Client(ClientFields, Handle):

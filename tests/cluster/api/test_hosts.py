@@ -23,9 +23,9 @@ def dc() -> Iterator[Datacenter]:
         yield found
 
 
-def check_attributes(thing: Fields, *others: str) -> None:
-    """Each key of a row is an attribute, but for Python's keywords and ``others``."""
-    assert set(thing.to_dict()) - set(dir(thing)) <= {"from", "to", "class", *others}
+def check_attributes(thing: Fields) -> None:
+    """Each key of a row is an attribute, but for Python's keywords."""
+    assert set(thing.to_dict()) - set(dir(thing)) <= {"from", "to", "class"}
     for name in fields_of(type(thing)):
         value = getattr(thing, name)
         for each in value if isinstance(value, list) else [value]:
@@ -37,7 +37,7 @@ def test_the_tour_of_hosts(dc: Datacenter) -> None:
     seen = hosts.tour(dc)
     assert seen[8:12] == [True, "succeeded", "maintenance", 0]
     assert seen[14:18] == ["powered-off", "succeeded", "succeeded", "normal"]
-    assert seen[-6:] == [*["Refused"] * 4, "InvalidInput", "Refused"]
+    assert seen[-5:] == [*["Refused"] * 3, "InvalidInput", "Refused"]
 
 
 def test_the_tour_of_networks(dc: Datacenter) -> None:
@@ -75,6 +75,7 @@ def test_all_keys_are_attributes(dc: Datacenter) -> None:
     trace = net.trace("web-1", "web-2", port=80)
     things = [host, host.details(), host.memory(), host.numa(), host.cpu(), *dc.services]
     things += [*dc.clusters, dc.clusters[host.cluster].details(), *dc.clients.verify()]
+    things += dc.clients
     things += [*dc.drs.show(), *dc.alarms.thresholds, *net.switches, *net.port_groups, *net.ports]
     for each in (*things, *net.uplinks, net.top(), *net.traffic(), trace):
         check_attributes(each)
@@ -212,3 +213,18 @@ def test_a_second_switch_and_gpus() -> None:
         second.remove()
         assert "backup" not in dc.net.switches
         assert [each.model for each in dc.hosts.gpus()] == ["a40"]
+
+
+def test_a_group_is_recovered_from_a_lost_site() -> None:
+    group = {"name": "shop", "vms": "web-*", "every": "1m"}
+    file = {**SMALL, "second_site": {"name": "lyon"}, "site_groups": [group]}
+    with Datacenter.simulate(file) as dc:
+        dc.wait_until(lambda: "shop" in dc.sites.groups)
+        shop, lyon = dc.sites.groups["shop"], dc.sites["lyon"]
+        dc.wait_until(lambda: shop.state == "protected")
+        with dc.fault("site_loss", dc.name):
+            dc.run("1m")
+            assert shop.fail_over(force=True).kind == "forced"
+            assert lyon.status().site_groups[0].served_by == "lyon"
+        dc.wait_until(lambda: shop.state == "overtaken")
+        assert shop.discard() == dc.name

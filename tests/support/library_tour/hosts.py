@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 
 from cluster import Datacenter
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
 from tests.support.alarm_receivers import web_server
 
 
@@ -75,11 +76,12 @@ def _lacking(dc: Datacenter) -> list[object]:
         dc.vrm.status,
         dc.vrm.switch,
         dc.sites.unpair,
-        dc.hosts["cna-1"].libvirt,
         lambda: dc.sites.pair(dc.name),
         lambda: dc.sites.protect("shop", "web-*"),
     ]
     seen: list[object] = [dc.sites.status().to_dict(), len(dc.sites.groups), len(dc.sites)]
+    with suppress(Refused):  # only a launch has these addresses from the start
+        assert dc.hosts["cna-1"].libvirt().host == "cna-1"
     for order in orders:
         try:
             seen.append(order())
