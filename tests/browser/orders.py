@@ -11,6 +11,8 @@ from typing import Any, TypeVar
 
 import grpc
 
+from cluster.api.worlds.simulated_deployment import connect_to
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.faults.service import FaultService
 from cluster.runtime.faults import StartedFault
 from cluster.runtime.parties import VRM
@@ -105,15 +107,14 @@ def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultReques
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
     faults = FaultRequests(WorldFaults(world), clock)
-    return RequestDispatcher(WorldChannel(world), faults, _party_requests(world)), faults
+    network = SimpleNamespace(channel=lambda *_: WorldChannel(world))
+    connection = connect_to(world, network, LiveClock(0.0, 1.0), "console")
+    return RequestDispatcher(connection, faults, _party_requests(world)), faults
 
 
 def _party_requests(world: SimulatedWorld) -> Any:
     """Return the orders for pairs and sites. Time passes in the world until one has ended."""
-    others = {
-        site.datacenter.name: site.network("operator").channel(VRM) for site in world.sites[1:]
-    }
-    requests = PartyRequests(world.datacenter, world.network("operator"), world.clock, others.get)
+    requests = PartyRequests(connect_to(world, world.network("operator"), world.clock, "console"))
 
     def within(question: Any) -> Any:
         async def ask(document: Any) -> Any:

@@ -47,16 +47,24 @@ async def read_alarms(connection: Connection, query: pb.ListAlarmsQuery) -> pb.L
 
 
 async def acknowledge_alarms(
-    connection: Connection, serials: Iterable[int] = (), *, everything: bool = False
+    connection: Connection,
+    serials: Iterable[int] = (),
+    *,
+    everything: bool = False,
+    by: str | None = None,
 ) -> list[Row]:
-    stub, order = AlarmsStub(connection.channel), _order(serials, everything)
+    stub, order = AlarmsStub(connection.channel), _order(serials, everything, by)
     return [*map(alarm_row, (await connection.call(stub.AcknowledgeAlarms, order)).alarms)]
 
 
 async def clear_alarms(
-    connection: Connection, serials: Iterable[int] = (), *, everything: bool = False
+    connection: Connection,
+    serials: Iterable[int] = (),
+    *,
+    everything: bool = False,
+    by: str | None = None,
 ) -> list[Row]:
-    stub, order = AlarmsStub(connection.channel), _order(serials, everything)
+    stub, order = AlarmsStub(connection.channel), _order(serials, everything, by)
     return [*map(alarm_row, (await connection.call(stub.ClearAlarms, order)).alarms)]
 
 
@@ -116,11 +124,11 @@ def _changes(given: Mapping[str, float | str | None]) -> dict[str, float | None]
     }
 
 
-def _order(serials: Iterable[int], everything: bool) -> pb.AlarmsOrder:
+def _order(serials: Iterable[int], everything: bool, by: str | None) -> pb.AlarmsOrder:
     named = [count(serial, "SERIAL", MOST_64) for serial in serials]
     if bool(named) == values.switch(everything, "all"):
         raise InvalidInput("SERIAL: name alarms, or give --all")
-    return pb.AlarmsOrder(serials=named, all=everything, by=_operator())
+    return pb.AlarmsOrder(serials=named, all=everything, by=_operator() if by is None else by)
 
 
 def _operator() -> str:

@@ -102,10 +102,15 @@ async def power_off(
 
 
 async def enter_maintenance(
-    connection: Connection, host: str, *, shut_down: bool = False
+    connection: Connection,
+    host: str,
+    *,
+    migrate: bool = True,
+    shut_down: bool = False,
+    force: bool = False,
 ) -> vrm.Task:
     """Take a host out of service; its VMs are migrated, or shut down."""
-    vms = vms_of_host(not shut_down, shut_down, force=False)
+    vms = vms_of_host(migrate and not shut_down, shut_down, force)
     order = vrm.MaintenanceOrder(request_id=connection.request_id(), host=host, vms=vms)
     return await connection.call(VrmStub(connection.channel).EnterMaintenance, order)
 

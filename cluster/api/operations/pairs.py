@@ -5,10 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
+import grpc
+
 from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.roles.active_standby.switchover import PairClient
 from cluster.rpc.pair_state import document, switchover_row
+from cluster.rpc.v1.replicas_pb2 import GetRoleRequest, NodeRole
+from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.parties import VRM_NODES
 from fusion.errors import FusionError, Refused
 
@@ -19,6 +23,16 @@ HOSTS_S, POLL_S = 3.0, 0.1
 async def pair_status(connection: Connection, nodes: Sequence[str], title: str) -> Row:
     """Return the state of a pair, whichever ``nodes`` answer. ``title`` names it: ``the VRM``."""
     return document(await _client(connection, nodes, title).state(ask_witness=True))
+
+
+async def node_role(connection: Connection, node: str, limit_s: float) -> NodeRole | None:
+    """Return the role of one node of the VRM or of an array; ``None`` without an answer."""
+    stub = VrmNodeStub(connection.network.channel(node))
+    try:
+        role: NodeRole = await stub.GetRole(GetRoleRequest(), timeout=limit_s)
+    except grpc.aio.AioRpcError:
+        return None
+    return role
 
 
 async def switch_pair(connection: Connection, nodes: Sequence[str], title: str) -> Row:

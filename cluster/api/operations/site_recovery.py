@@ -13,7 +13,7 @@ from cluster.api import values
 from cluster.api.connection import Connection, SiteDirectory
 from cluster.api.errors import Unreachable
 from cluster.api.operations.rows import Row
-from cluster.api.operations.sites import ask_sites, sites_call
+from cluster.api.operations.sites import ask_sites
 from cluster.api.operations.tasks import ENDED
 from cluster.rpc.site_groups import GroupAt
 from cluster.rpc.v1 import sites_pb2 as pb
@@ -47,6 +47,25 @@ class GroupOrder:
             getattr(SitesStub(connection.channel), self.method), self.request
         )
         return task
+
+
+def take_over_order(
+    site: str, group: str, *, force: bool = False, discard: bool = False
+) -> GroupOrder:
+    """Return the order for ``site`` to serve a group, whatever the sites would say of it."""
+    request = pb.FailOverGroupRequest(group=group, force=force, discard=discard)
+    return GroupOrder(site, group, "FailOverGroup", request)
+
+
+def trial_order(site: str, group: str, keep_s: float = 0.0) -> GroupOrder:
+    """Return the order for ``site`` to test its copies of a group."""
+    return GroupOrder(site, group, "TestGroup", pb.TestGroupRequest(group=group, keep_s=keep_s))
+
+
+async def discard_changes(connection: Connection, group: str) -> None:
+    """Give up what only the site of ``connection`` has of a group."""
+    request = pb.DiscardGroupRequest(group=group)
+    await connection.call(SitesStub(connection.channel).DiscardGroup, request)
 
 
 async def fail_over(
@@ -97,8 +116,7 @@ async def try_recovery(
     target = next((at for at in reversed(places) if not at.serves), None)
     if target is None:
         raise Unreachable(f"{places[0].site.other} has the copies of {group}, and does not answer")
-    request = pb.TestGroupRequest(group=group, keep_s=keep_s)
-    return GroupOrder(target.name, group, "TestGroup", request)
+    return trial_order(target.name, group, keep_s)
 
 
 async def unprotect(
@@ -115,7 +133,8 @@ async def discard(directory: SiteDirectory, group: str, named: str | None = None
     """Give up what a site has of a group that the other one took by force; return that site."""
     places = await _places(directory, group)
     target = _chosen(places, named) or places[-1]
-    await sites_call(directory, target.name, "DiscardGroup", pb.DiscardGroupRequest(group=group))
+    async with directory.connect(target.name) as connection:
+        await discard_changes(connection, group)
     return target.name
 
 
@@ -163,8 +182,7 @@ async def _take_over(
 ) -> GroupOrder:
     if force and not target.site.answers:
         await directory.continue_clients(target.name, target.site.other)
-    request = pb.FailOverGroupRequest(group=target.group.name, force=force, discard=discard)
-    return GroupOrder(target.name, target.group.name, "FailOverGroup", request)
+    return take_over_order(target.name, target.group.name, force=force, discard=discard)
 
 
 async def _places(directory: SiteDirectory, group: str) -> list[GroupAt]:

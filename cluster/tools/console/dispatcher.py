@@ -5,17 +5,18 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
 
-import grpc
 import structlog
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
+from cluster.api.connection import Connection
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.bodies import read_body
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
 from cluster.tools.console.offers import look_at_host, look_at_vm
-from cluster.tools.console.orders import ORDERS, Away, Caller, Json
+from cluster.tools.console.orders import ORDERS, Json
+from cluster.tools.console.page_connection import Away, PageConnection
 from fusion.errors import InvalidInput
 
 log = structlog.get_logger()
@@ -37,8 +38,8 @@ class RequestDispatcher:
     called.
     """
 
-    def __init__(self, channel: grpc.aio.Channel, *controls: Control) -> None:
-        self._caller = Caller(channel)
+    def __init__(self, connection: Connection, *controls: Control) -> None:
+        self._connection = connection
         self._questions: Mapping[str, tuple[Right, Question]] = {
             "vm.look": (Right.VIEW, self._describe_vm),
             "host.look": (Right.VIEW, self._describe_host),
@@ -67,7 +68,7 @@ class RequestDispatcher:
             return await question(document)
         if not isinstance(do, str) or do not in ORDERS:
             raise InvalidInput(f"do: write one of {', '.join([*ORDERS, *self._questions])}")
-        answer = await self._caller.carry_out(ORDERS[do], document, visitor)
+        answer = await ORDERS[do].carry_out(self._connection, document, visitor)
         log.info("order", do=do, by=visitor.user, **document)
         return answer
 
@@ -78,10 +79,10 @@ class RequestDispatcher:
         return [do for do, right in rights.items() if right in visitor.rights]
 
     async def _describe_vm(self, document: Json) -> Json:
-        return await look_at_vm(self._caller, _named(document, "vm"))
+        return await look_at_vm(PageConnection(self._connection), _named(document, "vm"))
 
     async def _describe_host(self, document: Json) -> Json:
-        return await look_at_host(self._caller, _named(document, "host"))
+        return await look_at_host(PageConnection(self._connection), _named(document, "host"))
 
 
 def _named(document: Json, key: str) -> str:

@@ -6,14 +6,13 @@ import asyncio
 
 import grpc
 
+from cluster.api.connection import Connection
+from cluster.api.operations.pairs import node_role
 from cluster.live.network.beside import network_beside
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import RunState, find
-from cluster.live.run.site_gateway import start_gateway
 from cluster.live.run.site_record import other_site
 from cluster.rpc.v1 import replicas_pb2
-from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
-from cluster.runtime.network import Stubs
 from cluster.runtime.parties import VRM
 from cluster.telemetry.state_history.sections.parties import ANSWER_S
 from fusion.errors import FusionError
@@ -22,20 +21,14 @@ from fusion.errors import FusionError
 class LiveParties:
     """``PartySource`` of a running datacenter; it reaches another site on this machine only."""
 
-    def __init__(self, run: RunState, network: LiveNetwork) -> None:
+    def __init__(self, run: RunState, connection: Connection) -> None:
         self._run = run
-        self._nodes = Stubs(network, VrmNodeStub)
+        self._connection = connection
         self._other: tuple[RunState, LiveNetwork, grpc.aio.Channel] | None = None
         self._closing: asyncio.Task[None] | None = None
 
     async def role(self, node: str) -> replicas_pb2.NodeRole | None:
-        try:
-            role: replicas_pb2.NodeRole = await self._nodes[node].GetRole(
-                replicas_pb2.GetRoleRequest(), timeout=ANSWER_S
-            )
-        except grpc.aio.AioRpcError:
-            return None
-        return role
+        return await node_role(self._connection, node, ANSWER_S)
 
     def site(self, name: str) -> grpc.aio.Channel | None:
         if name != other_site(self._run.folder):
@@ -50,7 +43,3 @@ class LiveParties:
         except (FusionError, OSError):
             return None
         return self._other[2]
-
-    def continue_clients(self, site: str) -> None:
-        """Let the clients of a lost site go on beside ``site``, as a forced fail-over needs it."""
-        start_gateway(find(site))

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from cluster.rpc.v1 import common_pb2 as common
-from cluster.rpc.v1 import pairs_pb2, snapshots_pb2
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
-from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.telemetry.state_history.sections.section import word
-from cluster.tools.console.orders import Caller, Json
+from cluster.api.connection import Connection
+from cluster.api.operations.fault_tolerance import list_pairs
+from cluster.api.operations.hosts import host_state
+from cluster.api.operations.vm_snapshots import list_snapshots
+from cluster.api.operations.vms import vm_state
+from cluster.tools.console.orders import Json
 from fusion.errors import NotFound
 from fusion.hosts.states import TRANSITIONS as HOST_STEPS
 from fusion.hosts.states import HostEvent, HostState
@@ -71,17 +69,15 @@ def host_offers(state: HostState, *, standby: bool) -> Iterator[str]:
             yield name
 
 
-async def look_at_vm(caller: Caller, name: str) -> Json:
+async def look_at_vm(connection: Connection, name: str) -> Json:
     """Return a VM as it is, with its snapshots and the orders that it would accept."""
-    answer = await caller.call(VrmStub, "ListVms", vrm.ListVmsQuery(vms=[name]))
-    if not answer.vms:
+    found = await connection.vms([name])
+    if not found:
         raise NotFound(f"there is no VM {name}; it may have been deleted")
-    (vm,) = answer.vms
-    state = VmState(word(common.VmState, vm.state, "VM_STATE_"))
-    query = pairs_pb2.ListPairsQuery(vms=[vm.id])
-    pairs = (await caller.call(FaultToleranceStub, "ListPairs", query)).pairs
-    request = snapshots_pb2.ListVmSnapshotsRequest(vm=vm.id)
-    snapshots = await caller.call(VmSnapshotsStub, "ListVmSnapshots", request)
+    (vm,) = found
+    state = VmState(vm_state(vm))
+    pairs = await list_pairs(connection, vm.id)
+    snapshots = await list_snapshots(connection, vm.id)
     offers = vm_offers(state, failing_over=vm.failing_over, protected=bool(pairs))
     return {
         "id": vm.id,
@@ -89,31 +85,31 @@ async def look_at_vm(caller: Caller, name: str) -> Json:
         "state": state,
         "host": vm.host,
         "cluster": vm.spec.cluster,
-        "standby": pairs[0].standby if pairs else "",
+        "standby": pairs[0]["standby"] or "" if pairs else "",
         "snapshots": [
             {
-                "name": each.name,
-                "taken": each.taken_s,
-                "memory": each.memory,
-                "ready": each.state == snapshots_pb2.SNAPSHOT_STATE_READY,
-                "returns": each.state == snapshots_pb2.SNAPSHOT_STATE_READY
+                "name": each["name"],
+                "taken": each["taken_s"],
+                "memory": each["memory"],
+                "ready": each["state"] == "ready",
+                "returns": each["state"] == "ready"
                 and not pairs
                 and state not in TRANSIENT
-                and (each.memory or state is VmState.STOPPED),
+                and (each["memory"] or state is VmState.STOPPED),
             }
-            for each in snapshots.snapshots
+            for each in snapshots
         ],
         "offers": offers,
     }
 
 
-async def look_at_host(caller: Caller, name: str) -> Json:
+async def look_at_host(connection: Connection, name: str) -> Json:
     """Return a host as it is, with the orders that it would accept."""
-    answer = await caller.call(VrmStub, "ListHosts", vrm.ListHostsQuery(names=[name]))
-    if not answer.hosts:
+    found = await connection.hosts([name])
+    if not found:
         raise NotFound(f"there is no host {name}")
-    (host,) = answer.hosts
-    state = HostState(word(common.HostState, host.state, "HOST_STATE_"))
+    (host,) = found
+    state = HostState(host_state(host))
     return {
         "name": name,
         "state": "on standby" if host.standby else state,

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from contextlib import asynccontextmanager, nullcontext
 
-import grpc
-
-from cluster.roles.active_standby.switchover import PairClient
-from cluster.rpc.errors import NO_ANSWER, error_of
-from cluster.rpc.v1 import sites_pb2, vrm_pb2
-from cluster.rpc.v1.sites_pb2_grpc import SitesStub
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.runtime.clock import Clock
-from cluster.runtime.network import Network
+from cluster.api.connection import Connection
+from cluster.api.errors import Unreachable
+from cluster.api.operations.pairs import pair_status, switch_pair
+from cluster.api.operations.site_recovery import discard_changes, take_over_order, trial_order
+from cluster.api.operations.tasks import task_status, until_ended
 from cluster.runtime.parties import VRM
 from cluster.telemetry.state_history.sections.parties import pairs_of
 from cluster.tools.console.documents import request_of, values_of
-from cluster.tools.console.orders import NAME, PATIENCE_S, SWITCH, Away, Json
-from fusion.errors import Refused
-from fusion.spec import Datacenter
+from cluster.tools.console.orders import NAME, SWITCH, Json
+from cluster.tools.console.page_connection import Away, PageConnection
+from fusion.errors import NothingRuns, Refused
 
 _GROUP = {"group": NAME, "site": NAME}
 
@@ -29,18 +26,10 @@ class PartyRequests:
     The page cannot follow a task of the other site, so each answer comes when its order has ended.
     """
 
-    def __init__(
-        self,
-        datacenter: Datacenter,
-        network: Network,
-        clock: Clock,
-        other_site: Callable[[str], grpc.aio.Channel | None],
-        continue_clients: Callable[[str], None] = lambda _: None,
-    ) -> None:
-        """``continue_clients`` gets the site that is about to take a group over by force."""
-        self._here, self._pairs = datacenter.name, pairs_of(datacenter)
-        self._network, self._clock = network, clock
-        self._other_site, self._continue_clients = other_site, continue_clients
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._pairs = pairs_of(connection.deployment.spec())
+        self._sites = connection.sites
         self.questions: Mapping[str, Callable[[Json], Awaitable[Json]]] = {
             "pair.switch": self.switch,
             "site.fail-over": self.fail_over,
@@ -56,67 +45,60 @@ class PartyRequests:
         title = "the VRM" if name == VRM else f"array {name}"
         if name not in self._pairs:
             raise Refused(f"{title} has no standby")
-        pair = PairClient(self._pairs[name], title, self._network, self._clock)
-        if (await pair.state()).active != active:
+        pair = self._connection, self._pairs[name], title
+        if (await pair_status(*pair))["active"] != active:
             raise Refused(f"{active} is not the active node of {title}")
-        return {"detail": f"{(await pair.switch()).target} is active"}
+        return {"detail": f"{(await switch_pair(*pair))['active']} is active"}
 
     async def fail_over(self, document: Json) -> Json:
         """Let ``site`` serve a group."""
         request = request_of(document)
         values = values_of(document, {**_GROUP, "force": SWITCH, "discard": SWITCH})
-        site = values.pop("site")
-        order = sites_pb2.FailOverGroupRequest(request_id=request, **values)
-        task = await self._call(site, "FailOverGroup", order)
-        if order.force:
-            self._continue_clients(site)
-        await self._await_task(site, task)
-        return {"detail": f"{site} serves {order.group}"}
+        order = take_over_order(**values)
+        async with self._at(order.site, request) as site:
+            task = await order.send(site)
+            if values.get("force"):
+                others = [name for name in self._sites.names() if name != order.site]
+                await self._sites.continue_clients(order.site, lost="".join(others))
+            await _succeeded(site, task.id)
+        return {"detail": f"{order.site} serves {order.group}"}
 
     async def test(self, document: Json) -> Json:
         """Start the copies of a group at ``site`` in a network of their own, and remove them."""
         request = request_of(document)
-        values = values_of(document, _GROUP)
-        site, group = values["site"], values["group"]
-        order = sites_pb2.TestGroupRequest(request_id=request, group=group)
-        await self._await_task(site, await self._call(site, "TestGroup", order))
-        return {"detail": f"The copies of {group} have started at {site}"}
+        order = trial_order(**values_of(document, _GROUP))
+        async with self._at(order.site, request) as site:
+            await _succeeded(site, (await order.send(site)).id)
+        return {"detail": f"The copies of {order.group} have started at {order.site}"}
 
     async def discard(self, document: Json) -> Json:
         """Give up the changes of a group that only ``site`` has."""
-        request_of(document)
+        request = request_of(document)
         values = values_of(document, _GROUP)
-        order = sites_pb2.DiscardGroupRequest(group=values["group"])
-        await self._call(values["site"], "DiscardGroup", order)
+        async with self._at(values["site"], request) as site:
+            await discard_changes(site, values["group"])
         return {"detail": f"{values['site']} takes copies again"}
 
-    def _channel(self, site: str) -> grpc.aio.Channel:
-        channel = self._network.channel(VRM) if site == self._here else self._other_site(site)
-        if channel is None:
-            raise Refused(f"{site} is not the other site, or does not run on this machine")
-        return channel
-
-    async def _call(self, site: str, method: str, order: object) -> vrm_pb2.Task:
-        send = getattr(SitesStub(self._channel(site)), method)
+    @asynccontextmanager
+    async def _at(self, site: str, request: str) -> AsyncIterator[Connection]:
+        """Yield a connection to the VRM of this site, or of the other one."""
+        unknown = Refused(f"{site} is not the other site, or does not run on this machine")
+        title, here = f"the VRM of {site}", site == self._connection.name
+        if not here and site not in self._sites.names():
+            raise unknown
         try:
-            task: vrm_pb2.Task = await send(order, timeout=PATIENCE_S)
-        except grpc.aio.AioRpcError as failure:
-            raise _error(site, failure) from failure
-        return task
-
-    async def _await_task(self, site: str, task: vrm_pb2.Task) -> None:
-        """Return when ``task`` has succeeded. Raises ``Refused`` with the reason if it has not."""
-        try:
-            watch = vrm_pb2.WatchTaskRequest(id=task.id)
-            async for state in VrmStub(self._channel(site)).WatchTask(watch):
-                task = state
-        except grpc.aio.AioRpcError as failure:
-            raise _error(site, failure) from failure
-        if task.status != vrm_pb2.TASK_STATUS_SUCCEEDED:
-            raise Refused(task.reason or "the task was cancelled")
+            async with (
+                nullcontext(self._connection) if here else self._sites.connect(site) as found
+            ):
+                yield PageConnection(found, request, title=title)
+        except NothingRuns:
+            raise unknown from None
+        except Unreachable:
+            raise Away(f"{title} does not answer; try again") from None
 
 
-def _error(site: str, failure: grpc.aio.AioRpcError) -> Exception:
-    if failure.code() in NO_ANSWER:
-        return Away(f"the VRM of {site} does not answer; nothing is done twice if you try again")
-    return error_of(failure)
+async def _succeeded(site: Connection, task_id: str) -> None:
+    """Return when a task has succeeded. Raises ``Refused`` with the reason if it has not."""
+    task = await until_ended(site, task_id)
+    if task_status(task) != "succeeded":
+        raise Refused(task.reason or "the task was cancelled")

@@ -11,13 +11,16 @@ import asyncio
 import sys
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from socket import socket
 from typing import Any
 
 import uvicorn
 
+from cluster.api.operations.accounts import read_accounts
 from cluster.api.worlds.fault_control import fault_control
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.frontends.accounts.users import Accounts
 from cluster.live.actors import logs
 from cluster.live.actors.power import LivePower
@@ -31,10 +34,9 @@ from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.servers import login
 from cluster.live.servers.http_server import SETTINGS
 from cluster.live.time_control import TimeControl
-from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
-from cluster.runtime.parties import GATEWAY, VRM
+from cluster.runtime.parties import GATEWAY
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
 from cluster.telemetry.state_history.sections.clients import Clients
 from cluster.telemetry.state_history.sections.section import MakeSection
@@ -68,16 +70,15 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     folder = Path(run.folder)
     datacenter, control = load_datacenter(folder), TimeControl(run)
     clock, everybody = clock_of(run), network_beside(run)
-    vrm = everybody.channel(VRM)
+    connection = RemoteConnection(run, everybody)
     faults = FaultRequests(fault_control(run, everybody), clock)
-    parties = LiveParties(run, everybody)
-    switchovers = PartyRequests(
-        datacenter, everybody, Patience(clock), parties.site, parties.continue_clients
+    dispatcher = RequestDispatcher(
+        connection, faults, TimeRequests(control), PartyRequests(connection)
     )
-    dispatcher = RequestDispatcher(vrm, faults, TimeRequests(control), switchovers)
+    parties = LiveParties(run, connection)
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
-        Recorder(vrm, datacenter, _sections(run, everybody), parties),
+        Recorder(connection.channel, datacenter, _sections(run, everybody), parties),
         clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
@@ -87,7 +88,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     )
     first = login.read(folder)
     users = LoggedIn(
-        vrm,
+        partial(read_accounts, connection),
         Accounts(first.user, first.password),
         Sessions(folder / "console" / "sessions.json", time.monotonic),
         time.monotonic,

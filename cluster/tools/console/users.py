@@ -3,21 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from hashlib import sha256
-
-import grpc
 
 from cluster.frontends.accounts.users import Accounts
 from cluster.rpc.v1 import accounts_pb2 as pb
-from cluster.rpc.v1.accounts_pb2_grpc import AccountsStub
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.sessions import Sessions
 from fusion.errors import FusionError
 
 #: Age at which accounts are read again, since the REST interface changes them.
 FRESH_S = 5.0
-PATIENCE_S = 5.0
 
 #: Wrong passwords of a client before it has to wait, and the longest wait.
 FREE_ATTEMPTS = 5
@@ -63,12 +59,12 @@ class LoggedIn:
 
     def __init__(
         self,
-        channel: grpc.aio.Channel,
+        read_accounts: Callable[[], Awaitable[pb.ListAccountsResponse | None]],
         accounts: Accounts,
         sessions: Sessions,
         elapsed_s: Callable[[], float],
     ) -> None:
-        self._vrm = AccountsStub(channel)
+        self._read_accounts = read_accounts
         self._accounts = accounts
         self._sessions = sessions
         self._elapsed_s = elapsed_s
@@ -111,9 +107,8 @@ class LoggedIn:
     async def _read(self) -> bool:
         """Read all accounts. Without an answer of the VRM, those read before stay."""
         self._read_s = self._elapsed_s()
-        try:
-            answer = await self._vrm.ListAccounts(pb.ListAccountsRequest(), timeout=PATIENCE_S)
-        except grpc.aio.AioRpcError:
+        answer = await self._read_accounts()
+        if answer is None:
             return False
         self._accounts.update(answer)
         return True

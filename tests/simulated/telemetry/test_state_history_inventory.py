@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.rpc.v1 import balancing_pb2, vrm_pb2
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
 from cluster.rpc.v1.common_pb2 import STOP_MODE_FORCE
@@ -34,9 +35,8 @@ class Console:
         self._world, self._tables = world, CurrentTables()
         self._vrm, self._parties = PresentVrm(), PresentParties()
         self._recorder = Recorder(self._vrm, world.datacenter, parties=self._parties)
-        others = {s.datacenter.name: s.network("operator").channel(VRM) for s in world.sites[1:]}
-        network = world.network("operator")
-        self._requests = PartyRequests(world.datacenter, network, world.clock, others.get)
+        connection = connect_to(world, world.network("operator"), world.clock, "console")
+        self._requests = PartyRequests(connection)
 
     def wait(self, seconds: int) -> None:
         for _ in range(seconds):

@@ -6,14 +6,15 @@ from collections.abc import Iterator
 
 import pytest
 
+from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.frontends.accounts.rights import Right
-from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.documents import read_document
 from cluster.tools.console.offers import host_offers, vm_offers
-from cluster.tools.console.orders import ORDERS, Away
+from cluster.tools.console.orders import ORDERS
+from cluster.tools.console.page_connection import Away
 from fusion.errors import FusionError, InvalidInput, NotFound
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
@@ -27,7 +28,8 @@ class Operator:
 
     def __init__(self, world: SimulatedWorld) -> None:
         self.world = world
-        self._dispatcher = RequestDispatcher(world.network("operator").channel(VRM))
+        connection = connect_to(world, world.network("operator"), world.clock, "console")
+        self._dispatcher = RequestDispatcher(connection)
         self._number = 0
 
     def ask(self, do: str, visitor: Visitor = ALL, **document: object) -> dict:

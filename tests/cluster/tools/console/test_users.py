@@ -8,7 +8,6 @@ from functools import wraps
 from pathlib import Path
 from typing import Any
 
-import grpc
 import pytest
 
 from cluster.frontends.accounts.rights import Right
@@ -39,14 +38,8 @@ class Vrm:
         self.away = False
         self.now_s = 0.0
 
-    def unary_unary(self, *_: Any, **__: Any) -> Any:
-        async def call(_: Any, timeout: float) -> pb.ListAccountsResponse:
-            if self.away:
-                nothing = grpc.aio.Metadata()
-                raise grpc.aio.AioRpcError(grpc.StatusCode.UNAVAILABLE, nothing, nothing)
-            return self.accounts
-
-        return call
+    async def read(self) -> pb.ListAccountsResponse | None:
+        return None if self.away else self.accounts
 
     def elapsed_s(self) -> float:
         return self.now_s
@@ -69,7 +62,7 @@ class Site:
     def restarted(self) -> LoggedIn:
         clock = self.vrm.elapsed_s
         accounts = Accounts("admin", "first")
-        return LoggedIn(self.vrm, accounts, Sessions(self._file, clock), clock)  # type: ignore[arg-type]
+        return LoggedIn(self.vrm.read, accounts, Sessions(self._file, clock), clock)
 
 
 @pytest.fixture
