@@ -26,8 +26,10 @@ from cluster.api.handles.pairs import WithVrm
 from cluster.api.handles.services import WithServices
 from cluster.api.handles.serving import WithServing
 from cluster.api.handles.sites import WithSites
+from cluster.api.handles.states import WithStates
 from cluster.api.handles.status import WithStatus
 from cluster.api.handles.storage import WithStorage
+from cluster.api.handles.time import WithTime
 from cluster.api.handles.vms import WithVms
 from cluster.api.sources import Beginning, Source
 from cluster.api.values import Duration
@@ -71,6 +73,8 @@ class Datacenter(
     WithNetworks,
     WithFaults,
     WithServing,
+    WithStates,
+    WithTime,
 ):
     """A datacenter of either world. ``simulate``, ``launch`` and ``connect`` give one.
 
@@ -149,7 +153,7 @@ class Datacenter(
         driver = self._driver
         if not isinstance(driver, RemoteDriver):
             return World.SIMULATED
-        return World(getattr(driver.state, "world", World.LIVE))
+        return World(driver.state.world)
 
     @property
     def seed(self) -> int:
@@ -231,7 +235,7 @@ class Datacenter(
         The end of a ``with`` block calls it. Only simulations in this process have invariants.
         """
         self._driver.check_open()
-        if (simulation := self._simulation) is not None and not simulation.has_failed:
+        if (simulation := self._simulation) is not None:
             simulation.check_end()
 
     def close(self) -> None:

@@ -28,11 +28,14 @@ from cluster.api.handles.ports import *
 from cluster.api.handles.records import *
 from cluster.api.handles.reservations import *
 from cluster.api.handles.services import *
+from cluster.api.handles.serving import *
 from cluster.api.handles.site_records import *
 from cluster.api.handles.sites import *
+from cluster.api.handles.states import *
 from cluster.api.handles.status import *
 from cluster.api.handles.tasks import *
 from cluster.api.handles.templates import *
+from cluster.api.handles.time import *
 from cluster.api.handles.vm_details import *
 from cluster.api.handles.vm_exports import *
 from cluster.api.handles.vm_life_cycle import *

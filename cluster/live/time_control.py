@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import fields
 from typing import Any
@@ -10,9 +10,9 @@ from typing import Any
 import grpc
 
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.run_state import RunState, launched_by_other_version
+from cluster.live.run.run_state import SIMULATED, RunState, launched_by_other_version
 from cluster.live.timing.shared_clock import clock_of
-from cluster.live.timing.status import status_of
+from cluster.live.timing.status import cannot_advance, status_of
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import time_pb2 as pb
 from cluster.rpc.v1.time_pb2_grpc import TimeStub
@@ -58,12 +58,28 @@ class TimeControl:
             if not was_paused:
                 await self.resume()
 
+    async def advance(
+        self, duration_s: float, report: Callable[[TimeStatus], None] = lambda _: None
+    ) -> TimeStatus:
+        """Let a simulated datacenter go on as fast as it can; cancelling this stops it."""
+        if self._run.world != SIMULATED:
+            raise cannot_advance(self._run.datacenter)
+        async with self._stub() as stub:
+            async for state in stub.AdvanceTime(pb.AdvanceTimeRequest(duration_s=duration_s)):
+                report(_status(state))
+        return _status(state)
+
     async def _change(self, method: str, request: Any) -> TimeStatus:
+        async with self._stub() as stub:
+            return _status(await getattr(stub, method)(request, timeout=CHANGE_S))
+
+    @asynccontextmanager
+    async def _stub(self) -> AsyncIterator[TimeStub]:
+        """Yield the launcher's service; calls that fail in the block raise ``FusionError``."""
         name = self._run.datacenter
         network = LiveNetwork(self._run.addresses.__getitem__)
         try:
-            stub = TimeStub(network.channel(BMC, Plane.BMC))
-            state = await getattr(stub, method)(request, timeout=CHANGE_S)
+            yield TimeStub(network.channel(BMC, Plane.BMC))
         except grpc.aio.AioRpcError as failure:
             if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
                 raise launched_by_other_version(name) from failure
@@ -78,4 +94,7 @@ class TimeControl:
             ) from failure
         finally:
             await network.close()
-        return TimeStatus(**{each.name: getattr(state, each.name) for each in fields(TimeStatus)})
+
+
+def _status(state: pb.TimeState) -> TimeStatus:
+    return TimeStatus(**{each.name: getattr(state, each.name) for each in fields(TimeStatus)})

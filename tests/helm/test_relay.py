@@ -24,7 +24,7 @@ from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.telemetry.metrics.discovery import Target, discovery
 from tests.helm.scripts import program
 from tests.helm.test_certificates import written
-from tests.support.exporters import stop, stopped_afterwards
+from tests.support.exporters import stopped_afterwards
 
 relay: Any = program("relay")
 
@@ -101,7 +101,7 @@ def test_a_process_that_is_gone_is_down_and_a_vrm_too(files: Tls) -> None:
         targets.append(Target("agent", "cna-01", f"http://{address(agent)}/metrics"))
         one = relay.Relay(f"http://{address(vrm)}/discovery", "fusion-lab", files)
         assert samples(one.page(), "up") == {"vrm": 1, "cna-01": 1}
-        stop(agent)
+        agent.close()
         assert samples(one.page(), "up") == {"vrm": 1, "cna-01": 0}
         assert samples(one.page(), "fusion_load") == {"vrm": 1}
     assert samples(one.page(), "up") == {"vrm": 0, "cna-01": 0}
@@ -110,7 +110,7 @@ def test_a_process_that_is_gone_is_down_and_a_vrm_too(files: Tls) -> None:
 def test_before_a_launch_there_is_an_empty_page(files: Tls) -> None:
     gone = exporter(1.0)
     url = f"http://{address(gone)}/discovery"
-    stop(gone)
+    gone.close()
     page = relay.Relay(url, "fusion-lab", files).page()
     assert [one.samples for one in text_string_to_metric_families(page)] == [[]]
 

@@ -1,9 +1,173 @@
-"""Time of a datacenter, and its interfaces at real ports."""
+"""Interfaces of a datacenter at real ports, for tools under test and for people."""
 
 from __future__ import annotations
 
+from pathlib import Path
+from typing import TYPE_CHECKING, cast
+from urllib.parse import urljoin
+
+from cluster.api import values
 from cluster.api.handles.handle import Driven
+from cluster.api.handles.records import Record
+from cluster.api.worlds.driver import Driver
+from cluster.api.worlds.remote_driver import RemoteDriver
+from cluster.api.worlds.silence import find_living
+from cluster.live.console.absence import reason_of_absence
+from cluster.live.console.program import asks_for_login
+from cluster.live.run.run_state import RunState
+from cluster.live.servers import login
+from cluster.runtime.parties import VRM
+from fusion.errors import Refused
+
+if TYPE_CHECKING:
+    from cluster.api.served.embedded import Embedded
+    from cluster.api.worlds.simulation import Simulation
+
+__all__ = ["ConsoleServer", "GrpcServer", "LibvirtServer", "MetricsServer", "RestServer"]
+
+
+class RestServer(Record):
+    """The REST interface of FusionCompute."""
+
+    #: Such as ``https://127.0.0.1:7443``.
+    url: str
+    user: str
+    password: str
+    #: Path of its self-signed certificate, which clients have to trust.
+    certificate: str
+
+
+class GrpcServer(Record):
+    """The gRPC services of all parties. They need no credentials."""
+
+    #: ``host:port`` of the VRM.
+    address: str
+    #: Addresses of all parties by name: hosts, arrays, ``vrm``, ``gateway``, ``bmc``.
+    addresses: dict[str, str]
+
+
+class MetricsServer(Record):
+    """The metrics of all parties, for Prometheus."""
+
+    #: The page of the VRM.
+    url: str
+    #: The pages of all parties by name.
+    urls: dict[str, str]
+    #: For ``http_sd_configs``.
+    discovery_url: str
+
+
+class LibvirtServer(Record):
+    """The sockets at which hosts answer ``virsh`` and other clients of libvirt."""
+
+    #: Connection URIs by host.
+    uris: dict[str, str]
+    #: Those of their TCP ports, if they have any.
+    tcp_uris: dict[str, str]
+
+
+class ConsoleServer(Record):
+    """The page that shows the datacenter."""
+
+    #: With its token, unless it has a login.
+    url: str
+    user: str | None
+    password: str | None
 
 
 class WithServing(Driven):
-    """Part of ``Datacenter``."""
+    """Part of ``Datacenter``.
+
+    A simulation opens an interface when it is first asked for it, and keeps it until it is closed.
+    Other datacenters return the addresses that they have.
+    """
+
+    def serve_rest(self) -> RestServer:
+        """Return the REST interface. From now on, time in a simulation also passes by itself."""
+        if (run := self._run_state()) is None:
+            embedded = embedded_of(self._driver)
+            rest, first = embedded.serve_rest(), embedded.login
+            url, certificate = rest.url, rest.certificate
+        else:
+            if not run.api_url:
+                raise _not_served(run, "the REST interface", "--api", "serve_rest()")
+            url, first = run.api_url, login.read(Path(run.folder))
+            certificate = Path(run.folder) / login.FOLDER / login.CERTIFICATE
+        row = {"url": url, "user": first.user, "password": first.password}
+        return RestServer(row | {"certificate": str(certificate)})
+
+    def serve_grpc(self) -> GrpcServer:
+        """Return the gRPC services. From now on, time in a simulation also passes by itself."""
+        run = self._run_state()
+        return _grpc(embedded_of(self._driver).serve_grpc() if run is None else run.addresses)
+
+    def serve_commands(self) -> GrpcServer:
+        """Let ``fusion`` commands and ``Datacenter.connect`` find it by its name.
+
+        From now on, time in a simulation also passes by itself. Raises ``Refused`` if another
+        datacenter of this name is running.
+        """
+        return _grpc((self._run_state() or embedded_of(self._driver).publish().state).addresses)
+
+    def serve_metrics(self) -> MetricsServer:
+        """Return the pages of metrics. From now on, time in a simulation also passes by itself."""
+        run = self._run_state()
+        urls = embedded_of(self._driver).serve_metrics() if run is None else run.metrics_urls
+        discovery_url = urljoin(urls[VRM], "/discovery")
+        return MetricsServer({"url": urls[VRM], "urls": urls, "discovery_url": discovery_url})
+
+    def serve_libvirt(self, *, tcp: bool = False) -> LibvirtServer:
+        """Return the sockets of libvirt; with ``tcp``, each host also has a port without a login.
+
+        From now on, time in a simulation also passes by itself.
+        """
+        values.switch(tcp, "tcp")
+        if (run := self._run_state()) is None:
+            embedded = embedded_of(self._driver)
+            places, hosts = (
+                embedded.serve_libvirt(tcp=tcp),
+                list(embedded.first.world.supply.powered),
+            )
+        elif run.libvirt is None or (tcp and not run.libvirt.ports):
+            option = "--libvirt-tcp" if tcp else "--libvirt"
+            raise _not_served(run, "libvirt" + " over TCP" * tcp, option, "serve_libvirt()")
+        else:
+            places = run.libvirt
+            hosts = [each.spec.name for each in self._driver.read(lambda it: it.hosts())]
+        tcp_uris = {host: uri for host in hosts if (uri := places.tcp_uri(host))}
+        return LibvirtServer({"uris": {it: places.uri(it) for it in hosts}, "tcp_uris": tcp_uris})
+
+    def serve_console(self) -> ConsoleServer:
+        """Return the console. A simulation does ``serve_commands``, and starts a process for it."""
+        if (run := self._run_state()) is None:
+            url = embedded_of(self._driver).publish().serve_console()
+            return ConsoleServer({"url": url, "user": None, "password": None})
+        if not run.console_url:
+            raise Refused(reason_of_absence(run))
+        first = login.read(Path(run.folder)) if asks_for_login(run.console_url) else None
+        row = {"user": first and first.user, "password": first and first.password}
+        return ConsoleServer({"url": run.console_url, **row})
+
+    def _run_state(self) -> RunState | None:
+        """Return the present state of a datacenter of other processes."""
+        self._driver.check_open()
+        return find_living(self._driver.name) if isinstance(self._driver, RemoteDriver) else None
+
+
+def embedded_of(driver: Driver) -> Embedded:
+    """Return the ports and the pacer of a simulation in this process."""
+    from cluster.api.served.embedded import Embedded  # others need none of the roles
+
+    return Embedded.of(cast("Simulation", driver))
+
+
+def _grpc(addresses: dict[str, str]) -> GrpcServer:
+    return GrpcServer({"address": addresses[VRM], "addresses": addresses})
+
+
+def _not_served(run: RunState, what: str, option: str, method: str) -> Refused:
+    remedy = f"call {method} in its program" if run.embedded else f"launch it with {option}"
+    return Refused(f"datacenter {run.datacenter} does not serve {what}; {remedy}")
+
+
+COMMANDS = {"console": "Datacenter.serve_console"}

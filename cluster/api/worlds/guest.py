@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from typing import Any
 
 import structlog
@@ -13,14 +13,35 @@ import structlog
 from cluster.simulated.runs.journal import NullLogger
 from cluster.simulated.time.loop import VirtualLoop
 
+
+class _Turns:
+    """A reentrant lock that a thread which waits for it gets next.
+
+    A plain lock would go back to the thread that has just released it, slice after slice.
+    """
+
+    def __init__(self) -> None:
+        self._lock, self._queue = threading.RLock(), threading.Lock()
+
+    def __enter__(self) -> None:
+        if self._lock._is_owned():  # type: ignore[attr-defined]
+            self._lock.acquire()
+        else:
+            with self._queue:
+                self._lock.acquire()
+
+    def __exit__(self, *_: object) -> None:
+        self._lock.release()
+
+
 #: Clocks, garbage collection and logging belong to the whole process, so worlds take turns.
-TURN = threading.RLock()
+TURN = _Turns()
 
 
 @contextmanager
-def taking_turn(*loops: VirtualLoop) -> Iterator[None]:
+def taking_turn(*loops: VirtualLoop, logs: bool = False) -> Iterator[None]:
     """Let ``loops`` run in this thread, which may have an event loop of its own."""
-    with TURN, _roles_silenced():
+    with TURN, nullcontext() if logs else _roles_silenced():
         outer = asyncio._get_running_loop()
         asyncio._set_running_loop(None)
         try:

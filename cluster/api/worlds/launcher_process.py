@@ -12,10 +12,12 @@ from pathlib import Path
 
 from cluster.live.run import processes, run_state
 from cluster.live.run.progress import LaunchProgress, LaunchStep
-from cluster.live.run.run_state import RunState
+from cluster.live.run.run_state import LIVE, RunState
+from cluster.live.run.site_record import site_record
 from fusion.errors import FusionError, Refused
 
 LAUNCHER = "cluster.live.launch.launcher"
+SIMULATED_LAUNCHER = "cluster.api.served.launcher"
 _POLL_S = 0.1
 #: Time for a launcher to exit after it has reported a failure.
 _EXIT_S = 5.0
@@ -26,7 +28,7 @@ _END_GRACE_S = 40.0
 class LauncherProcess:
     """A started launcher: its progress, its exit, and the removal of leftovers."""
 
-    def __init__(self, arguments: Sequence[str], detached: bool) -> None:
+    def __init__(self, arguments: Sequence[str], detached: bool, world: str = LIVE) -> None:
         """Start the launcher in a session of its own, so that Ctrl-C does not reach it directly.
 
         Unless ``detached``, it shuts down when its standard input closes, so when this process
@@ -35,7 +37,13 @@ class LauncherProcess:
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - open as long as this object
         self._process = subprocess.Popen(
             # -P: a package named cluster in the current folder must not take precedence.
-            [sys.executable, "-P", "-m", LAUNCHER, *arguments],
+            [
+                sys.executable,
+                "-P",
+                "-m",
+                LAUNCHER if world == LIVE else SIMULATED_LAUNCHER,
+                *arguments,
+            ],
             stdin=subprocess.DEVNULL if detached else subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=self._errors,
@@ -109,10 +117,9 @@ class LauncherProcess:
 
     def run(self) -> RunState | None:
         """Return the record of the datacenter that it launches, if there is one yet."""
-        for state in run_state.running():
-            if self.pid in (state.launcher.pid, state.launched_by):
-                return state
-        return None
+        own = [it for it in run_state.running() if self.pid in (it.launcher.pid, it.launched_by)]
+        # A simulated one has both sites.
+        return min(own, key=lambda state: site_record(state.folder).second, default=None)
 
     async def shut_down(self) -> None:
         """End the launcher with everything it has started; leftovers are removed."""

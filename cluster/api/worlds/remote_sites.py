@@ -8,7 +8,7 @@ from contextlib import AbstractAsyncContextManager
 
 from cluster.api.connection import Connection, SiteDirectory
 from cluster.live.network.addresses import is_loopback
-from cluster.live.run.run_state import find, running
+from cluster.live.run.run_state import LIVE, find, running
 from cluster.live.run.site_gateway import gateway_address, start_gateway
 from cluster.live.run.site_record import other_site, update_site_record
 from cluster.live.timing.clock import LiveClock
@@ -45,6 +45,13 @@ class RunningSites(SiteDirectory):
         return self._connect(site)
 
     def check_pair(self, site: str, other: str, address: str = "") -> None:
+        ends = [find(name) for name in ((site,) if address else (site, other))]
+        is_one_process = not address and ends[0].launcher == ends[1].launcher
+        if not is_one_process and (run := next((it for it in ends if it.world != LIVE), None)):
+            raise Refused(
+                f"{run.datacenter} is simulated, and cannot reach another datacenter; describe "
+                "both sites in one file"
+            )
         if address:
             if not is_loopback(address) and all(map(is_loopback, find(site).addresses.values())):
                 raise Refused(
@@ -52,7 +59,7 @@ class RunningSites(SiteDirectory):
                     "machines have; lead a tunnel there, and give its port on 127.0.0.1"
                 )
             return
-        for run in (find(site), find(other)):
+        for run in ends:
             if run.cabling is not None:
                 raise Refused(
                     f"the processes of {run.datacenter} are in namespaces, from which they cannot "

@@ -29,7 +29,13 @@ from fusion.spec import Datacenter
 T = TypeVar("T")
 
 
-def connect_to(world: SimulatedWorld, network: Network, clock: Clock, sender: str) -> Connection:
+def connect_to(
+    world: SimulatedWorld,
+    network: Network,
+    clock: Clock,
+    sender: str,
+    time_status: Callable[[], TimeStatus],
+) -> Connection:
     """Return a connection over a ``network`` of the first site, which leads to the second too."""
     connections: dict[str, Connection] = {}
     sites = _Sites(connections, clock)
@@ -37,7 +43,12 @@ def connect_to(world: SimulatedWorld, network: Network, clock: Clock, sender: st
         name = site.datacenter.name
         own = network if site is world else _AtSite(network, name)
         connections[name] = Connection(
-            name, own, clock, sender, deployment=_Deployment(site, own, clock), sites=sites
+            name,
+            own,
+            clock,
+            sender,
+            deployment=_Deployment(site, own, clock, time_status),
+            sites=sites,
         )
     return connections[world.datacenter.name]
 
@@ -57,7 +68,14 @@ class _AtSite:
 
 
 class _Deployment(Deployment):
-    def __init__(self, world: SimulatedWorld, network: Network, clock: Clock) -> None:
+    def __init__(
+        self,
+        world: SimulatedWorld,
+        network: Network,
+        clock: Clock,
+        time_status: Callable[[], TimeStatus],
+    ) -> None:
+        self._time_status = time_status
         self._world = world
         self._network = network
         self._clock = clock
@@ -80,7 +98,7 @@ class _Deployment(Deployment):
         return self._clock
 
     def time_status(self) -> TimeStatus:
-        return TimeStatus(self._world.loop.now_s, 1.0, 1.0)
+        return self._time_status()
 
     def why_time_waits(self) -> str:
         return ""

@@ -2,30 +2,124 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator
 from dataclasses import replace
+from pathlib import Path
 
 from cluster.api.sources import Beginning
 from cluster.api.worlds.simulation import Simulation
+from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.sites.service import SitesService
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.hosts.states import HostState
+from fusion.vms.states import VmState
 
 _LOOK_S = 0.25
-#: Emulated time after which a datacenter counts as up, even if VMs of its file have not started.
-_UP_WITHIN_S = 3600.0
+#: Emulated time after which a step of a launch counts as done, even if it is not.
+_DONE_WITHIN_S = 3600.0
+#: Kinds of the tasks that start the VMs of a file, and those of a saved state.
+_STARTING = ("vm.deploy", "datacenter.resume")
+_TEXTS = {
+    (LaunchStep.VRM, False): "starting the VRM and the storage arrays",
+    (LaunchStep.VRM, True): "the VRM answers",
+}
 
 
 def simulated(beginning: Beginning) -> Simulation:
-    """Return the driver of a new world once the VMs of its file run. Raises ``FusionError``."""
-    datacenter = replace(beginning.described(), faults=None)
-    driver = Simulation(SimulatedWorld(datacenter, datacenter.seed))
+    """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
+    if beginning.saved_state is not None:
+        world = resumed_world(beginning.saved_state)
+    else:
+        datacenter = replace(beginning.described(), faults=None)
+        world = SimulatedWorld(datacenter, datacenter.seed)
+    driver = Simulation(world)
     try:
-        until_s = driver.now() + _UP_WITHIN_S
-        while driver.now() < until_s and not all(map(_is_up, driver.world.sites)):
-            driver.run(_LOOK_S)
+        for _ in launch_steps(driver):
+            pass
     except BaseException:
         driver.close()
         raise
     return driver
 
 
-def _is_up(site: SimulatedWorld) -> bool:
-    return site.vrm_facts is not None and not site.vrm_facts.deploying
+def resumed_world(folder: Path) -> SimulatedWorld:
+    """Return a world that continues the saved state in ``folder``. Raises ``FusionError``."""
+    from cluster.live.resume.inputs import check_policies
+    from cluster.simulated.world.saved_states import WorldState
+
+    state = WorldState.read(folder)
+    check_policies(state.datacenter)
+    datacenter = replace(state.datacenter, faults=None)
+    return replace(state, datacenter=datacenter).resume(datacenter.seed)
+
+
+def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
+    """Let time pass until all sites are up, and yield the progress after each look.
+
+    The last one is ``UP``, with a message on VMs that have not started, if any.
+    """
+    world = simulation.world
+    began_s = simulation.now()
+    for site in world.sites:
+        name = "" if site is world else site.datacenter.name
+        for step, look in _LOOKS.items():
+            until_s = simulation.now() + _DONE_WITHIN_S
+            while True:
+                with simulation.turn():
+                    facts = site.vrm_facts
+                    done, of, is_over = (0, 1, False) if facts is None else look(site, facts)
+                yield LaunchProgress(step, done, of, _TEXTS.get((step, is_over), ""), site=name)
+                if is_over or simulation.now() >= until_s:
+                    break
+                simulation.run(_LOOK_S)
+    with simulation.turn():
+        shortfall = "; ".join(text for site in world.sites for text in _shortfalls(site, began_s))
+    yield LaunchProgress(LaunchStep.UP, 1, 1, shortfall)
+
+
+#: Progress in a step: done, of, and whether the step is over.
+_Look = Callable[[SimulatedWorld, VrmInspection], tuple[int, int, bool]]
+
+
+def _hosts(site: SimulatedWorld, facts: VrmInspection) -> tuple[int, int, bool]:
+    if site.resumed:  # the task of the resume waits for its hosts
+        on = [host.state for host in facts.hosts() if host.state is not HostState.POWERED_OFF]
+        done, wanted = len(on) - on.count(HostState.BOOTING), len(on)
+    else:
+        done = sum(host.state is HostState.NORMAL for host in facts.hosts())
+        wanted = sum(host.start for host in site.datacenter.hosts)
+    return done, wanted, done >= wanted
+
+
+def _vms(site: SimulatedWorld, facts: VrmInspection) -> tuple[int, int, bool]:
+    vms = facts.vms()
+    running = sum(vm.state is VmState.RUNNING for vm in vms)
+    wanted = sum(vm.start and not vm.created_s for vm in site.datacenter.vms)
+    if site.resumed:
+        wanted = sum(bool(vm.host) for vm in vms)
+    is_over = all(task.ended for task in facts.tasks() if task.kind in _STARTING)
+    return running, wanted, is_over and not _unprotected(site, facts)
+
+
+def _unprotected(site: SimulatedWorld, facts: VrmInspection) -> bool:
+    """Return whether the VRM has yet to protect groups of its file; it has a minute for that."""
+    wanted = {group.name for group in site.datacenter.site_groups}
+    if not wanted:
+        return False
+    ends_s = [task.ended_s for task in facts.tasks() if task.kind in _STARTING]
+    protected = {group.name for group in facts.part(SitesService).log.replicated()}
+    return not wanted <= protected and site.loop.now_s < max(ends_s, default=0.0) + 60.0
+
+
+_LOOKS: dict[LaunchStep, _Look] = {
+    LaunchStep.VRM: lambda *_: (1, 1, True),
+    LaunchStep.HOSTS: _hosts,
+    LaunchStep.VMS: _vms,
+}
+
+
+def _shortfalls(site: SimulatedWorld, since_s: float) -> Iterator[str]:
+    for task in site.vrm_facts.tasks() if site.vrm_facts is not None else ():
+        if task.kind in _STARTING and task.reason and task.ended_s >= since_s:
+            yield task.reason if site.resumed else f"VMs of {task.entity}: {task.reason}"

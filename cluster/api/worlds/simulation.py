@@ -11,7 +11,7 @@ from contextvars import Context
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
-from typing import TypeVar
+from typing import Protocol, TypeVar
 
 from cluster.api.errors import SimulationFailed
 from cluster.api.worlds.driver import Driver, Operation
@@ -19,6 +19,8 @@ from cluster.api.worlds.guest import TURN, taking_turn
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.present_network import PresentNetwork
 from cluster.api.worlds.simulated_deployment import connect_to
+from cluster.api.worlds.step_log import StepLog
+from cluster.runtime.hooks import Event
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.changes import CallHead, CallStep
@@ -28,26 +30,50 @@ from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.time_status import TimeStatus
+from fusion.errors import Refused
 
 T = TypeVar("T")
 
 #: Emulated time after which violations are raised, and other threads get their turn.
 _SLICE_S = 1.0
 
+#: Speed at real ports unless the file has one: a guest boots in a tenth of a second.
+_USUAL_SPEED = 100.0
+
+
+class RealTime(Protocol):
+    """Ports and pacer of a simulation."""
+
+    def time_status(self) -> TimeStatus: ...
+
+    def close(self) -> None: ...
+
 
 class Simulation(Driver):
     """Owns a simulated ``world``, and launches it. It is safe in any thread.
 
     Operations run in a loop of their own, beside the world, and reach it only through calls whose
-    ``steps`` are recorded. So a run can be repeated without the program that has driven it.
+    ``steps`` are recorded. So a run can be repeated without the program that has driven it. One
+    that has its process ``alone`` records no steps, and its roles log.
     """
 
-    def __init__(self, world: SimulatedWorld) -> None:
+    def __init__(self, world: SimulatedWorld, *, alone: bool = False) -> None:
         super().__init__(world.datacenter.name)
         self.world = world
-        self.steps: list[CallStep] = []
-        #: Whether a violation or an exception of a role was raised.
+        self.steps = StepLog()
+        #: Whether there was a violation, or an exception of a role.
         self.has_failed = False
+        #: Called, while the world is held, whenever it may have changed.
+        self.stepped = Event[[]]()
+        #: Gets the failures that ``pace`` finds. By default, the next call raises the first one.
+        self.report_failure: Callable[[SimulationFailed], None] = self._keep_failure
+        #: Its real ports and the passing of its time, which end with it.
+        self.serving: RealTime | None = None
+        #: Reaches the parties that answer from their own records.
+        self.present = PresentNetwork(world)
+        self._alone = alone
+        self._unraised: SimulationFailed | None = None
         self._due: deque[CallStep] = deque()
         self._listeners: dict[int, Callable[[Answer], None]] = {}
         self._numbers = count(1)
@@ -58,8 +84,10 @@ class Simulation(Driver):
         self._loop = VirtualLoop(guarded=False)  # type: ignore[abstract]
         self._loop.now_s = world.loop.now_s
         clock = SimulatedClock(self._loop)
-        self._connection = connect_to(world, OutsideNetwork(self), clock, self._sender())
-        self._reader = connect_to(world, PresentNetwork(world), clock, "reader")
+        self._connection = connect_to(
+            world, OutsideNetwork(self), clock, self._sender(), self.time_status
+        )
+        self._reader = connect_to(world, self.present, clock, "reader", self.time_status)
         with self.turn():
             world.launch()
 
@@ -70,7 +98,7 @@ class Simulation(Driver):
     @contextmanager
     def turn(self) -> Iterator[None]:
         """Hold the world within the block, for reading it or for letting it run."""
-        with taking_turn(self.world.loop, self._loop):
+        with taking_turn(self.world.loop, self._loop, logs=self._alone):
             self.check_open()
             yield
 
@@ -78,8 +106,20 @@ class Simulation(Driver):
         self.check_open()
         return self.world.loop.now_s
 
+    @property
+    def usual_speed(self) -> float:
+        """Speed at which its time passes once it has a real port."""
+        speed = self.world.datacenter.speed
+        return _USUAL_SPEED if speed == 1 else speed
+
+    def time_status(self) -> TimeStatus:
+        if self.serving is not None:
+            return self.serving.time_status()
+        return TimeStatus(self.world.loop.now_s, self.usual_speed, self.usual_speed)
+
     def read(self, operation: Operation[T]) -> T:
         with self.turn():
+            self._raise_failure()
             return at_once(operation(self._reader))
 
     def do(self, operation: Operation[T]) -> T:
@@ -90,6 +130,7 @@ class Simulation(Driver):
                 return error
 
         with self.turn():
+            self._raise_failure()
             self._follow_time()
             task = self._loop.create_task(outcome(), context=Context())
             try:
@@ -104,19 +145,35 @@ class Simulation(Driver):
 
     def run(self, duration_s: float) -> None:
         until_s = self.now() + duration_s
-        while True:
-            with self.turn():
+        self.run_slice(until_s)
+        while self.now() < until_s:
+            self.run_slice(until_s)
+
+    def run_slice(self, until_s: float) -> None:
+        """Take due steps, and let a slice of time pass. Raises ``SimulationFailed``."""
+        with self.turn():
+            self._raise_failure()
+            self._advance(until_s)
+
+    def pace(self, until_s: float) -> None:
+        """Do as ``run_slice`` does, for callers that must not get a failure."""
+        with self.turn():
+            try:
                 self._advance(until_s)
-                if self.world.loop.now_s >= until_s:
-                    return
+            except SimulationFailed as failure:
+                self.report_failure(failure)
 
     def close(self) -> None:
         with TURN:
-            if not self.closed:
-                with self.turn():
-                    self.closed = True
-                    self._loop.close()
-                    self.world.close()
+            if self.closed:
+                return
+            with self.turn():
+                self.closed = True
+                self._loop.close()
+                self.world.close()
+                self.steps.close()
+        if self.serving is not None:  # its threads may wait for their turn
+            self.serving.close()
 
     def write_run(self, folder: Path) -> None:
         from cluster.api.worlds.recording import write_record  # few need the tables and the history
@@ -126,13 +183,21 @@ class Simulation(Driver):
             write_record(self.request, folder, digest)
 
     def check_end(self) -> None:
-        """Raise ``SimulationFailed`` if an invariant does not hold that is checked at the end."""
-        with self.turn(), self._checking():
-            self._watch.finish(self.world.loop.now_s, interrupted=True)
+        """Raise a failure that no call has raised, or else check the invariants of the end."""
+        with self.turn():
+            self._raise_failure()
+            if not self.has_failed:
+                with self._checking():
+                    self._watch.finish(self.world.loop.now_s, interrupted=True)
 
     @property
     def request(self) -> RunRequest:
-        """The run up to now, for a repetition."""
+        """The run up to now, for a repetition. Raises ``Refused`` if it has resumed a state."""
+        if self.world.resumed:
+            raise Refused(
+                f"datacenter {self.name} continues a saved state, and only a run from its launch "
+                "on can be repeated"
+            )
         datacenter = replace(self.world.datacenter, seed=self.world.seed, faults=None)
         until_s = math.nextafter(self.world.loop.now_s, math.inf)
         return RunRequest(datacenter, until_s, changes=tuple(self.steps), is_cut_off=True)
@@ -141,12 +206,18 @@ class Simulation(Driver):
 
     def open(self, head: CallHead, first: bytes | None, listener: Callable[[Answer], None]) -> int:
         """Begin a call. ``listener`` gets its answers within the world's loop, in any thread."""
-        with TURN:
-            number = next(self._numbers)
-            self._listeners[number] = listener
-            messages = () if first is None else (first,)
-            self._due.append(CallStep(0.0, number, head, messages, closes=first is not None))
-            return number
+        number = next(self._numbers)
+        self._listeners[number] = listener
+        messages = () if first is None else (first,)
+        self._due.append(CallStep(0.0, number, head, messages, closes=first is not None))
+        return number
+
+    def is_open(self, call: int) -> bool:
+        return call in self._listeners
+
+    @property
+    def has_due_steps(self) -> bool:
+        return bool(self._due)
 
     def send(self, call: int, message: bytes | None) -> None:
         messages = () if message is None else (message,)
@@ -184,8 +255,10 @@ class Simulation(Driver):
         loop, self._was_answered = self.world.loop, False
         with self._checking():
             while self._due:
-                self.steps.append(replace(self._due.popleft(), at_s=loop.now_s))
-                self._calls.take(self.steps[-1])
+                step = replace(self._due.popleft(), at_s=loop.now_s)
+                if not self._alone:
+                    self.steps.append(step)
+                self._calls.take(step)
             if not self._was_answered and loop.now_s < until_s:
                 loop.run_until(min(until_s, loop.now_s + _SLICE_S))
             loop.finish_instant()
@@ -199,8 +272,18 @@ class Simulation(Driver):
             self.has_failed = True
             failure = failure_of(error, self.world.loop.now_s)
             raise SimulationFailed(f"at {failure.at_s:.3f} s: {failure.text}") from error
+        finally:
+            self.stepped()
         if self._violations:
             self.has_failed = True
             found = "; ".join(map(str, self._violations))
             self._violations.clear()
             raise SimulationFailed(found)
+
+    def _keep_failure(self, failure: SimulationFailed) -> None:
+        self._unraised = self._unraised or failure
+
+    def _raise_failure(self) -> None:
+        failure, self._unraised = self._unraised, None
+        if failure is not None:
+            raise failure

@@ -25,7 +25,7 @@ from cluster.live.network.beside import network_beside
 from cluster.live.run import processes
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.launch_record import launch_record
-from cluster.live.run.run_state import RunState, running
+from cluster.live.run.run_state import SIMULATED, RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
@@ -69,7 +69,9 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
             raise _site_in_use(second.datacenter.name, "runs without its first site")
         return _Place(name)
     other = difference(loaded, load_datacenter(Path(run.folder)))
-    if other:
+    if run.world == SIMULATED:
+        why = "is simulated"
+    elif other:
         why = f"has other {other} than the experiment"
     elif speed is not None and speed != (present := status_of(clock_of(run)).speed):
         why = f"runs at speed {present:g}"
@@ -92,7 +94,13 @@ def _site_in_use(name: str, why: str) -> Refused:
 
 def source_of(name: str) -> str:
     """Return the file or scenario of the running datacenter ``name``. Raises ``FusionError``."""
-    files = launch_record(Path(find_living(name).folder)).inputs.source
+    run = find_living(name)
+    if run.world == SIMULATED:
+        raise Refused(
+            f"--datacenter: {name} is simulated, and a live experiment needs real processes; use "
+            "'fusion chaos inject' there, or leave the option out"
+        )
+    files = launch_record(Path(run.folder)).inputs.source
     source = next(iter(files), name)
     if not (Path(source).is_file() if files else name in datacenter_file.scenarios()):
         raise Refused(

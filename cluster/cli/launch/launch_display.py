@@ -43,10 +43,10 @@ class Stage:
 class LaunchDisplay:
     """Shows the progress of a launch that ``update`` receives."""
 
-    def __init__(self, console: Console) -> None:
+    def __init__(self, console: Console, *, with_ray: bool = True) -> None:
         self._console = console
         self._began_s = time.monotonic()
-        self._stages = {step: Stage() for step in TITLES}
+        self._stages = {step: Stage() for step in TITLES if with_ray or step is not LaunchStep.RAY}
         self._spinner = Spinner("dots", style="cyan")
         self._last_line_s = 0.0
         self._over = False

@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
+import signal
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from cluster.api.operations.rows import Row
-from cluster.cli.launch.keeping import check_savable, save_state
+from cluster.api.worlds.keeping import check_savable, save_state, state_row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.files.saved_states.folder import read_manifest
 from cluster.live.resume import places
-from cluster.live.run.run_state import find, running
+from cluster.live.run.run_state import RunState, find, running
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
 from fusion.units import format_duration, format_size
@@ -33,8 +34,7 @@ def save(name: StateName, datacenter: DatacenterName = None, json: Json = False)
     run = find(datacenter)
     folder = places.state_folder(run.datacenter, name)
     replaced = folder.exists()
-    check_savable(run)
-    save_state(run, folder)
+    keep(run, folder)
     row = state_row(folder)
     if json:
         output.document({**row, "replaced": replaced})
@@ -79,26 +79,23 @@ def delete(name: StateName, datacenter: DatacenterName = None, json: Json = Fals
         print(f"state {name} of {row['datacenter']} is deleted")
 
 
-def state_row(folder: Path) -> Row:
-    """Return a state as commands show it; one that cannot be read has a ``problem``."""
-    row: Row = {
-        "name": folder.name,
-        "datacenter": folder.parent.parent.name,
-        "folder": str(folder),
-        "size_bytes": sum(file.stat().st_size for file in folder.rglob("*") if file.is_file()),
-    }
+def keep(run: RunState, folder: Path, *, stay_paused: bool = False) -> None:
+    """Save ``run`` as the state in ``folder``. Raises ``FusionError``."""
+    check_savable(run)
+    with _interrupted_by_signals():
+        save_state(run, folder, stay_paused=stay_paused)
+
+
+@contextmanager
+def _interrupted_by_signals() -> Iterator[None]:
+    """Treat SIGTERM and a closed terminal as Ctrl-C, so that they leave no datacenter paused."""
+    numbers = (signal.SIGTERM, signal.SIGHUP)
+    before = [signal.signal(number, signal.default_int_handler) for number in numbers]
     try:
-        manifest = read_manifest(folder)
-    except Refused as refusal:
-        return (
-            row | dict.fromkeys(("at_s", "saved_at", "fusion_version")) | {"problem": str(refusal)}
-        )
-    return row | {
-        "at_s": manifest.moment.at_s,
-        "saved_at": manifest.saved_at,
-        "fusion_version": manifest.fusion_version,
-        "problem": None,
-    }
+        yield
+    finally:
+        for number, handler in zip(numbers, before, strict=True):
+            signal.signal(number, handler)
 
 
 def _named(datacenter: str | None) -> list[str]:

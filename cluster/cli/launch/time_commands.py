@@ -8,6 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
+from cluster.api import values
 from cluster.api.operations.time_status import time_row
 from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
@@ -55,6 +56,28 @@ def speed(
     """Set the speed. It is an upper limit: time passes slower while this machine is behind."""
     check_new_speed(factor)
     _change(context, datacenter, json, lambda control: control.set_speed(factor))
+
+
+@time_commands.command(context_settings={"ignore_unknown_options": True})
+def advance(
+    context: typer.Context,
+    duration: Annotated[str, typer.Argument(metavar="DURATION", help="Such as 90s, 30m or 6h.")],
+    datacenter: DatacenterName = None,
+    json: Json = False,
+) -> None:
+    """Let time pass as fast as possible, also in a pause; Ctrl-C stops where it is.
+
+    Only a datacenter of 'fusion up --world simulated' can do so.
+    """
+    from cluster.cli.launch.advance_display import showing_advance
+
+    duration_s = values.duration(duration, "DURATION")
+
+    async def change(control: TimeControl) -> TimeStatus:
+        with showing_advance(output.error_console(), duration_s) as show:
+            return await control.advance(duration_s, show)
+
+    _change(context, datacenter, json, change)
 
 
 def _change(context: typer.Context, datacenter: str | None, json: bool, change: Change) -> None:

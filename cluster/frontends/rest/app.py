@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 
 import grpc
-import structlog
 from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
 from starlette.middleware import Middleware
@@ -25,6 +24,7 @@ from cluster.frontends.http.errors import (
     wrong_method,
 )
 from cluster.frontends.identities import Urns
+from cluster.frontends.log import log
 from cluster.frontends.rest.call import Call, Context, Json, header_text, is_cinder
 from cluster.frontends.rest.http_forms import HttpForms
 from cluster.frontends.rest.recorder import recorder_of
@@ -66,8 +66,6 @@ from cluster.frontends.rest.sessions import Sessions
 from cluster.frontends.rest.settings import RestSettings
 from cluster.frontends.rest.tolerance import check_version
 from fusion.errors import FusionError
-
-log = structlog.get_logger()
 
 #: Each file in ``routes/`` adds its routes here.
 ROUTES = (

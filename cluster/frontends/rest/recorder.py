@@ -6,15 +6,13 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 import grpc
-import structlog
 from starlette.datastructures import Headers, QueryParams
 
+from cluster.frontends.log import log
 from cluster.frontends.rest.call import Call, Context
 from cluster.frontends.rest.history import MetricHistory
 from cluster.frontends.rest.measurements import read_all
 from cluster.rpc.v1 import vrm_pb2
-
-log = structlog.get_logger()
 
 #: Emulated seconds between samples.
 EVERY_S = 60.0

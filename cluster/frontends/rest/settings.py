@@ -33,3 +33,4 @@ class RestSettings:
     address: str = "127.0.0.1"
     starts_at: datetime = DEFAULT_START  # date of emulated second 0
     audit: Audit = _discard
+    keeps_calls_open: bool = True  # to the VRM; that saves nothing within one process

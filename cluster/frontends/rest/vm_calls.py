@@ -24,9 +24,12 @@ _Call: TypeAlias = "grpc.aio.StreamStreamCall[vrm_pb2.ListVmsQuery, vrm_pb2.List
 class VmQueries:
     """Sends queries for VMs, one at a time over each open call."""
 
-    def __init__(self, channel: grpc.aio.Channel, elapsed_s: Callable[[], float]) -> None:
+    def __init__(
+        self, channel: grpc.aio.Channel, elapsed_s: Callable[[], float], *, keeps_calls: bool = True
+    ) -> None:
         self._vrm = VrmStub(channel)
         self._elapsed_s = elapsed_s
+        self._keeps_calls = keeps_calls
         self._idle = deque[tuple[float, _Call]]()  # with the end of their use
 
     async def ask(
@@ -45,7 +48,7 @@ class VmQueries:
             while self._idle:  # over the same connection
                 self._idle.pop()[1].cancel()
         found = await self._vrm.ListVms(query, timeout=timeout, wait_for_ready=wait_for_ready)
-        if len(self._idle) < MOST_CALLS:
+        if self._keeps_calls and len(self._idle) < MOST_CALLS:
             self._idle.append((self._elapsed_s() + USED_S, self._vrm.QueryVms(timeout=LIMIT_S)))
         return found
 

@@ -109,7 +109,8 @@ class VmLists:
 async def read_vms(call: Call, query: vrm_pb2.ListVmsQuery) -> VmList:
     """Return the VMs of ``query``, which has their ports."""
     if call.context.vm_lists is None:
-        queries = VmQueries(call.context.channel, call.context.settings.elapsed_s)
+        channel, settings = call.context.channel, call.context.settings
+        queries = VmQueries(channel, settings.elapsed_s, keeps_calls=settings.keeps_calls_open)
         call.context.vm_lists = VmLists(queries)
     lists: VmLists = call.context.vm_lists
     key = query.SerializeToString()

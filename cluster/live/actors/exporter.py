@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import socket
 import threading
 from collections.abc import Callable, Iterable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from socketserver import TCPServer
+from typing import Any
 
 from prometheus_client import CollectorRegistry, ProcessCollector
 from prometheus_client.registry import Collector
@@ -26,13 +29,17 @@ class Exporter:
         collectors: Iterable[Collector],
         discovery: Callable[[], str] | None = None,
         tls: Tls | None = None,
+        *,
+        of_process: bool = True,
     ) -> None:
         """Listen on ``address``. Raises ``FusionError`` where it is taken.
 
-        Collectors and ``discovery`` are called from threads of the exporter.
+        Collectors and ``discovery`` are called from threads of the exporter. With
+        ``of_process``, the page also has the processor time and memory of this process.
         """
         registry = CollectorRegistry()
-        ProcessCollector(registry=registry)
+        if of_process:
+            ProcessCollector(registry=registry)
         for collector in collectors:
             registry.register(collector)
         host, _, port = address.rpartition(":")
@@ -49,13 +56,47 @@ class Exporter:
             self._server.socket = tls.server_context().wrap_socket(
                 self._server.socket, server_side=True, do_handshake_on_connect=False
             )
-        threading.Thread(target=self._server.serve_forever, name="metrics", daemon=True).start()
+        self._closed = False
+        self._thread = threading.Thread(target=self._serve, name="metrics", daemon=True)
+        self._thread.start()
+
+    def _serve(self) -> None:
+        while not self._closed:
+            self._server.handle_request()
+
+    def close(self) -> list[threading.Thread]:
+        """Free the port, and end all connections. Return their threads, which end next."""
+        self._closed = True
+        with suppress(OSError):  # wakes the thread
+            socket.create_connection(self._server.socket.getsockname(), _IDLE_S).close()
+        self._thread.join()
+        self._server.server_close()
+        connections = dict(self._server.connections)
+        for connection in connections.values():
+            with suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+        return list(connections)
 
 
-class _Server(ThreadingHTTPServer):
-    daemon_threads = True
+class _Server(HTTPServer):
+    """Has a thread for each connection."""
+
     allow_reuse_address = True
     allow_reuse_port = False
+
+    def __init__(self, address: tuple[str, int], handler: type[BaseHTTPRequestHandler]) -> None:
+        super().__init__(address, handler)
+        self.connections: dict[threading.Thread, socket.socket] = {}
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        def answer() -> None:
+            with request, suppress(OSError):  # the client has gone
+                self.finish_request(request, client_address)
+
+        self.connections = {it: each for it, each in self.connections.items() if it.is_alive()}
+        thread = threading.Thread(target=answer, name="metrics", daemon=True)
+        self.connections[thread] = request
+        thread.start()
 
     def server_bind(self) -> None:
         # The inherited method looks up the host name, which can take seconds.

@@ -8,8 +8,7 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-import structlog
-
+from cluster.frontends.log import log
 from cluster.live.launch import ray_token
 from cluster.live.run.observer_record import other_running_site, present_run
 from cluster.live.run.permissions import write_private
@@ -21,8 +20,6 @@ from cluster.telemetry.observe.folder import write_rules
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import joined_yml
-
-log = structlog.get_logger()
 
 #: Grafana first creates its database. Waits for a processor do not count.
 _ANSWERS_WITHIN_S = 60.0

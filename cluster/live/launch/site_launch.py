@@ -30,11 +30,7 @@ ANSWER_S = 10.0
 
 
 def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool) -> Datacenter:
-    """Return ``datacenter``, or its ``second`` site, as it is to be launched.
-
-    A site that returns asks the other one first, and does not create the VMs of its groups: they
-    would run twice, and their empty disks would replace the copies. Raises ``Refused``.
-    """
+    """Return ``datacenter``, or its ``second`` site. Raises ``Refused``."""
     site = datacenter.second_site
     if site is not None and in_namespaces:
         raise Refused(
@@ -50,6 +46,14 @@ def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool)
             speed=datacenter.speed,
             first_port=None if same_ports else site.datacenter.first_port,
         )
+    return datacenter
+
+
+def without_vms_of_other_site(datacenter: Datacenter) -> Datacenter:
+    """Return a site that returns without the VMs of its groups. Raises ``Refused``.
+
+    They would run twice, and their empty disks would replace the copies.
+    """
     other = waiting_site(datacenter.name)
     if other is None:
         return datacenter

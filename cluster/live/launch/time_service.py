@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from dataclasses import asdict
+from typing import Any
+
+import grpc
 
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
-from cluster.live.timing.status import follows_wall_clock, status_of
+from cluster.live.timing.status import cannot_advance, follows_wall_clock, status_of
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import time_pb2 as pb
 from cluster.rpc.v1 import time_pb2_grpc
@@ -49,6 +52,13 @@ class TimeService(time_pb2_grpc.TimeServicer):
         check_new_speed(request.speed)
         page.speed = request.speed
         return await self._once(lambda: page.grant.speed == page.speed or page.stands_still())
+
+    async def AdvanceTime(
+        self, request: pb.AdvanceTimeRequest, context: Any
+    ) -> AsyncIterator[pb.TimeState]:
+        refusal = cannot_advance(self._datacenter)
+        await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(refusal))
+        yield self._state()  # not reached; it makes the answer a stream
 
     def _page(self) -> TimePage:
         if not isinstance(self._clock, SharedClock):

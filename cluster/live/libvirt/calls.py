@@ -7,8 +7,6 @@ from functools import partial
 from inspect import iscoroutinefunction
 from typing import Any
 
-import structlog
-
 from cluster.frontends.libvirt.answers.answers import Answers
 from cluster.frontends.libvirt.answers.events import SendEvent
 from cluster.frontends.libvirt.machines import Host, Refused, Unreachable
@@ -21,6 +19,7 @@ from cluster.frontends.libvirt.protocol.procedures import (
     Procedure,
 )
 from cluster.frontends.libvirt.protocol.xdr import XdrError
+from cluster.frontends.log import log
 from cluster.live.libvirt.frames import BODY, ERROR, OK, QEMU, REMOTE, Head, framed
 
 #: Calls that clients make before ``ConnectOpen``, and that one.
@@ -28,8 +27,6 @@ _BEFORE_OPEN = frozenset({1, 2, 60, 66})
 
 #: Call that waits for the manager, and returns its reply.
 Order = Callable[[], Awaitable[bytes]]
-
-log = structlog.get_logger()
 
 
 class Calls:

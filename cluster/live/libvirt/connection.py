@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from typing import Any
 
 from cluster.frontends.libvirt.machines import Host
@@ -31,16 +32,26 @@ ORDERS_AT_ONCE = 5
 #: Orders of one client that wait for those. Beyond them its messages wait, too.
 MOST_WAITING = 100
 
+#: Wall time between two looks at a host that hangs.
+_AWAKE_S = 0.1
+
 _PING, _PONG = 1, 2
 
 
 class Connection(asyncio.Protocol):
     """Handles one message in each turn of the event loop, so that no client keeps others waiting.
 
-    ``clients`` has all connections that are open.
+    ``clients`` has all connections that are open. Messages wait while the host ``hangs``.
     """
 
-    def __init__(self, host: Host, read_only: bool, clients: set[Connection]) -> None:
+    def __init__(
+        self,
+        host: Host,
+        read_only: bool,
+        clients: set[Connection],
+        hangs: Callable[[], bool] = bool,
+    ) -> None:
+        self._hangs = hangs
         self._calls = Calls(host, self.send_event, read_only)
         self._clients = clients
         self._frames = Frames()
@@ -111,6 +122,9 @@ class Connection(asyncio.Protocol):
     def _take_turn(self) -> None:
         self._turn = None
         if self._busy or self._transport.is_closing():
+            return
+        if self._hangs():
+            self._turn = self._loop.call_later(_AWAKE_S, self._take_turn)
             return
         try:
             message = self._frames.next()

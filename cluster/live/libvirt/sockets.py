@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from cluster.frontends.libvirt.machines import Host
@@ -40,7 +40,10 @@ class HostSockets:
     While a host has no power, its sockets are closed, and clients are refused.
     """
 
-    def __init__(self, host: Host, path: Path, port: int | None = None) -> None:
+    def __init__(
+        self, host: Host, path: Path, port: int | None = None, hangs: Callable[[], bool] = bool
+    ) -> None:
+        self._hangs = hangs
         self._host, self._path, self._port = host, path, port
         self._servers: list[asyncio.Server] | None = None  # None: closed
         self._clients: set[Connection] = set()
@@ -71,7 +74,7 @@ class HostSockets:
         def accept() -> asyncio.Protocol:
             if len(self._clients) >= MOST_CLIENTS:
                 return _Refusal()
-            return Connection(self._host, read_only, self._clients)
+            return Connection(self._host, read_only, self._clients, self._hangs)
 
         return await asyncio.get_running_loop().create_server(accept, sock=place)
 

@@ -1,6 +1,6 @@
 """Ports that launchers on this machine have reserved for processes that do not listen yet.
 
-There is one file per launcher, locked while the launcher runs. The kernel releases the lock with
+There is one file per launch, locked while the launcher runs. The kernel releases the lock with
 the process.
 """
 
@@ -43,7 +43,7 @@ class PortRegistry:
 
     def reserve(self, ports: Sequence[int]) -> None:
         """Reserve ``ports`` until ``release`` or the end of this process."""
-        file = self._folder / f"{os.getpid()}.ports"
+        file = self._folder / f"{os.getpid()}-{min(ports, default=0)}.ports"
         lock = os.open(file, os.O_RDWR | os.O_CREAT | os.O_TRUNC, 0o600)
         fcntl.flock(lock, fcntl.LOCK_EX)
         os.write(lock, " ".join(map(str, ports)).encode())

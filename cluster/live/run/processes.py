@@ -22,7 +22,7 @@ from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
 from cluster.live.run.role_records import recorded_roles
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
 
 __all__ = [
     "RAY_FOLDER_PREFIX",
@@ -123,6 +123,7 @@ def shut_down(state: RunState, grace_s: float = 30.0) -> None:
 
     Raises ``FusionError`` with the processes that could not be ended.
     """
+    check_can_be_ended(state)
     if state.supervisor:
         _shut_down_everywhere(state, grace_s)
     else:
@@ -133,6 +134,15 @@ def shut_down(state: RunState, grace_s: float = 30.0) -> None:
     if state.file.exists() and (last := read(state.file)).folder == state.folder:
         state = last  # the launcher may have recorded more processes
     remove_leftovers(state)
+
+
+def check_can_be_ended(state: RunState) -> None:
+    """Raise ``Refused`` for a datacenter within a program, which would end with it."""
+    if state.embedded and alive(state.launcher):
+        raise Refused(
+            f"datacenter {state.datacenter} is simulated within a Python program (pid "
+            f"{state.launcher.pid}); close it there, or end that program"
+        )
 
 
 def _shut_down_everywhere(state: RunState, grace_s: float) -> None:

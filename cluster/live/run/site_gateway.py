@@ -12,7 +12,7 @@ from pathlib import Path
 from cluster.live.run.permissions import create_private
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_folder import runs_of
-from cluster.live.run.run_state import RecordedProcess, RunState, find, home
+from cluster.live.run.run_state import LIVE, RecordedProcess, RunState, find, home
 from cluster.live.run.site_record import other_site
 from cluster.runtime.parties import GATEWAY
 from fusion.errors import NothingRuns
@@ -34,7 +34,7 @@ def is_lost(datacenter: str) -> bool:
 def start_gateway(run: RunState) -> subprocess.Popen[bytes] | None:
     """Continue the clients of the other site of ``run``, if that is lost and had any."""
     other = other_site(run.folder)
-    if not other or not is_lost(other) or gateway_address(run):
+    if run.world != LIVE or not other or not is_lost(other) or gateway_address(run):
         return None
     folders = [each for each in runs_of(home() / other) if other_site(each) == run.datacenter]
     if not folders or not (folders[-1] / f"{GATEWAY}.sqlite").exists():

@@ -53,32 +53,38 @@ def main() -> None:
 
 
 async def forward_all(run: RunState, receivers: AlarmReceivers) -> None:
-    """Send all alarms of ``run`` to each receiver, until cancelled.
+    """Send all alarms of ``run`` to each receiver, until cancelled."""
+    address = run.vrm_address
+    network = LiveNetwork(lambda _: address)
+    try:
+        await forward_from(network.channel(VRM), run, receivers)
+    finally:
+        await network.close()
+
+
+async def forward_from(vrm: grpc.aio.Channel, run: RunState, receivers: AlarmReceivers) -> None:
+    """Send all alarms of ``vrm`` to each receiver, until cancelled.
 
     A file for each receiver has the last change that it got, for the next process.
     """
-    address, levels = run.vrm_address, [LEVELS[word] for word in receivers.levels]
-    network = LiveNetwork(lambda _: address)
+    levels = [LEVELS[word] for word in receivers.levels]
     everyone: list[Receiver] = [
         *map(Webhook, receivers.webhooks),
         *map(Syslog, receivers.syslog),
     ]
-    try:
-        async with asyncio.TaskGroup() as tasks:
-            for number, receiver in enumerate(everyone, 1):
-                sent = Path(run.folder) / f"alarms-sent-{number}"
-                tasks.create_task(
-                    forward(
-                        run.datacenter,
-                        _changes_after(network.channel(VRM), sent),
-                        receiver,
-                        wanted=lambda alarm: not levels or alarm.level in levels,
-                        report=log.warning,
-                        delivered=lambda _: None,
-                    )
+    async with asyncio.TaskGroup() as tasks:
+        for number, receiver in enumerate(everyone, 1):
+            sent = Path(run.folder) / f"alarms-sent-{number}"
+            tasks.create_task(
+                forward(
+                    run.datacenter,
+                    _changes_after(vrm, sent),
+                    receiver,
+                    wanted=lambda alarm: not levels or alarm.level in levels,
+                    report=log.warning,
+                    delivered=lambda _: None,
                 )
-    finally:
-        await network.close()
+            )
 
 
 async def _changes_after(channel: grpc.aio.Channel, sent: Path) -> AsyncIterator[pb.Alarm]:

@@ -14,9 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from cluster.live.servers import private_files
-from cluster.live.servers.login import FOLDER
-
-CERTIFICATE = "certificate.pem"
+from cluster.live.servers.login import CERTIFICATE, FOLDER
 
 #: The longest validity that all clients accept: macOS takes 825 days, with the first and the last
 #: second.

@@ -18,6 +18,7 @@ PASSWORD_VARIABLE = "FUSION_API_PASSWORD"
 
 USER = "admin"
 FOLDER = "api"
+CERTIFICATE = "certificate.pem"
 _FILE = "login.json"
 
 
@@ -27,9 +28,13 @@ class Login:
     password: str
 
 
+def new_login() -> Login:
+    return Login(USER, os.environ.get(PASSWORD_VARIABLE) or secrets.token_urlsafe(12))
+
+
 def write(folder: Path, login: Login | None = None) -> Login:
     """Write the login of the run in ``folder``, by default a new one, and return it."""
-    login = login or Login(USER, os.environ.get(PASSWORD_VARIABLE) or secrets.token_urlsafe(12))
+    login = login or new_login()
     private_files.write(folder / FOLDER / _FILE, json.dumps(asdict(login)).encode())
     return login
 

@@ -9,10 +9,13 @@ import asyncio
 import secrets
 import sys
 import time
+from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 
+import grpc
 import uvicorn
+from starlette.applications import Starlette
 
 from cluster.frontends.rest.app import build
 from cluster.frontends.rest.settings import RestSettings
@@ -38,20 +41,11 @@ def main() -> None:
 async def _serve(run: RunState, port: int, starts_at: datetime) -> None:
     """Serve until this process gets a signal to stop."""
     folder, address = Path(run.folder), run.vrm_address
-    first = login.read(folder)
-    network = LiveNetwork(lambda _: address)
-    settings = RestSettings(
-        datacenter=run.datacenter,
-        user=first.user,
-        password=first.password,
-        elapsed_s=time.monotonic,  # noqa: TID251 - logins expire also in a pause
-        new_token=lambda: secrets.token_hex(24),
-        address=LOOPBACK,
-        starts_at=starts_at,
-        audit=AuditFile(folder / "logs").add,
+    channel = LiveNetwork(lambda _: address).channel(VRM)
+    app = rest_app(
+        channel, run.datacenter, starts_at, login.read(folder), AuditFile(folder / "logs")
     )
     files = certificate_of(folder, LOOPBACK)
-    app = build(network.channel(VRM), settings)
     config = uvicorn.Config(
         app,
         host=LOOPBACK,
@@ -63,6 +57,29 @@ async def _serve(run: RunState, port: int, starts_at: datetime) -> None:
     recording = asyncio.create_task(app.state.recorder.run(asyncio.sleep))
     await uvicorn.Server(config).serve()  # a signal ends the process here
     recording.cancel()
+
+
+def rest_app(
+    channel: grpc.aio.Channel,
+    datacenter: str,
+    starts_at: datetime,
+    first: login.Login,
+    audit: AuditFile | None,
+    *,
+    keeps_calls_open: bool = True,
+) -> Starlette:
+    """Return the REST interface of the VRM at the other end of ``channel``."""
+    settings = RestSettings(
+        datacenter=datacenter,
+        user=first.user,
+        password=first.password,
+        elapsed_s=time.monotonic,  # noqa: TID251 - logins expire also in a pause
+        new_token=lambda: secrets.token_hex(24),
+        address=LOOPBACK,
+        starts_at=starts_at,
+        keeps_calls_open=keeps_calls_open,
+    )
+    return build(channel, settings if audit is None else replace(settings, audit=audit.add))
 
 
 if __name__ == "__main__":

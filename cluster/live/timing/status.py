@@ -19,6 +19,14 @@ def follows_wall_clock(datacenter: str) -> Refused:
     )
 
 
+def cannot_advance(datacenter: str) -> Refused:
+    """Return the error for a jump of the time of a live datacenter."""
+    return Refused(
+        f"the time of {datacenter} cannot be advanced, since it runs in real processes; set a "
+        "higher speed, or launch it with 'fusion up --world simulated'"
+    )
+
+
 def status_of(clock: LiveClock) -> TimeStatus:
     """Return the present state. It is read from the page, so it needs no process that answers."""
     if not isinstance(clock, SharedClock):

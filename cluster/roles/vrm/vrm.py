@@ -70,6 +70,7 @@ class Vrm:
         self._may_begin = may_begin
         self._speed = speed
         self._view = VrmView()
+        self._read_view: Callable[[], VrmView] = VrmView
         self._events: Events | None = None
         self._scraped = False
         #: Read-only view for the same thread; ``None`` until the VRM serves.
@@ -79,6 +80,10 @@ class Vrm:
         """Return the metrics collectors; from now on the view is updated at every interval."""
         self._scraped = True
         return [VrmMetrics(self._datacenter.name, lambda: self._view)]
+
+    def update_view(self) -> None:
+        """Let the collectors show this instant; only for the thread that runs the VRM."""
+        self._view = self._read_view()
 
     def discovery(self) -> str:
         """Return the document for Prometheus' HTTP service discovery: all processes, as JSON."""
@@ -147,10 +152,11 @@ class Vrm:
         self.facts, self._events = parts.facts, parts.events
 
         def publish() -> None:
-            if self._scraped:  # never in the simulated world
-                self._view = parts.view()
+            if self._scraped:
+                self.update_view()
 
-        self._view = parts.view()
+        self._read_view = parts.view
+        self.update_view()
         log = self._open_log(store) if self._log_requests else None
         register = parts.register if log is None else log.recording(parts.register)
         server = await self._network.serve(self._endpoint.name, register)

@@ -54,6 +54,11 @@ class TimeStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
                 _registered_method=True)
+        self.AdvanceTime = channel.unary_stream(
+                '/fusion.v1.Time/AdvanceTime',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.AdvanceTimeRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
+                _registered_method=True)
 
 
 class TimeServicer(object):
@@ -85,6 +90,14 @@ class TimeServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AdvanceTime(self, request, context):
+        """Lets time pass as fast as it can, also in a pause, and reports its progress. Cancelling the call
+        stops that. FAILED_PRECONDITION: the datacenter is not simulated.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_TimeServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -106,6 +119,11 @@ def add_TimeServicer_to_server(servicer, server):
             'SetSpeed': grpc.unary_unary_rpc_method_handler(
                     servicer.SetSpeed,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.SerializeToString,
+            ),
+            'AdvanceTime': grpc.unary_stream_rpc_method_handler(
+                    servicer.AdvanceTime,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.AdvanceTimeRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.SerializeToString,
             ),
     }
@@ -216,6 +234,33 @@ class Time(object):
             target,
             '/fusion.v1.Time/SetSpeed',
             cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def AdvanceTime(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(
+            request,
+            target,
+            '/fusion.v1.Time/AdvanceTime',
+            cluster_dot_rpc_dot_v1_dot_time__pb2.AdvanceTimeRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
             options,
             channel_credentials,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cluster.rpc.callers import Identity, identity_of
 from cluster.runtime.parties import SITE_MARK, at_site
+from cluster.runtime.role import Endpoint
 from cluster.simulated.network.deadlines import Deadlines
 from cluster.simulated.network.edge import Edge
 from cluster.simulated.network.exchange import Exchange
@@ -20,6 +21,9 @@ from fusion.errors import NotFound
 
 if TYPE_CHECKING:
     from cluster.simulated.network.site_line import SiteLine
+
+#: Sender of calls that have arrived at a real port. They take no time, and no keepalive ends them.
+PORT = "outside:port"
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +58,10 @@ class Fabric:
         self._names: Collection[str] | None = None
         self._node_of: dict[str, str] = {}
         self._routes: dict[LinkKey, Route] = {}
+        #: Returns the addresses that a party reports as its own.
+        self.endpoints: Callable[[str], Endpoint] = lambda name: Endpoint(
+            name, f"sim:{name}", "", 0
+        )
         #: Servers by node.
         self.services: dict[str, ServedMethods] = {}
         #: Calls whose clients have no status yet, in the order of their opening.
@@ -122,7 +130,7 @@ class Fabric:
                 outward=outward,
                 inward=inward,
                 target=target,
-                local=target == source,
+                local=source in (target, PORT),
                 wires=self.wires,
                 services=self.services,
                 out_link=self.wires.link(outward),
@@ -172,6 +180,8 @@ class Fabric:
     def is_silent(self, exchange: Exchange) -> bool:
         """Return whether a ping on this call's connection would get no response."""
         route = exchange.route
+        if route.outward[0] == PORT:
+            return False
         if route.wires.is_cut(*route.outward) or route.wires.is_cut(*route.inward):
             return True
         service = route.services.get(route.target)

@@ -88,13 +88,17 @@ class FollowedChoices:
 
 @dataclass(frozen=True, slots=True)
 class CallHead:
-    """Beginning of a gRPC call from outside to ``party``. Its time limit is in emulated seconds."""
+    """Beginning of a gRPC call from outside to ``party``. Its time limit is in emulated seconds.
+
+    A call ``from_port`` has come over a real connection, which has its own latency and keepalive.
+    """
 
     party: str
     method: str
     time_limit_s: float | None = None
     metadata: tuple[tuple[str, str], ...] = ()
     wait_for_ready: bool = False
+    from_port: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,10 @@ from typing import Any, TypeAlias
 
 import grpc
 
+from cluster.simulated.network.channel import SimulatedChannel
 from cluster.simulated.network.direct import failure
+from cluster.simulated.network.fabric import PORT
+from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.runs.changes import CallHead, CallStep
 from cluster.simulated.runs.outside_services import serve_outside
 from cluster.simulated.world.world import SimulatedWorld
@@ -32,7 +35,7 @@ class OutsideCalls:
         self, world: SimulatedWorld, answered: Callable[[int, Answer], None] = lambda *_: None
     ) -> None:
         self._world = world
-        self._network = world.network(SENDER)
+        self._networks: dict[tuple[SimulatedWorld, str], SimulatedNetwork] = {}
         self._answered = answered
         serve_outside(world)
         self._open: dict[int, tuple[asyncio.Task[None], asyncio.Queue[bytes | None]]] = {}
@@ -53,6 +56,16 @@ class OutsideCalls:
                 task.cancel()
         loop.finish_instant()
 
+    def _channel(self, head: CallHead) -> SimulatedChannel:
+        """Return the channel to a party. Operators reach the second site past the line to it."""
+        site, party, second = self._world, head.party, self._world.second_site
+        if second is not None and party.endswith(second.fabric.suffix):
+            site, party = second, party.removesuffix(second.fabric.suffix)
+        key = site, PORT if head.from_port else SENDER
+        if key not in self._networks:
+            self._networks[key] = site.network(key[1])
+        return self._networks[key].channel(party)
+
     async def _call(self, number: int, head: CallHead, inbox: asyncio.Queue[bytes | None]) -> None:
         async def sent() -> AsyncIterator[bytes]:
             while (message := await inbox.get()) is not None:
@@ -60,7 +73,7 @@ class OutsideCalls:
 
         call: Any = None
         try:
-            call = self._network.channel(head.party).stream_stream(head.method)(
+            call = self._channel(head).stream_stream(head.method)(
                 sent(),
                 timeout=head.time_limit_s,
                 metadata=head.metadata,

@@ -17,7 +17,6 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.power import PowerLosses
-from cluster.runtime.role import Endpoint
 from cluster.simulated.time.party import Party
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.errors import FusionError, NotFound, Refused
@@ -173,7 +172,7 @@ class SimulatedPowerSupply:
     def _agent(self, process: SimulatedProcess, hosts: Sequence[tuple[HostSpec, int]]) -> Agent:
         agent = self.agents[process.name] = Agent(
             hosts=hosts,
-            endpoint=Endpoint(process.name, f"sim:{process.name}", "", 0),
+            endpoint=process.endpoint,
             tick_s=self._datacenter.tick_s,
             heartbeat_interval_s=self._datacenter.heartbeat_interval_s,
             clock=process.clock,

@@ -26,6 +26,7 @@ class SimulatedProcess:
         self.clock = SimulatedClock(fabric.loop)
         self.network = SimulatedNetwork(fabric, name)
         self.stores = SimulatedStores(disk)
+        self.endpoint = fabric.endpoints(name)
         self.box_files = SimulatedBoxFiles(name, disk, self.clock)
         #: Further networks, which end with the process.
         self.networks: list[SimulatedNetwork] = []

@@ -13,6 +13,7 @@ from cluster.roles.active_standby.term_store import TermStore
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import check_single_site, prepare_resume
 from cluster.runtime.incarnations import Incarnations
+from cluster.runtime.stores import Stores
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter
@@ -31,11 +32,7 @@ class WorldState:
         """Return the present state of ``world``. Raises ``Refused`` if it has a second site."""
         check_single_site(world.datacenter)
         disk = MemoryDisk()
-        with closing(Incarnations.open(SimulatedStores(disk))) as power:
-            power.end_all(world.supply.incarnations)
-        with closing(TermStore.open(SimulatedStores(disk))) as terms:
-            for pair, term in world.witness.terms.items():
-                terms.write(pair, term)
+        store_power(world, SimulatedStores(disk))
         images = {
             name: disk.images.get(name) or world.image(*_place_of(name))
             for name in stores_of(world.datacenter)
@@ -83,10 +80,24 @@ class WorldState:
         for name, image in disk.images.items():
             party, store = _place_of(name)
             world.disk(party).images[store], world.disk(party).boots = image, boots
-        with closing(Incarnations.open(stores)) as power, closing(TermStore.open(stores)) as terms:
-            world.supply.incarnations.update(power.all())
-            world.witness.terms.update(terms.read())
+        restore_power(world, stores)
         return world
+
+
+def store_power(world: SimulatedWorld, stores: Stores) -> None:
+    """Write the records that a live launcher keeps: those of power control and of the witness."""
+    with closing(Incarnations.open(stores)) as power:
+        power.end_all(world.supply.incarnations)
+    with closing(TermStore.open(stores)) as terms:
+        for pair, term in world.witness.terms.items():
+            terms.write(pair, term)
+
+
+def restore_power(world: SimulatedWorld, stores: Stores) -> None:
+    """Give a ``world`` that is not launched yet the records that ``store_power`` writes."""
+    with closing(Incarnations.open(stores)) as power, closing(TermStore.open(stores)) as terms:
+        world.supply.incarnations.update(power.all())
+        world.witness.terms.update(terms.read())
 
 
 def _place_of(name: str) -> tuple[str, str]:

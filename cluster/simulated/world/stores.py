@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import errno
 import sqlite3
-from functools import partial
 from io import BytesIO
-from typing import Any, BinaryIO
+from typing import BinaryIO
 
 
 class MemoryDisk:
@@ -18,22 +17,61 @@ class MemoryDisk:
         self.full = False
         self.boots = 0  # restarts of its machine
 
+    @property
+    def boot(self) -> str:
+        """Name of the present start of its machine."""
+        return str(self.boots)
 
-class _Store(sqlite3.Connection):
-    """A database that saves its committed data on its disk when it is closed."""
+    def open(self, name: str) -> SimulatedStore:
+        store = SimulatedStore(":memory:", name, self)
+        if image := self.images.get(name):
+            store.deserialize(image)
+        return store
 
-    def __init__(self, *args: Any, disk: MemoryDisk, name: str, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
+    def keep(self, store: SimulatedStore) -> None:
+        """Keep the committed data of a store that is being closed."""
+        if image := store.image():
+            self.images[store.name] = image
+
+    def image(self, name: str) -> bytes:
+        """Return the data of a store that is closed; empty if it has none."""
+        return self.images.get(name, b"")
+
+    def replace(self, name: str, image: bytes) -> None:
+        self.images[name] = image
+
+    def wipe(self) -> None:
+        """Remove all data, as the loss of its machine does."""
+        self.images.clear()
+        self.black_boxes.clear()
+        self.full = False
+
+
+class SimulatedStore(sqlite3.Connection):
+    """A database whose disk keeps its committed data when it is closed.
+
+    Threads take turns at running a world, so any of them may use it.
+    """
+
+    def __init__(self, place: str, name: str, disk: MemoryDisk) -> None:
+        super().__init__(place, check_same_thread=False)
         self._disk = disk
         self.name = name
         self.is_open = True
+
+    def image(self) -> bytes:
+        """Return its data; empty if it was never written."""
+        if self.execute("PRAGMA page_count").fetchone() == (0,):
+            return b""
+        image = self.serialize()
+        # A database in memory cannot have the header of a file with a write-ahead log.
+        return image if image[18:20] == b"\1\1" else b"".join((image[:18], b"\1\1", image[20:]))
 
     def close(self) -> None:
         if self.is_open:
             self.is_open = False
             self.rollback()
-            if self.execute("PRAGMA page_count").fetchone() != (0,):  # it has been written
-                self._disk.images[self.name] = self.serialize()
+            self._disk.keep(self)
             super().close()
 
 
@@ -42,7 +80,7 @@ class SimulatedStores:
 
     def __init__(self, disk: MemoryDisk) -> None:
         self._disk = disk
-        self._opened: list[_Store] = []
+        self._opened: list[SimulatedStore] = []
         self._collected: dict[str, bytearray] = {}
         self._cut = False
 
@@ -51,11 +89,7 @@ class SimulatedStores:
             raise sqlite3.ProgrammingError(f"store {name}: this incarnation is dead")
         if any(store.is_open and store.name == name for store in self._opened):
             raise sqlite3.OperationalError(f"store {name} is open already")
-        factory: Any = partial(_Store, disk=self._disk, name=name)
-        store: _Store = sqlite3.connect(":memory:", factory=factory, check_same_thread=False)
-        image = self._disk.images.get(name)
-        if image:
-            store.deserialize(image)
+        store = self._disk.open(name)
         if self._disk.full:
             store.execute("PRAGMA query_only = 1")
         self._opened.append(store)
@@ -64,7 +98,7 @@ class SimulatedStores:
     @property
     def boot(self) -> str:
         """Name of the present start of the machine."""
-        return str(self._disk.boots)
+        return self._disk.boot
 
     def set_full(self, full: bool) -> None:
         """Let all writes fail from now on, or succeed again."""
@@ -77,9 +111,8 @@ class SimulatedStores:
         """Return the committed data of a store, which may be open."""
         for store in self._opened:
             if store.is_open and store.name == name:
-                written = store.execute("PRAGMA page_count").fetchone() != (0,)
-                return store.serialize() if written else b""
-        return self._disk.images.get(name, b"")
+                return store.image()
+        return self._disk.image(name)
 
     async def copy(self, name: str) -> BinaryIO:
         return BytesIO(self.image(name))
@@ -94,13 +127,11 @@ class SimulatedStores:
     def replace(self, name: str) -> None:
         if self._cut:
             raise sqlite3.ProgrammingError(f"store {name}: this incarnation is dead")
-        self._disk.images[name] = bytes(self._collected.pop(name))
+        self._disk.replace(name, bytes(self._collected.pop(name)))
 
     def wipe(self) -> None:
         """Remove all data from the disk, as the loss of its machine does."""
-        self._disk.images.clear()
-        self._disk.black_boxes.clear()
-        self._disk.full = False
+        self._disk.wipe()
 
     def cut(self) -> None:
         """Close all stores: open transactions are rolled back, committed data is kept."""

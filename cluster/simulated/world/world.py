@@ -28,7 +28,6 @@ from cluster.runtime.network import Network, Server
 from cluster.runtime.parties import ARBITER, BMC, GATEWAY, VRM, at_site
 from cluster.runtime.policies.in_process import DirectPolicies
 from cluster.runtime.power import Power
-from cluster.runtime.role import Endpoint
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.names import names_of
 from cluster.simulated.network.network import SimulatedNetwork
@@ -107,6 +106,8 @@ class SimulatedWorld:
         self.storage = SimulatedArrays(datacenter, seed, self.fabric, self.witness, self._process)
         self.arrays = self.storage.roles
         self.gateway_process: SimulatedProcess | None = None
+        #: Returns a new disk for a party; it may be replaced before the launch.
+        self.make_disk: Callable[[str], MemoryDisk] = lambda _: MemoryDisk()
         self._disks: dict[str, MemoryDisk] = {}
         self._processes: list[SimulatedProcess] = []
         self.watchdog = Watchdog(self)
@@ -124,7 +125,11 @@ class SimulatedWorld:
 
     def _add_second_site(self, site: SecondSite, quality: Quality | None) -> None:
         second = self.second_site = SimulatedWorld(
-            site.datacenter, site.seed(self.seed), quality, first_site=self
+            site.datacenter,
+            site.seed(self.seed),
+            quality,
+            log_requests=self._log_requests,
+            first_site=self,
         )
         fabrics = {self.datacenter.name: self.fabric, site.datacenter.name: second.fabric}
         self.site_line = SiteLine(fabrics, site.line, self.seed)
@@ -294,7 +299,7 @@ class SimulatedWorld:
     ) -> Vrm:
         return Vrm(
             datacenter=self.datacenter,
-            endpoint=Endpoint(VRM, "sim:vrm", "", 0),
+            endpoint=self.fabric.endpoints(VRM),
             world="simulated",
             clock=process.clock,
             network=network,
@@ -340,14 +345,16 @@ class SimulatedWorld:
 
     def disk(self, name: str) -> MemoryDisk:
         """Return the disk of a party, with the stores that its dead incarnations left."""
-        return self._disks.setdefault(name, MemoryDisk())
+        if name not in self._disks:
+            self._disks[name] = self.make_disk(name)
+        return self._disks[name]
 
     def image(self, party: str, store: str) -> bytes:
         """Return the committed data of a store of a party, alive or not; empty if it has none."""
         for process in self._processes:
             if process.name == party and process.alive:
                 return process.stores.image(store)
-        return self.disk(party).images.get(store, b"")
+        return self.disk(party).image(store)
 
     # --- storage arrays and the gateway
 
@@ -390,7 +397,7 @@ class SimulatedWorld:
         second = self.datacenter.second_site if self.datacenter.site_groups else None
         self.gateway = Gateway(
             clients=self.datacenter.clients,
-            endpoint=Endpoint(GATEWAY, f"sim:{GATEWAY}", "", 0),
+            endpoint=process.endpoint,
             clock=process.clock,
             network=process.network,
             stores=process.stores,

@@ -7,10 +7,10 @@ from collections.abc import Callable, Mapping
 import numpy as np
 from numpy.typing import NDArray
 
+from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.observe import remote_write
 from cluster.tools.observe.grid import ScrapeGrid
-from cluster.tools.observe.targets import SimulatedTarget, SiteTargets
 
 #: Samples that are sent together. The labels of a series are sent once for each batch.
 _BATCH_SAMPLES = 2_000_000

@@ -15,7 +15,6 @@ from prometheus_client.registry import Collector
 from cluster.live.actors.exporter import Exporter
 from fusion.errors import FusionError
 from tests.support.certificates import signed_certificate
-from tests.support.exporters import stop
 from tests.support.live_launch import free_address
 
 
@@ -44,7 +43,7 @@ def test_metrics_and_discovery(address: str) -> None:
         assert "process_cpu_seconds_total" in text
         assert get(f"http://{address}/discovery") == '[{"targets": []}]'
     finally:
-        stop(exporter)
+        exporter.close()
 
 
 def test_discovery_is_only_where_something_can_be_discovered(address: str) -> None:
@@ -54,7 +53,7 @@ def test_discovery_is_only_where_something_can_be_discovered(address: str) -> No
             get(f"http://{address}/discovery")
         missing.value.close()
     finally:
-        stop(exporter)
+        exporter.close()
 
 
 def test_a_taken_port_is_told(address: str) -> None:
@@ -90,4 +89,4 @@ def test_certificates_that_do_for_grpc_do_for_metrics(
         ) as page:
             assert b"fusion_one 1.0" in page.read()
     finally:
-        stop(exporter)
+        exporter.close()

@@ -61,13 +61,13 @@ class Manager:
 
     All methods raise ``Refused`` with the sentence of the VRM, ``LibvirtError`` for wrong names and
     values, and ``Unreachable`` if the VRM does not answer. Calls take place in ``loop``, that of
-    ``network``, which may belong to another thread.
+    ``network``, which may belong to another thread; without one, in the loop of the caller.
     """
 
     def __init__(
         self,
         network: Network,
-        loop: asyncio.AbstractEventLoop,
+        loop: asyncio.AbstractEventLoop | None,
         *,
         clock: Clock,
         speed: float,
@@ -125,7 +125,7 @@ class Manager:
     async def _there(self, work: Coroutine[Any, Any, Answer]) -> Answer:
         """Return the result of ``work`` in the event loop of the network."""
         try:
-            if asyncio.get_running_loop() is self.loop:
+            if self.loop is None or asyncio.get_running_loop() is self.loop:
                 return await work
             return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self.loop))
         except grpc.aio.AioRpcError as failure:

@@ -13,7 +13,7 @@ from cryptography import x509
 from cluster.live.network.tls import COMMON_NAME
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.run_state import RunState
-from cluster.live.servers.certificate import CERTIFICATE
+from cluster.live.servers.login import CERTIFICATE
 from cluster.tools.support.audit.findings import Level, Report
 
 CHECK = "certificate"

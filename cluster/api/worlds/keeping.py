@@ -1,17 +1,19 @@
-"""Saving the state of a datacenter, for ``state save`` and ``down --keep``."""
+"""Saved states of datacenters that other processes run."""
 
 from __future__ import annotations
 
 import asyncio
-import signal
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Coroutine
 from pathlib import Path
+from typing import Any
 
+from cluster.api.operations.rows import Row
+from cluster.files.saved_states.folder import read_manifest
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState, launched_by_other_version
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.page import TimePage
+from fusion.base.time_status import TimeStatus
 from fusion.errors import NothingRuns, Refused
 
 
@@ -38,10 +40,17 @@ def check_savable(run: RunState) -> None:
         raise launched_by_other_version(run.datacenter)
 
 
-def save_state(run: RunState, folder: Path, *, stay_paused: bool = False) -> None:
+def save_state(
+    run: RunState,
+    folder: Path,
+    *,
+    stay_paused: bool = False,
+    wait: Callable[[Coroutine[Any, Any, TimeStatus]], object] = asyncio.run,
+) -> None:
     """Save a datacenter that is savable as the state in ``folder``. Raises ``FusionError``.
 
-    Time is paused meanwhile, and then goes on as before, unless it is to ``stay_paused``.
+    Time is paused meanwhile, and then goes on as before, unless it is to ``stay_paused``. ``wait``
+    runs these changes.
     """
     from cluster.live.resume.saving import save_run  # it imports the stores of all roles
 
@@ -50,23 +59,32 @@ def save_state(run: RunState, folder: Path, *, stay_paused: bool = False) -> Non
         return
     control = TimeControl(run)
     goes_on = not control.status().paused
-    with _interrupted_by_signals():
-        try:
-            asyncio.run(control.pause())
-            save_run(Path(run.folder), folder)
-            goes_on = goes_on and not stay_paused
-        finally:
-            if goes_on:
-                asyncio.run(control.resume())
-
-
-@contextmanager
-def _interrupted_by_signals() -> Iterator[None]:
-    """Treat SIGTERM and a closed terminal as Ctrl-C, so that they leave no datacenter paused."""
-    numbers = (signal.SIGTERM, signal.SIGHUP)
-    before = [signal.signal(number, signal.default_int_handler) for number in numbers]
     try:
-        yield
+        wait(control.pause())
+        save_run(Path(run.folder), folder)
+        goes_on = goes_on and not stay_paused
     finally:
-        for number, handler in zip(numbers, before, strict=True):
-            signal.signal(number, handler)
+        if goes_on:
+            wait(control.resume())
+
+
+def state_row(folder: Path) -> Row:
+    """Return a state as commands show it; one that cannot be read has a ``problem``."""
+    row: Row = {
+        "name": folder.name,
+        "datacenter": folder.parent.parent.name,
+        "folder": str(folder),
+        "size_bytes": sum(file.stat().st_size for file in folder.rglob("*") if file.is_file()),
+    }
+    try:
+        manifest = read_manifest(folder)
+    except Refused as refusal:
+        return (
+            row | dict.fromkeys(("at_s", "saved_at", "fusion_version")) | {"problem": str(refusal)}
+        )
+    return row | {
+        "at_s": manifest.moment.at_s,
+        "saved_at": manifest.saved_at,
+        "fusion_version": manifest.fusion_version,
+        "problem": None,
+    }

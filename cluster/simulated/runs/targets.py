@@ -32,12 +32,19 @@ class SimulatedTarget(NamedTuple):
     process: str
     collectors: Sequence[Collector] | None
     node: str = ""  # of the VRM, while it is the active one
+    chassis: str = ""  # of an agent
 
 
 class SiteTargets:
     """Targets of one site. A fault is shown by each scrape in whose ``interval_s`` it lasted."""
 
-    def __init__(self, world: SimulatedWorld, interval_s: float, experiment: RunningName) -> None:
+    def __init__(
+        self,
+        world: SimulatedWorld,
+        interval_s: float,
+        experiment: RunningName,
+        time: Callable[[], TimeStatus] | None = None,
+    ) -> None:
         self.datacenter = name = world.datacenter.name
         self._world = world
         self._interval_s = interval_s
@@ -51,7 +58,7 @@ class SiteTargets:
         self._launcher = [
             ExperimentMetrics(name, lambda: [it] if (it := experiment()) else self._fault_names()),
             FaultMetrics(name, lambda: world.faults),
-            TimeMetrics(name, lambda: TimeStatus(world.loop.now_s, 1.0, 1.0)),
+            TimeMetrics(name, time or (lambda: TimeStatus(world.loop.now_s, 1.0, 1.0))),
         ]
 
     def present(self) -> list[SimulatedTarget]:
@@ -110,7 +117,7 @@ class SiteTargets:
             served = self._collectors(chassis, agent, lambda it: it.collectors(self.datacenter))
             name = hosts[0] if len(hosts) == 1 else f"{hosts[0]}..{hosts[-1]}"
             answers = _answers(supply.process(hosts[0]))
-            yield SimulatedTarget("agent", name, served if answers else None)
+            yield SimulatedTarget("agent", name, served if answers else None, chassis=chassis)
 
     def _nodes(
         self, pair: SimulatedPair[Any], served: Sequence[Collector]

@@ -1,0 +1,116 @@
+"""Emulated time of a datacenter."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Coroutine
+from typing import TYPE_CHECKING, Any
+
+from cluster.api import values
+from cluster.api.handles.handle import Driven
+from cluster.api.handles.records import Fields
+from cluster.api.handles.serving import embedded_of
+from cluster.api.operations.rows import Row
+from cluster.api.operations.time_status import time_row
+from cluster.api.values import Duration
+from cluster.api.worlds.remote_driver import RemoteDriver
+from cluster.api.worlds.silence import find_living
+from cluster.live.time_control import TimeControl
+from fusion.base.time_status import TimeStatus, check_new_speed
+
+if TYPE_CHECKING:
+    from cluster.api.served.pacer import Pacer
+
+__all__ = ["Time"]
+
+
+class Time(Driven, Fields):
+    """The time that passes by itself. In a simulation it does so once a port is open.
+
+    ``run``, ``wait_until`` and orders let the time of a simulation pass also in a pause.
+    """
+
+    datacenter: str
+    #: Emulated seconds since the launch.
+    now_s: float
+    #: Emulated seconds per second at most, and as reached in the last ten seconds.
+    speed: float
+    reached_speed: float
+    paused: bool
+    #: Whether the machine is too slow for the speed.
+    behind: bool
+    #: The slowest process, while time waits for it.
+    waits_for: str | None
+    waits_for_disk: bool
+    #: Whether it runs on several machines, where time cannot be changed.
+    follows_wall_clock: bool
+    #: Wall time for which time has stood still since the launch, by cause.
+    paused_s: float
+    disk_s: float
+    starting_s: float
+    behind_s: float
+    stalled_s: float
+
+    def pause(self) -> None:
+        """Stop it. Questions are still answered."""
+        self._change(lambda it: it.pause(), lambda it: it.pause())
+
+    def resume(self) -> None:
+        """Let it go on after a pause."""
+        self._change(lambda it: it.resume(), lambda it: it.resume())
+
+    def set_speed(self, speed: float) -> None:
+        """Set the emulated seconds per second, from 0.01 to 1000."""
+        wanted = values.positive(speed, "speed")
+        check_new_speed(wanted)
+        self._change(lambda it: it.set_speed(wanted), lambda it: it.set_speed(wanted))
+
+    def advance(self, duration: Duration) -> None:
+        """Let ``duration`` pass as fast as possible, also in a pause. A live datacenter refuses."""
+        duration_s = values.duration(duration, "duration")
+        self._change(lambda it: list(it.advance(duration_s)), lambda it: it.advance(duration_s))
+
+    def _change(
+        self,
+        here: Callable[[Pacer], object],
+        elsewhere: Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]],
+    ) -> None:
+        if isinstance(self._driver, RemoteDriver):
+            control = self._control()
+            self._driver.do(lambda _: elsewhere(control))
+        else:
+            here(embedded_of(self._driver).pacer)
+
+    def _control(self) -> TimeControl:
+        self._driver.check_open()
+        return TimeControl(find_living(self._driver.name))
+
+    def _row(self) -> Row:
+        is_remote = isinstance(self._driver, RemoteDriver)
+        status = (self._control() if is_remote else embedded_of(self._driver).pacer).status()
+        return {"datacenter": self._driver.name, **time_row(status)}
+
+    def _field(self, name: str) -> object:
+        value = super()._field(name)
+        self._driver.note_read(f"time.{name}", value)
+        return value
+
+    def __repr__(self) -> str:
+        return f"<Time of {self._driver.name}>"
+
+
+class WithTime(Driven):
+    """Part of ``Datacenter``."""
+
+    @property
+    def time(self) -> Time:
+        """Its emulated time: the pause and the speed."""
+        return Time(self._driver)
+
+
+COMMANDS = {
+    "time": "Datacenter.time",
+    "time advance": "Time.advance",
+    "time pause": "Time.pause",
+    "time resume": "Time.resume",
+    "time speed": "Time.set_speed",
+}

@@ -1,0 +1,112 @@
+"""World of a simulated launch, at the ports and in the folders that its launcher has prepared."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from urllib.parse import urlsplit
+
+import structlog
+
+from cluster.api.errors import SimulationFailed
+from cluster.api.served.entrance import LoopEntrance
+from cluster.api.served.folder_disk import keep_power, use_folder
+from cluster.api.served.record import ServedRecord
+from cluster.api.served.serving import Serving
+from cluster.api.served.site import ServedSite
+from cluster.api.served.time_service import publish_time
+from cluster.api.worlds.outside_channel import OutsideNetwork
+from cluster.api.worlds.simulating import launch_steps
+from cluster.api.worlds.simulation import Simulation
+from cluster.live.actors.stores import LiveStores
+from cluster.live.launch.preparation import PreparedLaunch
+from cluster.live.run.disk import has_room
+from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.servers import login
+from cluster.live.servers.alarm_forwarder import forward_from
+from cluster.live.servers.audit import AuditFile
+from cluster.live.timing.page import TimePage
+from cluster.runtime.parties import VRM
+from cluster.runtime.role import Endpoint
+from cluster.simulated.world.saved_states import restore_power
+from cluster.simulated.world.world import SimulatedWorld
+
+log = structlog.get_logger()
+
+#: Number of the last failures that ``fusion status`` shows.
+_FAILURES_SHOWN = 3
+
+
+class LaunchedWorld:
+    """Goes on after a violation, which is logged and recorded. Raises ``FusionError``."""
+
+    def __init__(
+        self, sites: Sequence[PreparedLaunch], records: Sequence[ServedRecord], page: TimePage
+    ) -> None:
+        first = sites[0]
+        datacenter = replace(first.datacenter, faults=None)
+        world = SimulatedWorld(datacenter, datacenter.seed, log_requests=True)
+        for site, record in zip(world.sites, records, strict=True):
+            use_folder(site, record.folder)
+        if first.record.resumed_from:
+            world.resume_at(first.record.began_s)
+            restore_power(world, LiveStores(records[0].folder))
+        simulation = self._simulation = Simulation(world, alone=True)
+        simulation.report_failure = self._note_failure
+        self._serving = Serving(simulation, datacenter.speed, is_silent=False)
+        self._serving.pacer.has_room = partial(has_room, page.file)
+        self._sites = list(zip(self._serving.sites, sites, records, strict=True))
+        publish_time(simulation, self._serving.pacer, page)
+        for served, _, record in self._sites:
+            state = record.state
+            served.open_grpc({name: _port(f"//{it}") for name, it in state.addresses.items()})
+            served.open_metrics({name: _port(url) for name, url in state.metrics_urls.items()})
+            if state.libvirt is not None:
+                served.open_libvirt(state.libvirt)
+            served.world.fabric.endpoints = partial(_endpoint, served)
+            keep_power(simulation, served.world, record.folder)
+            record.follow(served)
+
+    async def launch(self, report: Callable[[LaunchProgress], None]) -> str:
+        """Run as fast as possible until the VMs run; return a message on those that do not."""
+        last = None
+        for progress in launch_steps(self._simulation):
+            if progress != last and progress.step is not LaunchStep.UP and not progress.site:
+                report(progress)
+            last = progress
+            await asyncio.sleep(0)  # for signals
+        self._serving.pacer.start()
+        for served, prepared, record in self._sites:
+            if (port := prepared.programs.api) is not None:
+                audit = AuditFile(record.folder / "logs")
+                served.open_rest(record.folder, port, login.read(record.folder), audit)
+        return progress.text
+
+    async def forward_alarms(self) -> None:
+        """Send alarms to the receivers of each site, if it has any, until cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            for served, prepared, record in self._sites:
+                if receivers := prepared.datacenter.alarms:
+                    vrm = OutsideNetwork(LoopEntrance(served.entrance)).channel(VRM)
+                    tasks.create_task(forward_from(vrm, record.state, receivers))
+
+    def close(self) -> float:
+        """End the world and close its ports; return its last instant."""
+        self._simulation.close()
+        return self._simulation.world.loop.now_s
+
+    def _note_failure(self, failure: SimulationFailed) -> None:
+        log.error("the simulation has failed", reason=str(failure), exc_info=failure.__cause__)
+        for _, _, record in self._sites:
+            record.update(failures=[*record.state.failures, str(failure)][-_FAILURES_SHOWN:])
+
+
+def _port(url: str) -> int:
+    return urlsplit(url).port or 0
+
+
+def _endpoint(served: ServedSite, party: str) -> Endpoint:
+    """Return the real addresses of a party. It has no process id, since it is no process."""
+    return Endpoint(party, served.address_of(party), served.metrics_url_of(party), 0)

@@ -1,0 +1,96 @@
+"""Metrics of the parties of a simulated site, each at a port of its own, and their discovery."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+
+from prometheus_client.core import Metric
+from prometheus_client.registry import Collector
+
+from cluster.api.errors import Closed
+from cluster.api.served.entrance import SiteEntrance
+from cluster.api.served.pacer import STEP_S, Pacer
+from cluster.api.served.ports import PartyPorts, metrics_url
+from cluster.api.served.threads import Threads
+from cluster.live.actors.exporter import Exporter
+from cluster.live.run.ports import LOOPBACK
+from cluster.runtime.parties import LAUNCHER, VRM, VRM_NODES
+from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
+from cluster.telemetry.metrics.discovery import Target, discovery
+
+#: Wall time after which a scrape of a party that hangs is dropped; its client has gone by then.
+_SILENT_S = 60.0
+
+
+class SiteMetrics:
+    """Reads the world at each scrape, without any effect on it."""
+
+    def __init__(
+        self, entrance: SiteEntrance, pacer: Pacer, threads: Threads, numbers: dict[str, int]
+    ) -> None:
+        self.ports = PartyPorts(partial(_MetricsPort, self, threads), numbers)
+        self._entrance = entrance
+        self._targets = SiteTargets(entrance.site, 0.0, str, pacer.status)
+        self._targets.present()  # roles keep their views up to date from now on
+
+    def read(self, party: str) -> list[Metric]:
+        with self._holding(party):
+            site = self._entrance.site
+            if party in (VRM, *VRM_NODES) and site.vrm is not None and site.vrm_facts is not None:
+                site.vrm.update_view()
+            return [metric for each in self._collectors(party) for metric in each.collect()]
+
+    def discovery(self) -> str:
+        with self._holding(VRM):
+            targets = [
+                Target(it.role, it.process, metrics_url(self.ports.number(_party_of(it))))
+                for it in self._targets.present()
+            ]
+        return json.dumps(discovery(targets))
+
+    def _collectors(self, party: str) -> Sequence[Collector]:
+        pair = self._entrance.site.storage.pairs.get(party)
+        if pair is not None and pair.active is not None:
+            party = pair.active.name
+        found = (it for it in self._targets.present() if party in (_party_of(it), it.node))
+        return next((it.collectors or () for it in found), ())
+
+    @contextmanager
+    def _holding(self, party: str) -> Iterator[None]:
+        """Hold the world once ``party`` is awake. Raises ``OSError``, which ends the connection."""
+        simulation, give_up_s = self._entrance.simulation, time.monotonic() + _SILENT_S
+        try:
+            while time.monotonic() < give_up_s:
+                with simulation.turn():
+                    if not self._entrance.hangs(party):
+                        yield
+                        return
+                time.sleep(5 * STEP_S)
+        except Closed as closed:
+            raise ConnectionAbortedError from closed
+        raise ConnectionAbortedError
+
+
+def _party_of(target: SimulatedTarget) -> str:
+    return target.chassis or target.process
+
+
+class _MetricsPort(Collector):
+    def __init__(self, metrics: SiteMetrics, threads: Threads, party: str, port: int) -> None:
+        self._metrics, self._threads, self._party = metrics, threads, party
+        self._exporter = Exporter(
+            f"{LOOPBACK}:{port}",
+            [self],
+            metrics.discovery if party in (VRM, *VRM_NODES) else None,
+            of_process=party == LAUNCHER,  # all parties are one process
+        )
+
+    def collect(self) -> list[Metric]:
+        return self._metrics.read(self._party)
+
+    def close(self) -> None:
+        self._threads.adopt(self._exporter.close())

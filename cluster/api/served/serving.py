@@ -1,0 +1,72 @@
+"""All that a simulation has in real time: its pacer, and the ports of its sites."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from contextlib import ExitStack
+
+from cluster.api.served.entrance import SiteEntrance
+from cluster.api.served.pacer import Pacer
+from cluster.api.served.site import ServedSite
+from cluster.api.served.threads import Threads
+from cluster.api.worlds.loop_thread import LoopThread
+from cluster.api.worlds.simulation import Simulation
+from cluster.frontends.log import log
+from fusion.base.time_status import TimeStatus
+
+#: Loggers of libraries that write from the event loop of the ports.
+_LOGGERS = ("asyncio", "uvicorn.access", "uvicorn.error")
+
+
+class Serving:
+    """Ends with its ``simulation``. It has no thread before a port is opened or the pacer started.
+
+    Nothing is logged if it ``is_silent``.
+    """
+
+    def __init__(self, simulation: Simulation, speed: float, *, is_silent: bool) -> None:
+        self.simulation = simulation
+        self.pacer = Pacer(simulation, speed)
+        #: Closed after all ports.
+        self.held = ExitStack()
+        self._is_silent = is_silent
+        self._threads = Threads()
+        self._loop: LoopThread | None = None
+        self._lock = threading.Lock()
+        with simulation.turn():
+            self.sites = [
+                ServedSite(SiteEntrance(simulation, site), self.pacer, self._threads, self.loop)
+                for site in simulation.world.sites
+            ]
+            simulation.serving = self
+
+    def loop(self) -> LoopThread:
+        """Return the event loop of the REST interface and of libvirt."""
+        with self._lock:
+            if self._loop is None:
+                self._loop = LoopThread()
+                if self._is_silent:
+                    self._silence(self._loop)
+            return self._loop
+
+    def time_status(self) -> TimeStatus:
+        return self.pacer.status()
+
+    def close(self) -> None:
+        with self.held:
+            self.pacer.close()
+            for site in self.sites:
+                site.close()
+            if self._loop is not None:
+                self._loop.close()
+            self._threads.join()
+
+    def _silence(self, thread: LoopThread) -> None:
+        def is_of_another_thread(_: logging.LogRecord) -> bool:
+            return not log.is_silent
+
+        thread.loop.call_soon_threadsafe(setattr, log, "is_silent", True)
+        for logger in map(logging.getLogger, _LOGGERS):
+            logger.addFilter(is_of_another_thread)
+            self.held.callback(logger.removeFilter, is_of_another_thread)
