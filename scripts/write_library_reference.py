@@ -73,17 +73,17 @@ def _table(*heads: str) -> list[str]:
 
 
 def _class(name: str, kind: type) -> Iterator[str]:
-    bases = [each.__name__ for each in kind.__mro__[1:] if hasattr(cluster, each.__name__)]
-    lead = f" It is a [`{bases[0]}`](#{bases[0].lower()})." if bases else ""
+    bases = [each for each in kind.__mro__[1:] if hasattr(cluster, each.__name__)]
+    lead = "".join(f" It is a [`{each.__name__}`](#{each.__name__.lower()})." for each in bases[:1])
     yield f"### {name}\n\n{_text(inspect.getdoc(kind))}{lead}\n"
     members: dict[str, str] = {}
     for owner in kind.__mro__:
-        if owner is not kind and owner.__name__ in bases:
-            break  # that has a section of its own
-        if owner.__module__.startswith("cluster."):
+        is_inherited = bases and owner in bases[0].__mro__  # that has a section of its own
+        if owner.__module__.startswith("cluster.") and not is_inherited:
             members |= {key: line for key, line in _members(owner) if key not in members}
     if members:
-        yield "\n".join(members.values()) + "\n"
+        attributes_first = sorted(members, key=lambda key: members[key].startswith(f"- `{key}("))
+        yield "\n".join(members[key] for key in attributes_first) + "\n"
 
 
 def _members(kind: type) -> Iterator[tuple[str, str]]:
@@ -107,15 +107,16 @@ def _signature(node: ast.FunctionDef) -> str:
     if any(ast.unparse(each) == "property" for each in node.decorator_list):
         return f"{node.name}: {result}"
     parameters = re.sub(r"^(self|cls)(, )?(/, )?", "", ast.unparse(node.args))
-    return f"{node.name}({parameters}) -> {result}"
+    return f"{node.name}({parameters.replace('=', ' = ')}) -> {result}"
 
 
 def _alias(module: ModuleType, name: str) -> str:
     tree, lines = _source(module)
-    annotated = (each for each in tree.body if isinstance(each, ast.AnnAssign))
-    return _text(
-        _comment(lines, next(n for n in annotated if ast.unparse(n.target) == name).lineno)
-    )
+    for node in tree.body:
+        if isinstance(node, ast.ImportFrom) and name in [each.name for each in node.names]:
+            return _alias(sys.modules[str(node.module)], name)
+    number = next(at for at, line in enumerate(lines, 1) if re.match(rf"{name}\b", line))
+    return _text(_comment(lines, number))
 
 
 def _comment(lines: list[str], number: int) -> str:

@@ -12,9 +12,10 @@ ROOT = Path(__file__).parents[1]
 SOURCE = ("cluster", "fusion", "fusion_gym")
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), ROOT / "tests/support/README.md"])
 
-#: Files that readers create, the name of an environment, and an import between protocol files.
+#: Files that readers create, names of an environment and a label, and an import of a protocol file.
 NO_PATHS = {
     "agents.md": "trained.py|Placement-v",
+    "kubernetes.md": "^fusion/launch$",
     "new-capability.md": "beacon|^cluster/rpc/v1/agent.proto",
 }
 

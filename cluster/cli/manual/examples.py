@@ -42,7 +42,8 @@ def examples() -> Iterator[Example]:
     """Yield all examples: those of the documentation first, then the packaged files by name."""
     for file in sorted((root() / "examples").rglob("*.*")):
         if file.suffix in (".py", ".yaml"):
-            yield Example(file.name, "policy" if file.suffix == ".py" else "tutorial", file)
+            kind = "policy" if file.suffix == ".py" else "tutorial"
+            yield Example(file.name, "library" if file.parent.name == "library" else kind, file)
     for kind, package in (
         ("datacenter", "cluster.files.scenarios"),
         ("experiment", "cluster.tools.chaos.experiments"),

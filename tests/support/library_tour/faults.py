@@ -19,7 +19,7 @@ def tour(dc: Datacenter) -> list[object]:
     dc.fault("clock_offset", host, offset="1s")
     dc.faults.heal()
     found.append(len(dc.faults) == 0)
-    spare = min(dc.hosts, key=lambda each: (each.to_dict()["vms"] != 0, each.name))
+    spare = dc.hosts[min((each.vms != 0, each.name) for each in dc.hosts)[1]]
     spare.crash()
     dc.wait_until(lambda: spare.state == "faulty")
     found.append(spare.on().status)

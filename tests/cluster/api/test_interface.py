@@ -1,0 +1,131 @@
+"""The library as a whole: its names and types, its counterparts of commands, and its examples."""
+
+import importlib
+import inspect
+import pkgutil
+import re
+import runpy
+import sys
+import typing
+from pathlib import Path
+
+import pytest
+
+import cluster
+from cluster import Datacenter
+from cluster.api import handles
+from cluster.api.handles.records import Fields, fields_of
+from cluster.cli import main
+from scripts import write_library_reference as reference
+from tests.support.library_tour import FILE
+from tests.support.library_tour.whole import tour
+
+ROOT = Path(__file__).parents[3]
+CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(cluster, name))]
+
+#: Commands that do nothing to a running datacenter, or work with its files.
+WITHOUT_COUNTERPART = (
+    r"(study|import|docs|example|collect|audit|sim|replay|validate|traces|observe)\b.*"
+    r"|chaos (run|survey|list|show|kinds|report)"
+)
+
+
+def commands(command, words):
+    if not hasattr(command, "commands"):
+        yield " ".join(words)
+    for name, below in getattr(command, "commands", {}).items():
+        yield from commands(below, [*words, name])
+
+
+def test_each_command_has_a_counterpart():
+    known = set(commands(main._command(""), []))
+    wanted = {each for each in known if not re.fullmatch(WITHOUT_COUNTERPART, each)}
+    found = reference.counterparts()
+    assert sorted(wanted - set(found)) == []
+    assert sorted(set(found) - known) == []
+    for name in found.values():
+        kind, _, member = name.partition(".")
+        assert member in {*dir(getattr(cluster, kind)), *fields_of(getattr(cluster, kind))}, name
+
+
+def test_all_handles_are_exported():
+    for each in pkgutil.iter_modules(handles.__path__, f"{handles.__name__}."):
+        module = importlib.import_module(each.name)
+        for name in getattr(module, "__all__", ()):
+            assert getattr(cluster, name) is getattr(module, name)
+
+
+def test_the_reference_is_up_to_date():
+    written = reference.PAGE.read_text(encoding="utf-8")
+    assert written == reference.reference(), "run scripts/write_library_reference.py"
+
+
+def functions(kind):
+    """Yield the public methods and properties of a class that this project has written."""
+    for name in dir(kind):
+        member = inspect.getattr_static(kind, name)
+        function = getattr(member, "fget", None) or getattr(member, "__func__", member)
+        if name[0] != "_" and inspect.isfunction(function) and "cluster" in function.__module__:
+            yield function
+
+
+def types_in(hint):
+    yield typing.get_origin(hint) or hint
+    if typing.get_origin(hint) is not typing.Literal:
+        for inner in typing.get_args(hint):
+            for each in inner if isinstance(inner, list) else [inner]:
+                yield from types_in(each)
+
+
+def test_all_types_are_public_and_none_is_any():
+    hints = {kind.__name__: fields_of(kind) for kind in CLASSES if issubclass(kind, Fields)}
+    for function in (each for kind in CLASSES for each in functions(kind)):
+        assert function.__doc__, function.__qualname__
+        hints[function.__qualname__] = typing.get_type_hints(
+            function, localns=vars(cluster.api.public)
+        )
+    wrong = {
+        f"{place}.{name}: {kind}"
+        for place, found in hints.items()
+        for name, hint in found.items()
+        for kind in types_in(hint)
+        if kind is typing.Any
+        or (
+            inspect.isclass(kind)
+            and re.match("cluster|fusion", kind.__module__)
+            and kind not in CLASSES
+        )
+    }
+    assert sorted(wrong) == []
+
+
+def test_the_tour_uses_every_method_and_repeats_its_digest():
+    called = set()
+
+    def once():
+        with Datacenter.simulate(FILE, seed=3) as dc:
+            return tour(dc), dc.digest
+
+    first = once()
+    sys.settrace(lambda frame, *_: called.add(frame.f_code))
+    try:
+        assert once() == first
+    finally:
+        sys.settrace(None)
+    offered = {each for kind in CLASSES for each in functions(kind)}
+    assert sorted(each.__qualname__ for each in offered if each.__code__ not in called) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "output"),
+    [
+        ("failover", r"db has moved from cna-02 to cna-\d+ in 2\d s\n.* lost 2\d s\n0 entries"),
+        ("rolling_update", r"(cna-0\d is updated after \d+ s\n){8}\d+ migrations, 0 failovers"),
+        ("second_failure", r"(seed \d: web-01 runs again after [\d.]+ s\n){3}"),
+        ("autoscaler", r"at \d+ s they are 9\d% busy: web-3 is on cna-\d\n.*\n4 web servers"),
+    ],
+)
+def test_an_example_runs(name, output, capsys, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    runpy.run_path(str(ROOT / "examples" / "library" / f"{name}.py"))
+    assert re.match(output, capsys.readouterr().out)
