@@ -153,12 +153,12 @@ class Connection:
             return await method(request, timeout=CALL_TIMEOUT_S)
         except grpc.aio.AioRpcError as failure:
             if failure.code() is not grpc.StatusCode.UNAVAILABLE:
-                raise self.error_of(failure) from failure
+                raise self.error_of(failure) from None
         try:
             await self.wait_until_ready(CONNECT_TIMEOUT_S)
             return await method(request, timeout=CALL_TIMEOUT_S)
         except grpc.aio.AioRpcError as failure:
-            raise self.error_of(failure) from failure
+            raise self.error_of(failure) from None
 
     async def wait_until_ready(self, patience_s: float) -> None:
         """Wait until the VRM answers. Raises ``Unreachable`` after ``patience_s``."""
@@ -166,12 +166,12 @@ class Connection:
             request = vrm.ListClustersRequest()
             await self._stub.ListClusters(request, timeout=patience_s, wait_for_ready=True)
         except grpc.aio.AioRpcError as failure:
-            raise self.error_of(failure) from failure
+            raise self.error_of(failure) from None
 
     async def _wait_after(self, failure: grpc.aio.AioRpcError) -> None:
         """Wait for the VRM if ``failure`` is a broken connection; otherwise raise it."""
         if failure.code() is not grpc.StatusCode.UNAVAILABLE:
-            raise self.error_of(failure) from failure
+            raise self.error_of(failure) from None
         await self.clock.sleep(0.2)
         await self.wait_until_ready(STREAM_PATIENCE_S)
 

@@ -105,6 +105,6 @@ async def _messages(connection: Connection, port: str) -> AsyncGenerator[pb.Capt
                 yield message
         except grpc.aio.AioRpcError as failure:
             if failure.code() is not grpc.StatusCode.UNAVAILABLE:
-                raise connection.error_of(failure) from failure
+                raise connection.error_of(failure) from None
         await connection.clock.sleep(_RETRY_S)
         await connection.wait_until_ready(STREAM_PATIENCE_S)

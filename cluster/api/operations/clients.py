@@ -44,8 +44,8 @@ async def read_clients(
             return await GatewayStub(channel).ReadClients(request, timeout=limit_s)
         except grpc.aio.AioRpcError as failure:
             if failure.code() in NO_ANSWER:
-                raise TimeoutError from failure
-            raise connection.error_of(failure) from failure
+                raise TimeoutError from None
+            raise connection.error_of(failure) from None
 
     replies = await connection.deployment.ask_gateways(question)
     return [client for reply in replies for client in reply.clients]

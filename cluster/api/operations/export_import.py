@@ -179,5 +179,5 @@ def _failures(connection: Connection) -> Iterator[None]:
         yield
     except grpc.aio.AioRpcError as failure:
         if failure.code() is grpc.StatusCode.ABORTED:
-            raise FusionError(failure.details()) from failure
-        raise connection.error_of(failure) from failure
+            raise FusionError(failure.details()) from None
+        raise connection.error_of(failure) from None

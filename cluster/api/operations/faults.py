@@ -85,7 +85,7 @@ async def crash_host(connection: Connection, host: str) -> None:
     try:
         await stub.Off(power_pb2.PowerRequest(host=host, by_operator=True), timeout=POWER_CUT_S)
     except grpc.aio.AioRpcError as failure:
-        raise error_of(failure) from failure
+        raise error_of(failure) from None
 
 
 def fault_row(started: StartedFault) -> Row:

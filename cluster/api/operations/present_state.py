@@ -80,8 +80,8 @@ async def read(network: Network, *, switched: bool) -> Reading:
             raise FusionError(
                 "the VRM does not answer, and only it has the present state; try again once "
                 "'fusion status' shows it"
-            ) from failure
-        raise error_of(failure) from failure
+            ) from None
+        raise error_of(failure) from None
 
 
 async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:

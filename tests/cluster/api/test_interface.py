@@ -17,8 +17,7 @@ from cluster.api import handles
 from cluster.api.handles.records import Fields, fields_of
 from cluster.cli import main
 from scripts import write_library_reference as reference
-from tests.support.library_tour import FILE
-from tests.support.library_tour.whole import tour
+from tests.support.library_tour import FILE, sites, whole
 
 ROOT = Path(__file__).parents[3]
 CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(cluster, name))]
@@ -26,7 +25,7 @@ CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(c
 #: Commands that do nothing to a running datacenter, or work with its files.
 WITHOUT_COUNTERPART = (
     r"(study|import|docs|example|collect|audit|sim|replay|validate|traces|observe)\b.*"
-    r"|chaos (run|survey|list|show|kinds|report)"
+    r"|chaos (run|random|survey|compare|list)"
 )
 
 
@@ -99,17 +98,17 @@ def test_all_types_are_public_and_none_is_any():
     assert sorted(wrong) == []
 
 
-def test_the_tour_uses_every_method_and_repeats_its_digest():
-    called = set()
+def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path):
+    called = {Datacenter.launch.__code__, Datacenter.connect.__code__}  # in the live tests
 
-    def once():
-        with Datacenter.simulate(FILE, seed=3) as dc:
-            return tour(dc), dc.digest
+    def once(record):
+        with Datacenter.simulate(FILE, seed=3) as dc, Datacenter.simulate(sites.FILE) as two:
+            return whole.tour(dc, record), dc.digest, sites.tour(two), two.digest
 
-    first = once()
+    first = once(tmp_path / "first")
     sys.settrace(lambda frame, *_: called.add(frame.f_code))
     try:
-        assert once() == first
+        assert once(tmp_path / "second") == first
     finally:
         sys.settrace(None)
     offered = {each for kind in CLASSES for each in functions(kind)}

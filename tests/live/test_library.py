@@ -1,0 +1,104 @@
+"""The library with real processes: the same script gives the outcomes of a simulation."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from cluster import Datacenter, NothingRuns
+from cluster.live.run.processes import processes_of
+from cluster.live.run.run_state import find, running
+from tests.support import library_tour, shared_ray
+from tests.support.library_tour import sites, whole
+from tests.support.live_launch import becomes
+
+pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
+
+SMALL = {key: library_tour.FILE[key] for key in ("datacenter", "hosts", "vms")}
+
+
+@pytest.fixture(autouse=True)
+def own_home(tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
+
+
+@pytest.fixture
+def on_shared_ray(monkeypatch):
+    for name, value in shared_ray.variables().items():
+        monkeypatch.setenv(name, value)
+
+
+def fusion(*words):
+    command = [sys.executable, "-c", "from cluster.cli.entry import main; main()", *words]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize("beginning", ["launch", "connect"])
+def test_the_tour_has_the_outcomes_of_a_simulation(beginning, tmp_path, capfd):
+    with Datacenter.simulate(library_tour.FILE, seed=3) as dc:
+        expected = whole.tour(dc, tmp_path / "simulated")
+    with Datacenter.launch(library_tour.FILE, seed=3) as launched:
+        run = find("tour")
+        with launched if beginning == "launch" else Datacenter.connect("tour") as dc:
+            assert (dc.world, dc.digest) == ("live", None)
+            assert whole.tour(dc, tmp_path / "live") == expected
+        assert len(running()) == (beginning == "connect")
+    assert (running(), processes_of(run)) == ([], [])
+    assert capfd.readouterr() == ("", "")
+    assert (
+        fusion("console", str(tmp_path / "live"), "--out", str(tmp_path / "a.html")).returncode == 0
+    )
+
+
+def test_two_sites_have_the_outcomes_of_a_simulation():
+    with Datacenter.simulate(sites.FILE) as dc:
+        expected = sites.tour(dc)
+    with Datacenter.launch(sites.FILE) as dc:
+        assert sites.tour(dc) == expected
+    assert running() == []
+
+
+@pytest.mark.usefixtures("on_shared_ray")
+def test_its_record_is_replayed_and_a_shutdown_is_noticed(tmp_path):
+    with Datacenter.launch(SMALL) as dc:
+        dc.vms["web-1"].migrate()
+        dc.write_run(tmp_path / "run")
+        assert fusion("down").returncode == 0
+        with pytest.raises(NothingRuns, match="was shut down"):
+            dc.run(1)
+    replayed = fusion("replay", str(tmp_path / "run"))
+    assert replayed.returncode == 0, replayed.stderr
+    assert list((tmp_path / "run").rglob("login.json")) == []
+
+
+@pytest.mark.usefixtures("on_shared_ray")
+@pytest.mark.parametrize("killed", [False, True])
+def test_it_ends_with_the_process_that_has_launched_it(killed):
+    code = f"from cluster import Datacenter; Datacenter.launch({SMALL}); print(flush=True); input()"
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    with subprocess.Popen([sys.executable, "-X", "dev", "-c", code], text=True, **pipes) as process:
+        process.stdout.readline()
+        run = find("tour")
+        if killed:
+            os.kill(process.pid, signal.SIGKILL)
+        assert process.communicate("\n") == ("", "")
+    becomes(lambda: (running(), processes_of(run)), ([], []))
+
+
+@pytest.mark.usefixtures("on_shared_ray")
+def test_the_plugin_runs_a_test_in_real_processes(tmp_path):
+    (tmp_path / "test_mine.py").write_text(
+        f"import pytest\n@pytest.mark.datacenter({SMALL}, seed=5)\n"
+        "def test_it(datacenter):\n    assert datacenter.world == 'simulated'\n"
+    )
+    command = [sys.executable, "-m", "pytest", "--datacenter-world=live", "--basetemp=temp"]
+    output = subprocess.run(
+        command, cwd=tmp_path, capture_output=True, text=True, check=False
+    ).stdout
+    assert ", live, seed 5" in output
+    assert "fusion replay" in output
+    assert running() == []
