@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import math
 from collections.abc import Mapping, Sequence
 
@@ -61,9 +62,12 @@ class ReportedCounters:
 
     def use(self) -> PortUse:
         """Return the counters of all ports that have had traffic, and their present rates."""
-        self._add_pending()
+        rates = self._rates
+        if self._pending:  # in a copy, since rates depend on which reports are added together
+            rates = copy.deepcopy(rates)
+            rates.add(self._pending, self._inventory.vms)
         heard_s = np.append(self._inventory.host_figures.last_report_s, -math.inf)
-        return self._rates.use(self._clock.now(), heard_s, self._inventory.vm_figures.host_row)
+        return rates.use(self._clock.now(), heard_s, self._inventory.vm_figures.host_row)
 
     def port_loads(self) -> Mapping[str, pb.NetworkLoad]:
         """Return the load of each port that has had traffic, by its name."""
