@@ -50,7 +50,7 @@ def test_the_tour_has_the_outcomes_of_a_simulation(beginning, tmp_path, capfd):
     assert (running(), processes_of(run)) == ([], [])
     assert capfd.readouterr() == ("", "")
     assert (
-        fusion("console", str(tmp_path / "live"), "--out", str(tmp_path / "a.html")).returncode == 0
+        fusion("console", str(tmp_path / "live"), "--to", str(tmp_path / "a.html")).returncode == 0
     )
 
 

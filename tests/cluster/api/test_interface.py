@@ -7,13 +7,15 @@ import re
 import runpy
 import sys
 import typing
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 
 import cluster
-from cluster import Datacenter
+from cluster import Datacenter, Handle
 from cluster.api import handles
+from cluster.api.handles.handle import Driven
 from cluster.api.handles.records import Fields, fields_of
 from cluster.cli import main
 from scripts import write_library_reference as reference
@@ -128,3 +130,33 @@ def test_an_example_runs(name, output, capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     runpy.run_path(str(ROOT / "examples" / "library" / f"{name}.py"))
     assert re.match(output, capsys.readouterr().out)
+
+
+def read_all(part, seen):
+    """Read each property of ``part``, and of all parts that these lead to."""
+    if isinstance(part, Driven) and (key := (type(part), str(part))) not in seen:
+        seen.add(key)
+        for name in dir(type(part)):
+            if name[0] != "_" and isinstance(getattr(type(part), name), property):
+                read_all(getattr(part, name), seen)
+        if isinstance(part, Handle):
+            part.to_dict()
+        for each in part if isinstance(part, Iterable) else ():
+            read_all(each, seen)
+
+
+def test_no_reading_leaves_a_trace():
+    def digest(*, reads):
+        with Datacenter.simulate(FILE) as dc:
+            dc.vms["web-1"].snapshot("before", wait=False)
+            dc.vms["web-2"].migrate(wait=False)
+            dc.fault("host_crash", dc.vms["web-3"].host, duration="12s")
+            for _ in range(25):
+                dc.run(0.7)
+                if reads:
+                    read_all(dc, seen := set())
+                    assert len(seen) > 30
+            dc.net.top()
+            return dc.digest
+
+    assert digest(reads=True) == digest(reads=False)
