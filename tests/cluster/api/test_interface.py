@@ -8,12 +8,13 @@ import runpy
 import sys
 import typing
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
 import cluster
-from cluster import Datacenter, Handle
+from cluster import Datacenter, Handle, InvalidInput
 from cluster.api import handles
 from cluster.api.handles.handle import Driven
 from cluster.api.handles.records import Fields, fields_of
@@ -138,7 +139,8 @@ def read_all(part, seen):
         seen.add(key)
         for name in dir(type(part)):
             if name[0] != "_" and isinstance(getattr(type(part), name), property):
-                read_all(getattr(part, name), seen)
+                with suppress(InvalidInput):  # the reservation of a volume that is not shared
+                    read_all(getattr(part, name), seen)
         if isinstance(part, Handle):
             part.to_dict()
         for each in part if isinstance(part, Iterable) else ():
