@@ -36,6 +36,7 @@ from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.silence import find_living
+from fusion.base.time_status import check_new_speed
 from fusion.errors import FusionError, InvalidInput
 from fusion.units import format_duration
 
@@ -96,16 +97,22 @@ class Datacenter(
         name: str | None = None,
         policy: str | None = None,
         datasets: str | PathLike[str] | None = None,
+        speed: float | None = None,
     ) -> Self:
         """Start a datacenter in this process and in virtual time, and return when its VMs run.
 
         ``seed`` and ``name`` replace those of the file. ``policy`` and ``datasets`` are those of
-        ``fusion up``. As there, the ``faults`` of the file are not injected.
+        ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed`` is that
+        at which time passes by itself once a port is open.
         """
         from cluster.api.worlds.simulating import simulated  # others need none of the roles
 
         beginning = Beginning.of(source, seed=seed, name=name, policy=policy, datasets=datasets)
-        return cls(simulated(beginning))
+        if speed is not None:
+            check_new_speed(speed := values.positive(speed, "speed"))
+        simulation = simulated(beginning)
+        simulation.usual_speed = speed or simulation.usual_speed
+        return cls(simulation)
 
     @classmethod
     def launch(

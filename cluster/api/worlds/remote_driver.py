@@ -15,6 +15,7 @@ from cluster.api.worlds.silence import killed, why_time_waits
 from cluster.live.run import processes
 from cluster.live.run.run_copy import copy_run
 from cluster.live.run.run_state import RunState
+from cluster.live.time_control import TimeControl
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
 from fusion.errors import FusionError, NothingRuns, Refused
@@ -55,6 +56,9 @@ class RemoteDriver(Driver):
                 raise NothingRuns(f"datacenter {self.name} was shut down")
             if not processes.alive(self.state.launcher):
                 raise killed(self.state)
+            if self.state.world == "simulated":
+                self._thread.run(TimeControl(self.state).advance(left_s))
+                return
             if status_of(self._clock).paused:
                 raise Refused(why_time_waits(self.state))
             self._thread.run(asyncio.sleep(min(_LOOK_S, left_s / self._clock.speed)))

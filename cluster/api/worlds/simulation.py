@@ -61,6 +61,69 @@ class Simulation(Driver):
     def __init__(self, world: SimulatedWorld, *, alone: bool = False) -> None:
         super().__init__(world.datacenter.name)
         self.world = world
+        #: Speed at which its time passes once it has a real port.
+        self.usual_speed = _USUAL_SPEED if world.datacenter.speed == 1 else world.datacenter.speed
+        self.steps = StepLog()
+        #: Whether there was a violation, or an exception of a role.
+        self.has_failed = False
+        #: Called, while the world is held, whenever it may have changed.
+        self.stepped = Event[[]]()
+        #: Gets the failures that ``pace`` finds. By default, the next call raises the first one.
+        self.report_failure: Callable[[SimulationFailed], None] = self._keep_failure
+        #: Its real ports and the passing of its time, which end with it.
+        self.serving: RealTime | None = None
+        #: Reaches the parties that answer from their own records.
+        self.present = PresentNetwork(world)
+        self._alone = alone
+        self._unraised: SimulationFailed | None = None
+        self._due: deque[CallStep] = deque()
+        self._listeners: dict[int, Callable[[Answer], None]] = {}
+        self._numbers = count(1)
+        self._was_answered = False
+        self._violations: list[Violation] = []
+        self._watch = Watch(world, self._violations.append)
+        self._calls = OutsideCalls(world, self._answer)
+        self._loop = VirtualLoop(guarded=False)  # type: ignore[abstract]
+        self._loop.now_s = world.loop.now_s
+        clock = SimulatedClock(self._loop)
+        self._connection = connect_to(
+            world, OutsideNetwork(self), clock, self._sender(), self.time_status
+        )
+        self._reader = connect_to(world, self.present, clock, "reader", self.time_status)
+        with self.turn():
+            world.launch()
+
+    def _sender(self) -> str:
+        """Return a name that no earlier run has used, whose requests a resumed VRM remembers."""
+        return f"library@{self.world.loop.now_s:g}"
+
+    @contextmanager
+    def turn(self) -> Iterator[None]:
+        """Hold the world within the block, for reading it or for letting it run."""
+        with taking_turn(self.world.loop, self._loop, logs=self._alone):
+            self.check_open()
+            yield
+
+    def now(self) -> float:
+        self.check_open()
+        return self.world.loop.now_s
+
+    def time_status(self) -> TimeStatus: ...
+
+    def close(self) -> None: ...
+
+
+class Simulation(Driver):
+    """Owns a simulated ``world``, and launches it. It is safe in any thread.
+
+    Operations run in a loop of their own, beside the world, and reach it only through calls whose
+    ``steps`` are recorded. So a run can be repeated without the program that has driven it. One
+    that has its process ``alone`` records no steps, and its roles log.
+    """
+
+    def __init__(self, world: SimulatedWorld, *, alone: bool = False) -> None:
+        super().__init__(world.datacenter.name)
+        self.world = world
         self.steps = StepLog()
         #: Whether there was a violation, or an exception of a role.
         self.has_failed = False

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from importlib.metadata import entry_points
@@ -83,6 +84,11 @@ def test_a_failed_test_shows_seed_and_events_and_leaves_its_record(output, fusio
 def test_mistakes_in_the_marker_are_one_sentence(output):
     assert "marker datacenter: it has no sed, but source, seed, seeds" in output
     assert "datacenter: missing.yaml cannot be read" in output
+
+
+def test_the_example_passes(tmp_path):
+    example = Path(__file__).parents[3] / "examples/library/test_inventory.py"
+    assert "1 passed" in run_pytest(tmp_path, shutil.copy(example, tmp_path), "--datacenter-seed=1")
 
 
 def test_one_seed_can_be_repeated_with_xdist(tmp_path):
