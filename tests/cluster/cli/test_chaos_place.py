@@ -27,7 +27,13 @@ def place(
     by_name = {each.name: each for each in running}
     states = [
         SimpleNamespace(
-            datacenter=name, folder=name, speed=1.0, launched_at=0.0, cabling=None, launcher=None
+            world="live",
+            datacenter=name,
+            folder=name,
+            speed=1.0,
+            launched_at=0.0,
+            cabling=None,
+            launcher=None,
         )
         for name in by_name
     ]
