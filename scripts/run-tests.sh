@@ -5,7 +5,8 @@
 #
 # "live" are the tests that launch a datacenter or a browser, "model" all others. Without a part,
 # both run: side by side in the short suite, whose few live tests mostly wait, and else one after the
-# other, since launches would leave the others a tenth of a core.
+# other, since launches would leave the others a tenth of a core. The other suites then repeat
+# their live tests of commands, console, REST, virsh and Prometheus with a simulated launch.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 
@@ -68,6 +69,11 @@ if [ "$suite/$part" = short/both ]; then
 else
     [ "$part" = live ] || model || failed=1
     [ "$part" = model ] || live || failed=1
+fi
+if [ "$part" != model ] && [ "$suite" != short ]; then
+    # These mostly wait for the wall clock, and each is one process.
+    run_live --launch-world simulated -m "not timed" -n 4 --dist loadfile 2>&1 |
+        labelled simulated || failed=1
 fi
 if [ "$part" != model ]; then
     run_live -m timed -q 2>&1 | labelled timed || failed=1

@@ -8,6 +8,7 @@ import pytest
 from hypothesis import settings
 
 pytest_plugins = [
+    "tests.support.launch_world",
     "tests.support.recorded_times",
     "tests.support.run_notes",
     "tests.support.time_limits",

@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.live_launch import Launched, becomes, brought_up, datacenter_file, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 LINES = (
     "storage: {standby: true, lease: 30s}",

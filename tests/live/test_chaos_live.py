@@ -38,7 +38,7 @@ from tests.support.live_launch import (
     eventually,
 )
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 T = TypeVar("T")
 ROOT = str(Path(__file__).parents[2])
@@ -140,6 +140,7 @@ def own_home(up: Launched, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("FUSION_HOME", str(up.home))
 
 
+@pytest.mark.processes
 def test_an_experiment_is_carried_out_in_the_datacenter_that_runs(up: Launched) -> None:
     file = up.home.parent / "hang.yaml"
     file.write_text(EXPERIMENT, encoding="utf-8")
@@ -161,6 +162,7 @@ def test_an_experiment_is_carried_out_in_the_datacenter_that_runs(up: Launched) 
     assert up.state.launcher == launcher
 
 
+@pytest.mark.processes
 def test_faults_follow_vms_that_migrate_and_fail_over(up: Launched) -> None:
     file = up.home.parent / "following.yaml"
     file.write_text(FOLLOWING, encoding="utf-8")
@@ -190,6 +192,7 @@ def test_faults_follow_vms_that_migrate_and_fail_over(up: Launched) -> None:
     assert gaps_s["web-02"] >= 2 * BOOT_S
 
 
+@pytest.mark.processes
 def test_a_crashed_host_is_dead_until_it_is_healed(up: Launched) -> None:
     before = up.pid_of("cna-01")
     (victim,) = (each for each in up.state.processes if each.what == "cna-01")
@@ -206,6 +209,7 @@ def test_a_crashed_host_is_dead_until_it_is_healed(up: Launched) -> None:
     becomes(up.host_states, ["normal"] * 3)
 
 
+@pytest.mark.processes
 def test_a_host_is_rebooted_and_another_powered_off(up: Launched) -> None:
     before = up.pid_of("cna-03")
     off = up.told("chaos", "inject", "power_off", "cna-01")
@@ -292,6 +296,7 @@ def test_a_datastore_is_filled_by_hand_and_its_writers_are_held_until_it_is_heal
     becomes(up.vm_states, ["running"] * 3)
 
 
+@pytest.mark.processes
 def test_what_is_not_felt_as_an_outage_is_told_as_it_is(up: Launched) -> None:
     (array,) = {each["array"] for each in up.told("datastore", "list")["datastores"]}
     host = up.told("vm", "show", "web-01")["host"]
@@ -344,6 +349,7 @@ def test_a_gateway_that_hangs_by_hand_is_shown_to_prometheus_and_serves_again(
     becomes(all_go_on, True)
 
 
+@pytest.mark.processes
 def test_the_library_has_the_outcomes_of_a_simulation(up: Launched, tmp_path: Path) -> None:
     with Datacenter.simulate(small(tmp_path)) as simulated:
         expected = tour(simulated)
@@ -358,6 +364,7 @@ def test_the_library_has_the_outcomes_of_a_simulation(up: Launched, tmp_path: Pa
     assert FaultRegistry.of(up.state).faults() == []
 
 
+@pytest.mark.processes
 def test_a_command_that_waits_heals_at_ctrl_c(up: Launched) -> None:
     command = [sys.executable, "-c", "from cluster.cli.entry import main; main()", "chaos"]
     environment = {**os.environ, "PYTHONPATH": ROOT}
@@ -377,6 +384,7 @@ def test_a_command_that_waits_heals_at_ctrl_c(up: Launched) -> None:
     becomes(up.host_states, ["normal"] * 3)
 
 
+@pytest.mark.processes
 def test_what_a_runner_left_that_was_killed_the_next_one_heals(up: Launched) -> None:
     runner = subprocess.run(
         [sys.executable, "-c", KILLED_RUNNER],
@@ -398,6 +406,7 @@ def test_what_a_runner_left_that_was_killed_the_next_one_heals(up: Launched) -> 
     becomes(up.host_states, ["normal"] * 3)
 
 
+@pytest.mark.processes
 def test_a_shutdown_ends_what_hangs_too(up: Launched) -> None:
     up.told("chaos", "inject", "host_hang", "cna-01")
     last = up.state
@@ -407,6 +416,7 @@ def test_a_shutdown_ends_what_hangs_too(up: Launched) -> None:
     assert_nothing_is_left(up, last)
 
 
+@pytest.mark.processes
 def test_another_datacenter_of_that_name_is_no_place_for_an_experiment(tmp_path: Path) -> None:
     wanted = datacenter_file.load(small(tmp_path))
     loaded = replace(load("one-host-of-eight-dies"), datacenter=wanted)
@@ -416,6 +426,7 @@ def test_another_datacenter_of_that_name_is_no_place_for_an_experiment(tmp_path:
     assert difference(loaded, replace(wanted, hosts=wanted.hosts[1:])) == "hosts"
 
 
+@pytest.mark.processes
 def test_clients_are_written_as_a_datacenter_file_has_them(tmp_path: Path) -> None:
     file = small(tmp_path)
     wanted = datacenter_file.load(file)

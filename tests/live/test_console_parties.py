@@ -17,9 +17,10 @@ from cluster.live.run.run_state import running
 from tests.browser import browser
 from tests.browser.browser import Page, needs_chromium
 from tests.support import shared_ray
+from tests.support.launch_world import world
 from tests.support.live_launch import becomes
 
-pytestmark = [pytest.mark.live, needs_chromium]
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds, needs_chromium]
 
 FILE = """
 datacenter: paris
@@ -49,11 +50,11 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Any
     variables = {**shared_ray.variables(), "FUSION_HOME": str(folder / "home")}
     with mock.patch.dict(os.environ, variables):
         try:
-            command("up", str(folder / "paris.yaml"), "--detach")
+            command("up", str(folder / "paris.yaml"), "--detach", "--world", world())
             yield lambda *words: command(*words, "-d", "paris")
         finally:
             for each in running():
-                command("down", each.datacenter)
+                command("down", each.datacenter, "--if-running")
 
 
 @pytest.fixture(scope="module")

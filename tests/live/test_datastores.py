@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import signal
 from pathlib import Path
 
 import pytest
 
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 GIB = 1 << 30
 
@@ -55,7 +53,7 @@ def test_datastores_grow_come_and_go(tmp_path: Path) -> None:
         up.told("datastore", "create", "new", "--device", "lun-3")
         up.told("datastore", "expand", "new", "--size", "6GiB")
         up.told("chaos", "inject", "full_datastore", "new", "--percent", "50")
-        os.kill(up.pid_of("san-1"), signal.SIGKILL)
+        up.kill("san-1")
         becomes(space, {"gold": (1, 3), "new": (3, 6)})
         assert "lun-1,lun-2" in up.fusion("datastore", "list").stdout
         refused = up.fusion("datastore", "expand", "gold", "--size", "2GiB")

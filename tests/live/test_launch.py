@@ -33,7 +33,7 @@ from tests.support.live_launch import (
     power,
 )
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +52,7 @@ def up(folder: Path) -> Iterator[Launched]:
         yield launched
 
 
+@pytest.mark.processes
 def test_everything_comes_up_in_its_order(up: Launched) -> None:
     steps = list(dict.fromkeys(progress.step for progress in up.progress))
     assert steps == [
@@ -70,6 +71,7 @@ def test_everything_comes_up_in_its_order(up: Launched) -> None:
 
 
 @pytest.mark.skipif(not Path("/proc").exists(), reason="only Linux tells what a process has loaded")
+@pytest.mark.processes
 def test_hosts_are_not_burdened_with_libraries_that_only_others_need(up: Launched) -> None:
     for name in ("cna-01", "vrm"):
         loaded = Path(f"/proc/{up.pid_of(name)}/maps").read_text(encoding="utf-8")
@@ -77,6 +79,7 @@ def test_hosts_are_not_burdened_with_libraries_that_only_others_need(up: Launche
         assert "pydantic" not in loaded
 
 
+@pytest.mark.processes
 def test_every_process_is_recorded(up: Launched) -> None:
     recorded = {process.pid for process in up.state.processes}
     idle = {p.pid for p in processes_of(up.state) if p.what.startswith("ray::IDLE")}
@@ -92,6 +95,7 @@ def test_nothing_listens_beyond_loopback(up: Launched) -> None:
 
 
 @pytest.mark.skipif(not Path("/proc").exists(), reason="only Linux tells a process's environment")
+@pytest.mark.processes
 def test_rays_token_is_nowhere_but_in_environments(up: Launched) -> None:
     environment = Path(f"/proc/{up.pid_of('raylet')}/environ").read_bytes().split(b"\0")
     (token,) = (each[15:] for each in environment if each.startswith(b"RAY_AUTH_TOKEN="))
@@ -102,6 +106,7 @@ def test_rays_token_is_nowhere_but_in_environments(up: Launched) -> None:
     assert [each for each in listed() if token.decode() in each.command] == []
 
 
+@pytest.mark.processes
 def test_metrics_are_where_the_run_state_says(up: Launched) -> None:
     for name, url in up.state.metrics_urls.items():
         with urllib.request.urlopen(url, timeout=30) as answer:
@@ -158,6 +163,7 @@ def test_the_clock_of_the_datacenter_is_that_of_its_clients(up: Launched) -> Non
     becomes(agrees, True)  # on a busy machine, time first makes up for its waits
 
 
+@pytest.mark.processes
 def test_the_rest_interface_has_a_login_and_is_started_again(up: Launched) -> None:
     assert begin_session(up)
     os.kill(up.pid_of("api"), signal.SIGKILL)
@@ -186,6 +192,7 @@ def test_nobody_else_can_read_the_files_of_the_run(up: Launched) -> None:
     assert [file for file in files if file.stat().st_mode & 0o077] == []
 
 
+@pytest.mark.processes
 def test_each_process_logs_under_its_name(up: Launched) -> None:
     names = {file.stem for file in (Path(up.state.folder) / "logs").iterdir()}
     servers = {"api", "api-audit", "console"}
@@ -207,6 +214,7 @@ def test_ports_of_another_datacenter_are_taken(up: Launched, folder: Path) -> No
     assert f"port {port}, needed for vrm, is taken" in failure.text
 
 
+@pytest.mark.processes
 def test_a_killed_host_is_faulty_and_no_other(up: Launched) -> None:
     victim = up.pid_of("cna-02")
     os.kill(victim, signal.SIGKILL)
@@ -216,18 +224,21 @@ def test_a_killed_host_is_faulty_and_no_other(up: Launched) -> None:
     assert list(up.vm_states()).count("running") >= 2
 
 
+@pytest.mark.processes
 def test_a_dead_host_can_be_switched_on_again(up: Launched) -> None:
     assert power(up, lambda bmc: bmc.on("cna-02")) == 2
     becomes(up.host_states, ["normal"] * 3)
     assert up.hosts()["cna-02"].pid == up.pid_of("cna-02")
 
 
+@pytest.mark.processes
 def test_power_on_of_a_running_host_changes_nothing(up: Launched) -> None:
     before = up.pid_of("cna-01")
     assert power(up, lambda bmc: bmc.on("cna-01")) == 1
     assert up.pid_of("cna-01") == before
 
 
+@pytest.mark.processes
 def test_a_hung_host_can_be_reset(up: Launched) -> None:
     hung = identify(up.pid_of("cna-03"), "cna-03")
     os.kill(hung.pid, signal.SIGSTOP)
@@ -238,6 +249,7 @@ def test_a_hung_host_can_be_reset(up: Launched) -> None:
     assert up.hosts()["cna-03"].incarnation == 2
 
 
+@pytest.mark.processes
 def test_power_off_ends_the_process(up: Launched) -> None:
     process = identify(up.pid_of("cna-02"), "cna-02")
     assert power(up, lambda bmc: bmc.off("cna-02")) == 2
@@ -247,6 +259,7 @@ def test_power_off_ends_the_process(up: Launched) -> None:
     becomes(up.host_states, ["normal"] * 3)
 
 
+@pytest.mark.processes
 def test_a_killed_vrm_comes_back_and_hosts_run_on(up: Launched) -> None:
     before = up.pid_of("vrm")
     address = up.state.vrm_address

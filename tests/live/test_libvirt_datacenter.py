@@ -14,7 +14,7 @@ import pytest
 from tests.support.libvirt_clients import needs_virsh, virsh
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = [pytest.mark.live, needs_virsh]
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds, needs_virsh]
 
 HOSTS = ["cna-01", "cna-02", "cna-03"]
 FILE = """

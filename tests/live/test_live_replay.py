@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import signal
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +9,7 @@ import pytest
 
 from tests.support.live_launch import Launched, brought_up, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 FILE = """
 datacenter: recorded
@@ -46,7 +44,7 @@ def test_vms_end_on_the_same_hosts(tmp_path: Path) -> None:
         up.told("vm", "migrate", "web-01", "--to", "cna-03")
         up.told("chaos", "inject", "host_crash", "cna-02", "--for", "20s")
         eventually("VMs have left cna-02", lambda: running_elsewhere(up, "cna-02"))
-        os.kill(up.pid_of("cna-04"), signal.SIGKILL)
+        up.kill("cna-04")
         eventually("VMs have left cna-04", lambda: running_elsewhere(up, "cna-04"))
         up.told("vm", "create", "late", "--memory", "2GiB", "--start")
         meanwhile = compared()

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import signal
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any
@@ -17,7 +15,7 @@ from cluster.simulated.runs.availability import bound_s
 from fusion.vms.guest.client_log import Outcome
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.timed]
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds, pytest.mark.timed]
 
 #: Time that a client may wait in addition to the pause: one interval, and calls on a busy machine.
 BESIDE_DOWNTIME_S = 0.05
@@ -129,7 +127,7 @@ def test_a_vm_whose_destination_dies_in_pre_copy_runs_on_at_its_source(up: Launc
         "pages are under way",
         lambda: up.told("task", "show", task).get("migration", {}).get("raw_bytes"),
     )
-    os.kill(up.pid_of(destination), signal.SIGKILL)
+    up.kill(destination)
     said = up.fusion("task", "watch", task)
     assert said.returncode == 1
     assert destination in said.stderr

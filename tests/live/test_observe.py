@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import re
 import shutil
 import signal
@@ -36,6 +35,7 @@ from tests.browser import browser
 from tests.browser.browser import needs_chromium
 from tests.cluster.telemetry.observe.test_dashboards import all_panels
 from tests.support import shared_ray
+from tests.support.launch_world import world
 from tests.support.live_launch import (
     Launched,
     assert_nothing_is_left,
@@ -49,6 +49,7 @@ from tests.support.prometheus_api import PrometheusApi
 
 pytestmark = [
     pytest.mark.live,
+    pytest.mark.both_worlds,
     pytest.mark.timeout(600),  # alerts take a while to fire and to end
     pytest.mark.prometheus,
     pytest.mark.skipif(
@@ -188,7 +189,7 @@ def lose_and_return(up: Launched, prometheus: PrometheusApi, host: str) -> tuple
         return seen[-1] == state
 
     assert is_now("quiet")
-    os.kill(up.pid_of(host), signal.SIGKILL)
+    up.kill(host)
     eventually("the alarm fires", lambda: is_now("firing"), within_s=90.0)
     eventually(
         "restarted VMs are told of",
@@ -366,7 +367,8 @@ def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
     wanted = [filled(query, values) for query in queries if OF_DOUBLED.search(query)]
     assert wanted
     try:
-        assert run(["up", str(tmp_path / "doubled.yaml"), "--detach", "--observe"]) == 0
+        options = ["--detach", "--observe", "--world", world()]
+        assert run(["up", str(tmp_path / "doubled.yaml"), *options]) == 0
         prometheus = PrometheusApi(find("doubled").observers["prometheus"])
         becomes(lambda: [query for query in wanted if not prometheus.numbers(query)], [], 120.0)
         assert find("spare").observers == {}

@@ -18,7 +18,7 @@ from fusion.hosts.memory.spec import PAGE_BYTES
 from tests.support.live_launch import Launched, brought_up, eventually
 from tests.support.tshark import TSHARK, read_valid
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 FILE = """
 datacenter: tapped
@@ -89,6 +89,7 @@ def test_a_capture_has_the_requests_of_clients_before_and_after_a_migration(
     assert [row["arp.isannouncement"] for row in rows].count("1") == 1
 
 
+@pytest.mark.processes
 def test_every_page_that_is_not_zero_can_be_sent_for_real(up: Launched) -> None:
     (record,) = up.told("vm", "migrate", "web-2")["migrations"]
     assert record["outcome"] == "moved", record

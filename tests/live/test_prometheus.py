@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import os
 import shutil
-import signal
 import subprocess
 import urllib.request
 from collections.abc import Iterator
@@ -17,6 +15,7 @@ from tests.support.prometheus_api import PrometheusApi
 
 pytestmark = [
     pytest.mark.live,
+    pytest.mark.both_worlds,
     pytest.mark.prometheus,
     pytest.mark.skipif(
         shutil.which("prometheus") is None or shutil.which("promtool") is None,
@@ -155,7 +154,7 @@ def test_the_vrm_counts_what_is_there(prometheus: PrometheusApi) -> None:
 def test_of_a_killed_host_the_target_goes_down_and_no_other(
     up: Launched, prometheus: PrometheusApi
 ) -> None:
-    os.kill(up.pid_of("cna-02"), signal.SIGKILL)
+    up.kill("cna-02")
     wanted = {**dict.fromkeys(PROCESSES, "up"), "cna-02": "down"}
     eventually("only cna-02 is down", lambda: prometheus.health() == wanted, every_s=0.5)
     eventually(

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import signal
 from pathlib import Path
 
 import pytest
 
 from tests.support.live_launch import becomes, brought_up, datacenter_file, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 
 def test_with_the_reservation_of_one_vm_the_other_gets_errors_and_runs_on(tmp_path: Path) -> None:
@@ -37,7 +35,7 @@ def test_with_the_reservation_of_one_vm_the_other_gets_errors_and_runs_on(tmp_pa
         reserved = told("volume", "reservation", "shared-1", "reserve", "web-01")
         check_writer(0)
 
-        os.kill(launched.pid_of("san-1"), signal.SIGKILL)
+        launched.kill("san-1")
         check_writer(0)
         assert told("volume", "reservation", "shared-1") == reserved
         refused = launched.fusion("volume", "detach", "shared-1", "web-01")

@@ -21,7 +21,7 @@ from cluster.live.console import token
 from cluster.live.servers import login
 from tests.support.live_launch import Launched, brought_up, eventually, free_address
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 _FILE = """
 datacenter: shop
@@ -106,6 +106,7 @@ class Collector:
         return False
 
 
+@pytest.mark.processes
 def test_the_folder_names_each_of_ten_defects(tmp_path: Path) -> None:
     (tmp_path / "policy.py").write_text(_POLICY)
     (tmp_path / "bug").mkdir()

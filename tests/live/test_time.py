@@ -12,7 +12,7 @@ from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.parties import LAUNCHER
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 #: A stall is longer than the detection of a silent host, a lease, and the timeout of the pair.
 STALL_S = 5.0
@@ -91,6 +91,7 @@ def test_a_paused_datacenter_answers_and_no_time_passes(up):
     assert up.told("status")["speed"] == 4
 
 
+@pytest.mark.processes
 def test_a_host_that_a_signal_has_stopped_is_still_found_dead(up):
     host = up.told("vm", "show", "web")["host"]
     pid = up.pid_of(host)

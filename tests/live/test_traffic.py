@@ -12,7 +12,7 @@ import pytest
 
 from tests.support.live_launch import Launched, brought_up, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 FILE = """
 datacenter: traffic

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 SECOND = "vol-00000001-1"
 FILE = """

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import signal
 from pathlib import Path
 
 import pytest
 
 from tests.support.live_launch import becomes, brought_up
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 FILE = """
 datacenter: emptied
@@ -42,7 +40,7 @@ def test_a_datastore_is_emptied_under_load(tmp_path: Path) -> None:
             return up.told("vm", "list")["vms"][0]["host"]
 
         lost = host()
-        os.kill(up.pid_of(lost), signal.SIGKILL)
+        up.kill(lost)
         becomes(lambda: host() not in (lost, None) and up.vm_states() == ["running"], True)
         [client] = up.told("client", "list", "--verify")["clients"]
         assert client["answered"] > 0

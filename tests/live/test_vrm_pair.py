@@ -16,7 +16,7 @@ from cluster.rpc.v1.power_pb2_grpc import PowerLogStub
 from cluster.runtime.parties import BMC
 from tests.support.live_launch import Launched, becomes, brought_up, datacenter_file
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 
 @pytest.fixture(scope="module")
@@ -46,6 +46,7 @@ def test_a_planned_switchover_keeps_everything(up: Launched) -> None:
     becomes(lambda: complete(up), True)
 
 
+@pytest.mark.processes
 def test_the_standby_takes_over_from_a_vrm_that_hangs(up: Launched) -> None:
     becomes(lambda: complete(up), True)
     former = up.state.active_vrm
@@ -61,6 +62,7 @@ def test_the_standby_takes_over_from_a_vrm_that_hangs(up: Launched) -> None:
     assert roles(up)[former] == "standby"
 
 
+@pytest.mark.processes
 def test_a_killed_vrm_is_back_or_replaced(up: Launched) -> None:
     becomes(lambda: complete(up), True)
     os.kill(up.pid_of(up.state.active_vrm), signal.SIGKILL)
@@ -68,6 +70,7 @@ def test_a_killed_vrm_is_back_or_replaced(up: Launched) -> None:
     becomes(lambda: complete(up), True)
 
 
+@pytest.mark.processes
 def test_power_control_refuses_a_vrm_that_was_replaced(up: Launched) -> None:
     async def status(generation: int) -> grpc.StatusCode:
         async with grpc.aio.insecure_channel(up.state.addresses[BMC]) as channel:

@@ -20,6 +20,7 @@ from unittest import mock
 
 import grpc
 
+from cluster.api.worlds.launcher_process import LAUNCHER, SIMULATED_LAUNCHER
 from cluster.cli.main import run
 from cluster.live.actors.power import LivePower
 from cluster.live.network.network import LiveNetwork
@@ -34,6 +35,7 @@ from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
 from tests.support import shared_ray
+from tests.support.launch_world import is_simulated
 
 T = TypeVar("T")
 LAUNCH_S = 180.0
@@ -79,8 +81,9 @@ class Launched:
         folder = home.parent / "current"
         (folder / "cluster").mkdir(parents=True, exist_ok=True)
         (folder / "cluster" / "__init__.py").write_text("raise ImportError('the wrong package')")
+        module = SIMULATED_LAUNCHER if is_simulated() else LAUNCHER
         self.process = subprocess.Popen(
-            [sys.executable, "-P", "-m", "cluster.live.launch.launcher", *arguments],
+            [sys.executable, "-P", "-m", module, *arguments],
             cwd=folder,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -124,6 +127,15 @@ class Launched:
 
     def pid_of(self, name: str) -> int:
         return next(process.pid for process in self.state.processes if process.what == name)
+
+    def kill(self, name: str) -> None:
+        """Kill the process of a host, or that of an array, which then starts again."""
+        if not is_simulated():
+            os.kill(self.pid_of(name), signal.SIGKILL)
+        elif name in self.hosts():
+            assert self.fusion("host", "crash", name).returncode == 0
+        else:
+            self.told("chaos", "inject", "array_crash", name, "--for", "1s")
 
     def hosts(self) -> dict[str, vrm_pb2.Host]:
         """Return the hosts by name, from the VRM's records."""

@@ -16,6 +16,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.support.launch_world import is_simulated
+
 _SHUTDOWN_S = 60.0
 #: On a busy machine Ray gives up after 30 s.
 _ATTEMPTS = 3
@@ -26,6 +28,8 @@ _variables: dict[str, str] = {}
 def variables() -> dict[str, str]:
     """Return the environment variables with which a launcher joins it; start it if necessary."""
     global _variables  # noqa: PLW0603 - shared by all test modules
+    if is_simulated():
+        return {}
     if _running is None or _running.poll() is not None:
         line = ""
         for _ in range(_ATTEMPTS):

@@ -65,7 +65,7 @@ def status_row(summary: Summary) -> Row:
         "datacenter": status.datacenter,
         "world": status.world,
         "now_s": status.now_s,
-        "speed": status.speed,
+        "speed": summary.time.speed,
         "vrm": {
             "address": status.vrm_address,
             "pid": status.vrm_pid,

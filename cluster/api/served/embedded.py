@@ -54,7 +54,8 @@ class Embedded(Serving):
 
     def serve_rest(self) -> RestPort:
         if self.first.rest is None:
-            self.first.open_rest(self._folder, 0, self.login, None)
+            starts_at = self.first.world.datacenter.starts_at
+            self.first.open_rest(self._folder, 0, self.login, starts_at, None)
         self.pacer.start()
         assert self.first.rest is not None
         return self.first.rest

@@ -13,6 +13,7 @@ import grpc
 from google.protobuf.message import Message
 
 from cluster.api.errors import Closed, Unreachable
+from cluster.api.served.pacer import Pacer
 from cluster.api.served.questions import described, is_answered_at_once, request_of
 from cluster.api.worlds.simulation import Simulation
 from cluster.runtime.parties import VRM
@@ -24,7 +25,7 @@ from cluster.simulated.world.world import SimulatedWorld
 
 Listener = Callable[[Answer], None]
 
-#: Emulated time that passes at most, also in a pause, while a party asks others for an answer.
+#: Emulated time that passes at once, also in a pause, while a party waits for others to answer.
 _ANSWER_S = 0.1
 
 
@@ -41,7 +42,8 @@ class SiteEntrance:
     Questions wait here while their party hangs, so that none of them ever enters the world.
     """
 
-    def __init__(self, simulation: Simulation, site: SimulatedWorld) -> None:
+    def __init__(self, simulation: Simulation, site: SimulatedWorld, pacer: Pacer) -> None:
+        self.pacer = pacer
         self.simulation = simulation
         self.site = site
         self._numbers = count(-1, -1)  # those of the simulation are positive
@@ -67,7 +69,9 @@ class SiteEntrance:
                     return number
                 party = head.party + self.site.fabric.suffix
                 number = self.simulation.open(
-                    replace(head, party=party, from_port=True), first, listener
+                    replace(head, party=party, from_port=True, in_pause=self.pacer.paused),
+                    first,
+                    listener,
                 )
                 waits = method.server_streaming or method.name.startswith("Wait")
                 asks_others = not (waits or self.hangs(head.party))

@@ -22,7 +22,7 @@ from fusion.errors import FusionError
 
 
 class FolderDisk(MemoryDisk):
-    """Disk of one party. Only its black boxes are in memory."""
+    """Disk of one party. Its black boxes stay in memory."""
 
     def __init__(self, folder: Path) -> None:
         super().__init__()

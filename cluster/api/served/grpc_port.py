@@ -20,7 +20,7 @@ from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
 from cluster.api.served.entrance import SiteEntrance
-from cluster.api.served.pacer import STEP_S, Pacer
+from cluster.api.served.pacer import STEP_S
 from cluster.api.served.questions import described, request_of
 from cluster.api.served.threads import Threads
 from cluster.api.served.time_service import PacerService
@@ -45,10 +45,8 @@ class GrpcPort(grpc.GenericRpcHandler):
     Health, reflection and time are answered here. Raises ``FusionError`` if the port is taken.
     """
 
-    def __init__(
-        self, entrance: SiteEntrance, pacer: Pacer, threads: Threads, party: str, port: int
-    ) -> None:
-        self._entrance, self._pacer, self._threads, self._party = entrance, pacer, threads, party
+    def __init__(self, entrance: SiteEntrance, threads: Threads, party: str, port: int) -> None:
+        self._entrance, self._threads, self._party = entrance, threads, party
         self._inside = set(entrance.site.fabric.services[party].handlers.methods)
         self._beside = self._own_services()
         if not is_free(port):  # gRPC would also write that to the terminal
@@ -72,7 +70,7 @@ class GrpcPort(grpc.GenericRpcHandler):
     def _own_services(self) -> Handlers:
         handlers: Any = Handlers()
         if self._party == BMC:
-            service: Any = PacerService(self._pacer)
+            service: Any = PacerService(self._entrance.pacer)
             add_TimeServicer_to_server(service, handlers)
         names = sorted({method.split("/")[1] for method in (*self._inside, *handlers.methods)})
         checks = health.HealthServicer(experimental_non_blocking=False)
@@ -137,7 +135,9 @@ class GrpcPort(grpc.GenericRpcHandler):
         )
         limit_s, left_s = None, context.time_remaining()
         if self._party == GATEWAY and left_s is not None and left_s < _NO_DEADLINE_S:
-            limit_s = left_s * self._pacer.speed  # it alone reads the deadlines of its callers
+            limit_s = (
+                left_s * self._entrance.pacer.speed
+            )  # it alone reads the deadlines of its callers
         return CallHead(self._party, name, limit_s, metadata)
 
     def _forward(

@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from functools import partial
 from urllib.parse import urlsplit
 
 import structlog
 
 from cluster.api.errors import SimulationFailed
+from cluster.api.served.box_files import BoxFiles
 from cluster.api.served.entrance import LoopEntrance
 from cluster.api.served.folder_disk import keep_power, use_folder
 from cluster.api.served.record import ServedRecord
@@ -23,7 +25,10 @@ from cluster.api.worlds.simulation import Simulation
 from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.run.disk import has_room
+from cluster.live.run.origin import Origin
+from cluster.live.run.permissions import create_private
 from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.run.saved_datacenter import save_datacenter
 from cluster.live.servers import login
 from cluster.live.servers.alarm_forwarder import forward_from
 from cluster.live.servers.audit import AuditFile
@@ -58,6 +63,7 @@ class LaunchedWorld:
         self._serving = Serving(simulation, datacenter.speed, is_silent=False)
         self._serving.pacer.has_room = partial(has_room, page.file)
         self._sites = list(zip(self._serving.sites, sites, records, strict=True))
+        self._boxes: list[BoxFiles] = []
         publish_time(simulation, self._serving.pacer, page)
         for served, _, record in self._sites:
             state = record.state
@@ -68,6 +74,12 @@ class LaunchedWorld:
             served.world.fabric.endpoints = partial(_endpoint, served)
             keep_power(simulation, served.world, record.folder)
             record.follow(served)
+            for party in state.metrics_urls.keys() - state.nodes.keys():
+                create_private(record.folder / "logs" / f"{party}.jsonl")  # some never log
+            boxes = BoxFiles(served.world, record.folder)
+            self._boxes.append(boxes)
+            self._serving.pacer.ticked.follow(boxes.write_if_due)
+            self._serving.pacer.asked_to_pause.follow(boxes.write)
 
     async def launch(self, report: Callable[[LaunchProgress], None]) -> str:
         """Run as fast as possible until the VMs run; return a message on those that do not."""
@@ -79,9 +91,15 @@ class LaunchedWorld:
             await asyncio.sleep(0)  # for signals
         self._serving.pacer.start()
         for served, prepared, record in self._sites:
+            datacenter = prepared.datacenter
+            if prepared.starts_now:  # the launch has taken less time than it has emulated
+                passed = timedelta(seconds=self._simulation.now())
+                datacenter = replace(datacenter, starts_at=Origin.now().date() - passed)
+                save_datacenter(datacenter, record.folder)
             if (port := prepared.programs.api) is not None:
                 audit = AuditFile(record.folder / "logs")
-                served.open_rest(record.folder, port, login.read(record.folder), audit)
+                first = login.read(record.folder)
+                served.open_rest(record.folder, port, first, datacenter.starts_at, audit)
         return progress.text
 
     async def forward_alarms(self) -> None:
@@ -94,6 +112,9 @@ class LaunchedWorld:
 
     def close(self) -> float:
         """End the world and close its ports; return its last instant."""
+        with self._simulation.turn():
+            for boxes in self._boxes:
+                boxes.write()
         self._simulation.close()
         return self._simulation.world.loop.now_s
 

@@ -8,7 +8,6 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from cluster.api.served.entrance import LoopEntrance, SiteEntrance
-from cluster.api.served.pacer import Pacer
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.live.libvirt.serving import ServedHosts, new_request_id
@@ -38,12 +37,11 @@ class SiteLibvirt:
     def __init__(
         self,
         entrance: SiteEntrance,
-        pacer: Pacer,
         loop: asyncio.AbstractEventLoop,
         places: LibvirtPlaces,
     ) -> None:
         self.places = places
-        self._entrance, self._pacer, self._loop = entrance, pacer, loop
+        self._entrance, self._loop = entrance, loop
         self._served: dict[Agent, tuple[ServedHosts, asyncio.Task[None]]] = {}
 
     def follow(self) -> None:
@@ -76,7 +74,7 @@ class SiteLibvirt:
                 self._served[agent] = hosts, asyncio.create_task(hosts.run())
 
     def _hosts(self, name: str, agent: Agent, specs: Sequence[HostSpec]) -> ServedHosts:
-        entrance, speed = self._entrance, self._pacer.speed
+        entrance, speed = self._entrance, self._entrance.pacer.speed
         manager = Manager(
             OutsideNetwork(LoopEntrance(entrance, speed)),
             None,

@@ -13,7 +13,7 @@ from prometheus_client.registry import Collector
 
 from cluster.api.errors import Closed
 from cluster.api.served.entrance import SiteEntrance
-from cluster.api.served.pacer import STEP_S, Pacer
+from cluster.api.served.pacer import STEP_S
 from cluster.api.served.ports import PartyPorts, metrics_url
 from cluster.api.served.threads import Threads
 from cluster.live.actors.exporter import Exporter
@@ -29,12 +29,10 @@ _SILENT_S = 60.0
 class SiteMetrics:
     """Reads the world at each scrape, without any effect on it."""
 
-    def __init__(
-        self, entrance: SiteEntrance, pacer: Pacer, threads: Threads, numbers: dict[str, int]
-    ) -> None:
+    def __init__(self, entrance: SiteEntrance, threads: Threads, numbers: dict[str, int]) -> None:
         self.ports = PartyPorts(partial(_MetricsPort, self, threads), numbers)
         self._entrance = entrance
-        self._targets = SiteTargets(entrance.site, 0.0, str, pacer.status)
+        self._targets = SiteTargets(entrance.site, 0.0, str, entrance.pacer.status, by_hand=True)
         self._targets.present()  # roles keep their views up to date from now on
 
     def read(self, party: str) -> list[Metric]:
@@ -47,7 +45,9 @@ class SiteMetrics:
     def discovery(self) -> str:
         with self._holding(VRM):
             targets = [
-                Target(it.role, it.process, metrics_url(self.ports.number(_party_of(it))))
+                Target(
+                    it.role, it.process, metrics_url(self.ports.number(it.node or _party_of(it)))
+                )
                 for it in self._targets.present()
             ]
         return json.dumps(discovery(targets))

@@ -22,9 +22,7 @@ _NEVER = frozenset(
         "Annotations/WaitForStates",
         "BlackBoxes/ReadBlackBoxes",
         "FaultTolerance/PlanProtection",
-        "GuestClusters/ListGuestClusters",
         "PortTraffic/CapturePort",
-        "Reservations/GetReservation",
         "Traffic/ReadTraffic",
         "VmTransfers/ExportVm",
         "VolumeAudit/AuditVolumes",
@@ -41,8 +39,6 @@ _NEVER = frozenset(
 _SOMETIMES: Mapping[str, Callable[[Any], bool]] = {
     "/fusion.v1.Gateway/ReadClients": lambda it: not it.verify,
     "/fusion.v1.Sites/GetSites": lambda it: not it.ask,
-    "/fusion.v1.VmSnapshots/ListVmSnapshots": lambda it: not it.vm,
-    "/fusion.v1.Vrm/ListDatastores": lambda it: not it.ByteSize(),
     "/fusion.v1.Vrm/ListHosts": lambda it: not it.shared_memory,
     "/fusion.v1.Vrm/ListVms": lambda it: not it.shared_memory,
     "/fusion.v1.Vrm/WatchEvents": lambda it: not it.follow,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+from datetime import datetime
 from pathlib import Path
 
 import uvicorn
@@ -32,12 +33,19 @@ class RestPort:
     """Has its certificate in ``folder``. Raises ``FusionError`` unless ``port`` is free, or 0."""
 
     def __init__(
-        self, entrance: SiteEntrance, folder: Path, port: int, login: Login, audit: AuditFile | None
+        self,
+        entrance: SiteEntrance,
+        folder: Path,
+        port: int,
+        login: Login,
+        *,
+        starts_at: datetime,
+        audit: AuditFile | None,
     ) -> None:
         datacenter, files = entrance.site.datacenter, certificate_of(folder, LOOPBACK)
         channel = OutsideNetwork(LoopEntrance(entrance)).channel(VRM)
         self._app = rest_app(
-            channel, datacenter.name, datacenter.starts_at, login, audit, keeps_calls_open=False
+            channel, datacenter.name, starts_at, login, audit, keeps_calls_open=False
         )
         config = _Config(
             self._app, ssl_certfile=files.certificate, ssl_keyfile=files.key, **SETTINGS

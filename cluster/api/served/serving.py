@@ -36,7 +36,7 @@ class Serving:
         self._lock = threading.Lock()
         with simulation.turn():
             self.sites = [
-                ServedSite(SiteEntrance(simulation, site), self.pacer, self._threads, self.loop)
+                ServedSite(SiteEntrance(simulation, site, self.pacer), self._threads, self.loop)
                 for site in simulation.world.sites
             ]
             simulation.serving = self

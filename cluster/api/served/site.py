@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from cluster.api.served.entrance import SiteEntrance
-from cluster.api.served.pacer import Pacer
 from cluster.api.served.ports import PartyPorts, metrics_url
 from cluster.api.served.threads import Threads
 from cluster.api.worlds.loop_thread import LoopThread
@@ -35,7 +35,7 @@ class ServedSite:
     """Each interface is None until it is opened. Given ``numbers`` are ports by party."""
 
     def __init__(
-        self, entrance: SiteEntrance, pacer: Pacer, threads: Threads, loop: Callable[[], LoopThread]
+        self, entrance: SiteEntrance, threads: Threads, loop: Callable[[], LoopThread]
     ) -> None:
         self.entrance = entrance
         self.world = entrance.site
@@ -45,7 +45,7 @@ class ServedSite:
         self.libvirt: SiteLibvirt | None = None
         #: Called, while the world is held, when ``places`` may have changed.
         self.changed = Event[[]]()
-        self._pacer, self._threads, self._loop = pacer, threads, loop
+        self._threads, self._loop = threads, loop
         self._turn = entrance.simulation.turn
         self._followed: dict[str, ServedMethods] = {}
         self._all_open = True
@@ -56,7 +56,7 @@ class ServedSite:
 
         with self._turn():
             if self.grpc is None:
-                open_port = partial(GrpcPort, self.entrance, self._pacer, self._threads)
+                open_port = partial(GrpcPort, self.entrance, self._threads)
                 self.grpc = PartyPorts(open_port, dict(numbers or {}))
                 self._follow(anew=True)
 
@@ -66,13 +66,15 @@ class ServedSite:
         with self._turn():
             if self.metrics is None:
                 ports = dict(numbers or {})
-                self.metrics = SiteMetrics(self.entrance, self._pacer, self._threads, ports)
+                self.metrics = SiteMetrics(self.entrance, self._threads, ports)
                 self._follow(anew=True)
 
-    def open_rest(self, folder: Path, port: int, login: Login, audit: AuditFile | None) -> None:
+    def open_rest(
+        self, folder: Path, port: int, login: Login, starts_at: datetime, audit: AuditFile | None
+    ) -> None:
         from cluster.api.served.rest import RestPort
 
-        rest = RestPort(self.entrance, folder, port, login, audit)
+        rest = RestPort(self.entrance, folder, port, login, starts_at=starts_at, audit=audit)
         self._loop().run(rest.start())
         with self._turn():
             self.rest = rest
@@ -83,7 +85,7 @@ class ServedSite:
 
         thread = self._loop()
         with self._turn():
-            self.libvirt = SiteLibvirt(self.entrance, self._pacer, thread.loop, places)
+            self.libvirt = SiteLibvirt(self.entrance, thread.loop, places)
             self._follow(anew=True)
         thread.run(self.libvirt.wait_until_open())
 

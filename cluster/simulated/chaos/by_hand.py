@@ -75,6 +75,13 @@ class SimulatedFaults:
         if name not in self._started:
             return
         started, injector, inner = self._started[name]
+        vrm = self._world.vrm_process
+        if started.fault.kind.spec.sort is FaultSort.PORT and not (
+            vrm and vrm.alive and not vrm.party.frozen
+        ):
+            self._world.spawn(injector.heal(inner))  # the VRM undoes it once it is back
+            del self._started[name]
+            return
         try:
             async with self.clock.timeout(BACK_S):
                 await injector.heal(inner)
@@ -88,7 +95,21 @@ class SimulatedFaults:
         started, injector, inner = self._started[name]
         if injector.is_ending(inner):
             return Health(False, "it is being healed")
-        return _described(started.fault, await injector.health(inner))
+        health = _described(started.fault, await injector.health(inner))
+        facts, fault = self._world.vrm_facts, started.fault
+        if (
+            fault.kind.spec.sort is FaultSort.GUEST
+            and facts
+            and health.acting
+            and not health.missed
+        ):
+            hosts = sorted({vm.host for vm in facts.vms() if vm.spec.name in fault.targets} - {""})
+            return (
+                replace(health, detail=f"{health.detail} on {', '.join(hosts)}")
+                if hosts
+                else health
+            )
+        return health
 
     def under_way(self) -> list[StartedFault]:
         now_s = self.clock.now()

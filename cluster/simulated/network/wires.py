@@ -86,6 +86,8 @@ class Wires:
         self._quality = quality
         self._links: dict[LinkKey, Wire] = {}
         self.cuts = 0
+        #: While this is set, messages have no latency: for calls that are answered in a pause.
+        self.are_instant = False
         #: Called whenever a link was cut or restored.
         self.changed = Event[[]]()
 
@@ -181,6 +183,8 @@ class Wires:
             self._draw_delays(link)
             delay = next(link.delays)
         arrival_s = self._loop.now_s + quality.latency_s + quality.jitter_s * delay
+        if self.are_instant:
+            arrival_s = self._loop.now_s
         if arrival_s < lane.last_arrival_s:  # noqa: PLR1730 - max() would cost most of all here
             arrival_s = lane.last_arrival_s
         lane.last_arrival_s = arrival_s

@@ -57,7 +57,9 @@ class ArrayAnswers:
             if array.facts is not None and self._world.array_process(name) and not away:
                 yield name, array.facts
 
-    def _list_datastores(self, _: vrm_pb2.ListDatastoresQuery) -> vrm_pb2.ListDatastoresAnswer:
+    def _list_datastores(
+        self, request: vrm_pb2.ListDatastoresQuery
+    ) -> vrm_pb2.ListDatastoresAnswer:
         answer, there = vrm_pb2.ListDatastoresAnswer(), dict(self._answering())
         vrm = self._world.vrm_facts
         launched = self._world.datacenter.arrays
@@ -76,7 +78,13 @@ class ArrayAnswers:
                         swap_bytes=use.swap_bytes,
                     )
             answer.datastores.extend(messages.datastore_answers(spec, reply, catalog.closed))
-        return answer
+        known = [each.name for each in answer.datastores]
+        for name in request.names:
+            if name not in known:
+                text = f"there is no datastore {name!r}; there are: {', '.join(known) or 'none'}"
+                raise failure(grpc.StatusCode.NOT_FOUND, text)
+        wanted = (each for each in answer.datastores if each.name in (request.names or known))
+        return vrm_pb2.ListDatastoresAnswer(datastores=wanted)
 
     def _get_reservation(self, request: GetReservationQuery) -> ReservationEntry:
         vrm = self._world.vrm_facts

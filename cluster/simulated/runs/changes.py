@@ -91,6 +91,7 @@ class CallHead:
     """Beginning of a gRPC call from outside to ``party``. Its time limit is in emulated seconds.
 
     A call ``from_port`` has come over a real connection, which has its own latency and keepalive.
+    The messages that parties send at once for a call ``in_pause`` take no time.
     """
 
     party: str
@@ -99,6 +100,7 @@ class CallHead:
     metadata: tuple[tuple[str, str], ...] = ()
     wait_for_ready: bool = False
     from_port: bool = False
+    in_pause: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,7 +54,16 @@ class OutsideCalls:
                 inbox.put_nowait(message)
             if step.cancels:
                 task.cancel()
-        loop.finish_instant()
+        wires = (
+            [site.wires for site in self._world.sites] if step.head and step.head.in_pause else []
+        )
+        try:
+            for each in wires:
+                each.are_instant = True
+            loop.finish_instant()
+        finally:
+            for each in wires:
+                each.are_instant = False
 
     def _channel(self, head: CallHead) -> SimulatedChannel:
         """Return the channel to a party. Operators reach the second site past the line to it."""

@@ -44,7 +44,10 @@ class SiteTargets:
         interval_s: float,
         experiment: RunningName,
         time: Callable[[], TimeStatus] | None = None,
+        *,
+        by_hand: bool = False,
     ) -> None:
+        self._fault_suffix = " by hand" if by_hand else ""
         self.datacenter = name = world.datacenter.name
         self._world = world
         self._interval_s = interval_s
@@ -145,7 +148,7 @@ class SiteTargets:
         return [span for span in spans if span.ended_s is None or span.ended_s > since_s]
 
     def _fault_names(self) -> list[str]:
-        return [str(span.fault.kind) for span in self._recent_faults()]
+        return [f"{span.fault.kind}{self._fault_suffix}" for span in self._recent_faults()]
 
 
 def _answers(process: SimulatedProcess | None) -> bool:
