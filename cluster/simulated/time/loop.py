@@ -197,8 +197,9 @@ class VirtualLoop(asyncio.AbstractEventLoop):
 
     def run_until(self, instant_s: float) -> None:
         """Run until the clock shows ``instant_s``, or the run fails."""
-        self.call_at(instant_s, self.stop)
+        end = self.call_at(instant_s, self.stop)
         self._run()
+        end.cancel()  # after an earlier ``stop``, it would end a later run
         self._raise_failure()
 
     def finish_instant(self) -> None:
