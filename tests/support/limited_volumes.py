@@ -1,18 +1,14 @@
-"""Volumes with loads and limits, and VMs with swap files: an operator, and random trials."""
+"""Volumes with loads and limits, and VMs with swap files, under random faults."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
-from itertools import count
 from typing import Any
 
 from cluster.roles.vrm.volumes.audit import VolumeAudit
-from cluster.roles.vrm.volumes.corrections import CORRECTED, VolumeCorrections
-from cluster.rpc.v1 import common_pb2, volume_audit_pb2, volumes_pb2, vrm_pb2
-from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
-from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from cluster.roles.vrm.volumes.corrections import VolumeCorrections
 from cluster.simulated.operators.disk_load_orders import LIMITING
 from fusion.chaos.faults.distributions import Exponential
 from fusion.chaos.faults.kinds import FaultKind
@@ -20,11 +16,7 @@ from fusion.chaos.faults.plan import Recurrence
 from fusion.spec import GIB, Datacenter, DatastoreSpec
 from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.bugs.replacing import replaced
-from tests.support.site import Site
 from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
-
-#: 800 reads and 800 writes a second.
-BUSY = DiskLoad(DiskRate.of(1600.0, 0.5))
 
 #: Actions that change volumes and swap files, and those that take them elsewhere.
 KINDS = {
@@ -33,48 +25,6 @@ KINDS = {
     **{"hibernate": 5, "wake": 10, "set-memory": 10, "set-reservation": 6},
     **{"attach": 6, "detach": 5, "create-volume": 3, "resize-volume": 4, "move-volume": 5},
 }
-
-
-class Operator:
-    """Requests about volumes in a ``site``, each with a new identity."""
-
-    def __init__(self, site: Site) -> None:
-        self.site = site
-        self.volumes = VolumesStub(site.channel)
-        self._numbers = count()
-
-    def begin(self, method: Any, order: Any) -> vrm_pb2.Task:
-        order.request_id = f"order-{next(self._numbers)}"
-        return self.site.ask(lambda: method(order))
-
-    def order(self, method: Any, order: Any) -> None:
-        """Send an order that has to succeed, and wait for its end."""
-        ended = self.site.end(self.begin(method, order))
-        assert ended.status == vrm_pb2.TASK_STATUS_SUCCEEDED, ended.reason
-
-    def failure(self, method: Any, order: Any) -> str:
-        """Send an order that has to fail; return the reason."""
-        ended = self.site.end(self.begin(method, order))
-        assert ended.status == vrm_pb2.TASK_STATUS_FAILED
-        return ended.reason
-
-    def limit(self, volume: str, **limits: float) -> None:
-        qos = common_pb2.VolumeQos(**limits)
-        self.order(self.volumes.LimitVolume, volumes_pb2.LimitVolumeOrder(volume=volume, qos=qos))
-
-    def served(self, volume: str) -> float:
-        """Return the operations per second of a volume, after two renewals."""
-        self.site.wait(2 * self.site.world.datacenter.renewal_s + 1.0)
-        query = volumes_pb2.ListVolumesQuery(volumes=[volume])
-        answer: Any = self.site.ask(lambda: self.volumes.ListVolumes(query))
-        return float(answer.volumes[0].served_iops)
-
-    def audit(self) -> Any:
-        stub = VolumeAuditStub(self.site.channel)
-        return self.site.ask(lambda: stub.AuditVolumes(volume_audit_pb2.AuditVolumesQuery()))
-
-    def corrections(self) -> list[str]:
-        return [event.message for event in self.site.events() if event.kind == CORRECTED]
 
 
 def limited_datacenter(hosts_per_actor: int = 1) -> Datacenter:

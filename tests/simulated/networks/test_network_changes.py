@@ -3,114 +3,102 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 
+import grpc
 import pytest
 
+from cluster import Datacenter
 from cluster.rpc import networks as messages
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
-from cluster.runtime.network import Plane
+from cluster.rpc.v1.network_pb2_grpc import NetworksStub
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import VRM
-from tests.support.network_operator import Networks
-from tests.support.site import site
+from fusion.vms.states import vm_number
+from tests.simulated.networks.test_networks import reached
+from tests.support.simulations import send, settle, simulate, world_of
 from tests.support.switched_datacenter import web_datacenter
 from tests.support.vrm_networks import with_cards
 
 
 @pytest.fixture
-def networks() -> Iterator[Networks]:
-    with site(with_cards(web_datacenter())) as place:
-        yield Networks(place)
-        assert place.found == []
+def dc() -> Iterator[Datacenter]:
+    with simulate(with_cards(web_datacenter())) as dc:
+        yield dc
 
 
-def restart_vrm(networks: Networks) -> None:
+def restart_vrm(dc: Datacenter) -> None:
     """Restart the VRM after a time in which all requests fail."""
-    world = networks.place.world
-    world.kill_vrm()
-    networks.place.wait(3.0)
-    world.run(world.start_vrm())
+    with dc.fault("vrm_crash"):
+        dc.run(3.0)
 
 
-def test_a_port_and_its_vm_agree_if_the_vrm_dies_during_a_change(networks: Networks) -> None:
-    place, groups = networks.place, set()
+def test_a_port_and_its_vm_agree_if_the_vrm_dies_during_a_change(dc: Datacenter) -> None:
+    world, port, groups = world_of(dc), dc.net.ports["web-1.0"], set()
+    stub = NetworksStub(world.network("operator").channel(VRM))
+
+    async def attempt(request: pb.SetPortRequest) -> None:
+        with suppress(grpc.aio.AioRpcError):
+            await stub.SetPort(request, timeout=2.0)
+
     for step in range(12):
         request = pb.SetPortRequest(name="web-1", port_group=("db", "web")[step % 2])
         request.mask.paths.append("port_group")
-        sent = place.world.spawn(networks.attempt("SetPort", request))
-        place.wait(0.0005 * step)
-        restart_vrm(networks)
-        place.settle()
-        place.wait(3.0)
+        sent = world.spawn(attempt(request))
+        dc.run(0.0005 * step)
+        world.kill_vrm()
+        dc.run(3.0)
+        world.run(world.start_vrm())
+        settle(dc)
+        dc.run(3.0)
         assert sent.done()
-        status, (card,) = networks.ports()["web-1.0"], place.vms()["web-1"].spec.vnics
-        assert status.port.group == card.port_group
-        assert bool(status.port.addresses) == (card.port_group == "web")
-        found = place.world.agent(status.host).switches.ports(status.port.vm_number)
-        assert [port.group for port in found] == [card.port_group]
+        (vm,) = send(dc, VrmStub, "ListVms", vrm_pb2.ListVmsQuery(vms=["web-1"])).vms
+        (card,) = vm.spec.vnics
+        assert port.port_group == card.port_group
+        assert bool(port.address) == (card.port_group == "web")
+        found = world.agent(port.host).switches.ports(vm_number(vm.id))
+        assert [each.group for each in found] == [card.port_group]
         groups.add((step % 2, card.port_group))
     assert len(groups) > 2  # some changes were lost with the VRM, others were not
 
 
-def test_every_kind_of_object_reaches_all_hosts(networks: Networks) -> None:
-    world, host = networks.place.world, networks.host_of("web-1")
-    for ends in ((host, VRM), (VRM, host)):
-        world.wires.cut(*ends, Plane.MANAGEMENT)
-    group = pb.PortGroup(name="night", vlans="7", switch="backup")
-    for method, request in {
-        "PutSwitch": pb.PutSwitchRequest(
-            switch=pb.DistributedSwitch(name="production", uplinks=["eth0"]), replace=True
-        ),
-        "PutSubnet": pb.PutSubnetRequest(
-            subnet=pb.Subnet(name="x", vlan=30, network="10.0.30.0/24")
-        ),
-        "AddMirror": pb.AddMirrorRequest(
-            mirror=pb.Mirror(sources=["web-1"], to_vlan=999, directions=["in"])
-        ),
-        "AddFirewallRule": pb.AddFirewallRuleRequest(
-            host="cna-*", rule=pb.Firewall.Rule(planes=["migration"], peers=["san-*"])
-        ),
-    }.items():
-        networks.ask(method, request)
-    networks.ask(
-        "PutSwitch",
-        pb.PutSwitchRequest(switch=pb.DistributedSwitch(name="backup", uplinks=["eth1"])),
-    )
-    networks.ask("PutPortGroup", pb.PutPortGroupRequest(port_group=group))
-    restart_vrm(networks)
-    for ends in ((host, VRM), (VRM, host)):
-        world.wires.mend(*ends, Plane.MANAGEMENT)
-    networks.place.settle()
-    networks.place.wait(3.0)
+def test_every_kind_of_object_reaches_all_hosts(dc: Datacenter) -> None:
+    world, net = world_of(dc), dc.net
+    with dc.fault("partition", dc.vms["web-1"].host, peers=VRM, planes="management"):
+        net.switches["production"].set(uplinks="eth0")
+        net.subnets.add("x", vlan=30, network="10.0.30.0/24")
+        net.mirrors.add("web-1", to=999, direction="in")
+        net.firewalls.add("cna-*", "allow migration from san-*")
+        net.port_groups.add("night", vlan=7, switch=net.switches.add("backup", uplinks="eth1"))
+        restart_vrm(dc)
+    settle(dc)
+    dc.run(3.0)
     assert world.vrm.facts.network is not None
     wanted = world.vrm.facts.network.configuration.config
     assert wanted.firewalls.keys() == {"cna-01", "cna-02", "cna-03"}
-    for name in networks.place.host_states():
-        config = world.agent(name).switches.config
+    for host in dc.hosts:
+        config = world.agent(host.name).switches.config
         for kind in messages.KINDS.values():
             assert dict(getattr(config, kind.field)) == dict(getattr(wanted, kind.field))
         assert config.wiring == wanted.wiring
 
 
-def test_dynamic_ports_survive_failovers_and_not_stops(networks: Networks) -> None:
-    place, before = networks.place, networks.ports()["web-1.0"]
-    request = pb.PutPortGroupRequest(
-        port_group=pb.PortGroup(name="web", dynamic=True), replace=True
-    )
-    request.mask.paths.append("dynamic")
-    networks.ask("PutPortGroup", request)
-    place.world.kill_host(before.host)
-    place.wait(2.0)
-    restart_vrm(networks)
-    place.settle()
-    after = networks.ports()["web-1.0"]
-    assert after.host not in ("", before.host)
-    assert after.port == before.port
-    assert networks.reached("web-1")
-    place.order(lambda: place.vrm.StopVm(vrm_pb2.VmOrder(vm="web-1")))
-    assert "web-1.0" not in networks.ports()
-    restart_vrm(networks)
-    place.wait(5.0)
-    assert "web-1.0" not in networks.ports()
-    place.order(lambda: place.vrm.StartVm(vrm_pb2.VmOrder(vm="web-1")))
-    assert networks.reached("web-1")
+def test_dynamic_ports_survive_failovers_and_not_stops(dc: Datacenter) -> None:
+    before = dc.net.ports["web-1.0"].to_dict()
+    dc.net.port_groups["web"].set(binding="dynamic")
+    dc.hosts[before["host"]].crash()
+    dc.run(2.0)
+    restart_vrm(dc)
+    settle(dc)
+    after = dc.net.ports["web-1.0"].to_dict()
+    assert after.pop("host") not in (None, before.pop("host"))
+    assert after == before
+    assert reached(dc, "web-1")
+    dc.vms["web-1"].stop()
+    assert "web-1.0" not in dc.net.ports
+    restart_vrm(dc)
+    dc.run(5.0)
+    assert "web-1.0" not in dc.net.ports
+    dc.vms["web-1"].start()
+    assert reached(dc, "web-1")

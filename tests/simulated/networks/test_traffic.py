@@ -2,38 +2,105 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
 import grpc
 import pytest
 
+from cluster import Datacenter, Traffic
 from cluster.roles.agent.traffic.batch import Ends, column
-from cluster.rpc.v1 import network_pb2, vrm_pb2
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub, TrafficReportsStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import VRM
-from fusion.networks.traffic.specification import RequestSpec, Traffic, pairs
-from tests.support.switched_datacenter import switched_trial
+from fusion import spec
+from fusion.networks.gateway import gateway_uplink
+from fusion.networks.switching.config import Cable, HostSwitch, Uplink, Wiring
+from fusion.networks.traffic import specification
+from fusion.networks.traffic.specification import RequestSpec, pairs
+from fusion.spec import Nic
+from tests.support.simulations import settle, simulate, world_of
+from tests.support.switched_datacenter import SWITCH, switched_trial, web_datacenter
 from tests.support.trial import STORED_PLAN, run_trial, seeds_from, trials
-from tests.support.vm_traffic import VmTraffic, traffic_datacenter, vm_traffic
 
 SEEDS = seeds_from(1, 2)
-REFUSE = network_pb2.SecurityRule(direction="in", protocol="tcp", ports="80", refuse=True)
-ALLOW = network_pb2.SecurityRule(direction="in", protocol="tcp", ports="80")
+REFUSE, ALLOW = "refuse tcp 80 from any", "allow tcp 80 from any"
 
 #: Pause of the guest, its announcement, and the interval of requests. Without announcements,
 #: requests are repeated 0.2 s after they were sent.
 LONGEST_MOVE_S = 0.24
 
 
+#: Every 100 ms in both directions, so that each VM is a sender and a receiver.
+THERE = RequestSpec("there", "web-1", "web-2", 80, every_s=0.1, time_limit_s=1.0)
+BACK = RequestSpec("back", "web-2", "web-1", 80, every_s=0.1, time_limit_s=1.0)
+
+
+def traffic_datacenter(*requests: RequestSpec, hosts: int = 3) -> spec.Datacenter:
+    """Return ``web_datacenter`` with ``requests`` (by default between its web servers), and no
+    clients. Each host has two uplinks, to two physical switches.
+    """
+    plain = web_datacenter(hosts)
+    assert plain.network is not None
+    uplinks = Uplink("eth0", "core"), Uplink("eth1", "spare")
+    switches = [HostSwitch(host.name, SWITCH, uplinks) for host in plain.hosts]
+    wiring = Wiring(
+        ("core", "spare"),
+        (Cable(("core", "spare")),),
+        (*switches, gateway_uplink(SWITCH, "core")),
+    )
+    nics = tuple(Nic(uplink.nic, 10e9) for uplink in uplinks)
+    return replace(
+        plain,
+        hosts=tuple(replace(host, nics=nics) for host in plain.hosts),
+        clients=(),
+        traffic=specification.Traffic(requests or (THERE, BACK)),
+        network=replace(plain.network, wiring=wiring),
+    )
+
+
+@contextmanager
+def vm_traffic(described: spec.Datacenter | None = None, seed: int = 1) -> Iterator[Datacenter]:
+    """Yield a datacenter whose VMs have exchanged requests for some seconds."""
+    with simulate(described or traffic_datacenter(), seed) as dc:
+        dc.run(5.0)
+        yield dc
+
+
+def results(dc: Datacenter) -> dict[str, Traffic]:
+    return {each.name: each for each in dc.net.traffic()}
+
+
+def flows(dc: Datacenter, name: str = "there") -> bool:
+    """Return whether any request is answered in the next two seconds."""
+    dc.run(1.0)  # answers under way
+    before = results(dc)[name].answered
+    dc.run(2.0)
+    return results(dc)[name].answered > before
+
+
+def other_host(dc: Datacenter, vm: str) -> str:
+    """Return a host without ``vm`` that works."""
+    return next(h.name for h in dc.hosts if h.name != dc.vms[vm].host and h.state == "normal")
+
+
+def move(dc: Datacenter, vm: str) -> None:
+    dc.vms[vm].migrate(other_host(dc, vm))
+
+
+def separate(dc: Datacenter) -> None:
+    if dc.vms["web-1"].host == dc.vms["web-2"].host:
+        move(dc, "web-2")
+
+
 def test_every_request_is_answered() -> None:
-    with vm_traffic() as traffic:
-        before = traffic.read()
-        traffic.place.wait(60.0)
-        after = traffic.read()
+    with vm_traffic() as dc:
+        before = results(dc)
+        dc.run(60.0)
+        after = results(dc)
         for name in ("there", "back"):
             assert after[name].requests - before[name].requests == pytest.approx(600, abs=1)
             assert after[name].lost == 0
@@ -45,12 +112,12 @@ def test_every_request_is_answered() -> None:
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("vm", ["web-1", "web-2"])
 def test_a_migration_loses_no_request(vm: str, seed: int) -> None:
-    with vm_traffic(seed=seed) as traffic:
-        before = traffic.read()
+    with vm_traffic(seed=seed) as dc:
+        before = results(dc)
         for _ in range(2):  # there and back, where the old host knows older locations
-            traffic.migrate(vm)
-            traffic.place.wait(3.0)
-        after = traffic.read()
+            move(dc, vm)
+            dc.run(3.0)
+        after = results(dc)
         for name in ("there", "back"):
             assert after[name].lost == 0
             assert after[name].longest_gap_s < LONGEST_MOVE_S
@@ -59,15 +126,14 @@ def test_a_migration_loses_no_request(vm: str, seed: int) -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_the_death_of_a_host_is_a_gap_of_those_that_send_to_its_vms(seed: int) -> None:
-    with vm_traffic(seed=seed) as traffic:
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        before, host = traffic.read(), traffic.host_of("web-2")
-        traffic.place.world.kill_host(host)
-        traffic.place.wait(5.0)
-        traffic.place.settle()
-        traffic.place.wait(3.0)
-        after = traffic.read()
+    with vm_traffic(seed=seed) as dc:
+        separate(dc)
+        before, host = results(dc), dc.vms["web-2"].host
+        dc.hosts[host].crash()
+        dc.run(5.0)
+        settle(dc)
+        dc.run(3.0)
+        after = results(dc)
         (gap,) = after["there"].gaps
         assert gap.to_s - gap.from_s == pytest.approx(after["there"].longest_gap_s)
         assert after["there"].longest_gap_s > 9.0
@@ -75,26 +141,24 @@ def test_the_death_of_a_host_is_a_gap_of_those_that_send_to_its_vms(seed: int) -
         # The other sender died itself: its results until then were reported in time.
         assert after["back"].answered > before["back"].answered - 60
         assert after["back"].longest_gap_s < 1.0
-        assert traffic.flows("there")
-        assert traffic.flows("back")
+        assert flows(dc, "there")
+        assert flows(dc, "back")
 
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_hosts_find_a_vm_that_moved_when_the_vrm_died(seed: int) -> None:
-    with vm_traffic(seed=seed) as traffic:
-        place, start = traffic.place, traffic.host_of("web-2")
-        order = vrm_pb2.MigrateVmOrder(vm="web-2", host=traffic.other_host("web-2"))
-        place.ask(lambda: place.vrm.MigrateVm(order))
-        there = place.world.agent(order.host)
+    with vm_traffic(seed=seed) as dc:
+        start, goal = dc.vms["web-2"].host, other_host(dc, "web-2")
+        dc.vms["web-2"].migrate(goal, wait=False)
+        there = world_of(dc).agent(goal)
         assert there is not None
-        place.wait(0.05)
-        place.world.kill_vrm()
-        place.until(lambda: "web-2" in there.switches.vms, "the arrival of web-2")
-        place.wait(20.0)
-        place.world.run(place.world.start_vrm())
-        place.settle()
-        assert traffic.host_of("web-2") != start
-        after = traffic.read()
+        dc.run(0.05)
+        with dc.fault("vrm_crash"):
+            dc.wait_until(lambda: "web-2" in there.switches.vms)
+            dc.run(20.0)
+        settle(dc)
+        assert dc.vms["web-2"].host != start
+        after = results(dc)
         for name in ("there", "back"):
             assert (after[name].lost, len(after[name].gaps)) == (0, 0)
             assert after[name].longest_gap_s < LONGEST_MOVE_S
@@ -102,55 +166,46 @@ def test_hosts_find_a_vm_that_moved_when_the_vrm_died(seed: int) -> None:
 
 def test_senders_find_a_restarted_vm_without_the_vrm() -> None:
     """The VRM dies right after it has placed the VM on another host."""
-    with vm_traffic() as traffic:
-        place, world = traffic.place, traffic.place.world
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        first = traffic.host_of("web-2")
-        others = [host for host in place.host_states() if host != first]
-        world.kill_host(first)
+    with vm_traffic() as dc:
+        world = world_of(dc)
+        separate(dc)
+        first = dc.vms["web-2"].host
+        others = [host.name for host in dc.hosts if host.name != first]
+        dc.hosts[first].crash()
 
         def restarted() -> bool:
             return any("web-2" in world.agent(host).switches.vms for host in others)
 
-        place.until(restarted, "a restart")
-        world.kill_vrm()
-        place.wait(30.0)
-        back_s = world.clock.now()
-        world.run(world.start_vrm())
-        place.settle()
-        place.wait(12.0)  # hosts report their results
-        (gap,) = traffic.read()["there"].gaps
+        dc.wait_until(restarted)
+        with dc.fault("vrm_crash"):
+            dc.run(30.0)
+            back_s = dc.now
+        settle(dc)
+        dc.run(12.0)  # hosts report their results
+        (gap,) = results(dc)["there"].gaps
         assert 0 < gap.to_s < back_s - 15.0
 
 
 def test_a_vm_without_a_lease_neither_sends_nor_answers() -> None:
-    with vm_traffic() as traffic:
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        host, wires = traffic.host_of("web-2"), traffic.place.world.wires
-        links = [(host, "san-1", Plane.STORAGE), ("san-1", host, Plane.STORAGE)]
-        for link in links:
-            wires.cut(*link)
-        traffic.place.wait(15.0)
-        before = traffic.read()
-        assert not traffic.flows("there")
-        after = traffic.read()
-        assert after["there"].lost > before["there"].lost
-        assert after["back"].requests == before["back"].requests
-        for link in links:
-            wires.mend(*link)
-        traffic.place.wait(10.0)
-        assert traffic.flows("there")
-        assert traffic.flows("back")
-        assert traffic.read()["back"].longest_gap_s < 1.0
+    with vm_traffic() as dc:
+        separate(dc)
+        with dc.fault("partition", dc.vms["web-2"].host, peers="san-1", planes="storage"):
+            dc.run(15.0)
+            before = results(dc)
+            assert not flows(dc, "there")
+            after = results(dc)
+            assert after["there"].lost > before["there"].lost
+            assert after["back"].requests == before["back"].requests
+        dc.run(10.0)
+        assert flows(dc, "there")
+        assert flows(dc, "back")
+        assert results(dc)["back"].longest_gap_s < 1.0
 
 
 def test_a_host_that_hung_beyond_its_leases_answers_nothing() -> None:
-    with vm_traffic() as traffic:
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        world, host = traffic.place.world, traffic.host_of("web-2")
+    with vm_traffic() as dc:
+        separate(dc)
+        world, host = world_of(dc), dc.vms["web-2"].host
         agent, process = world.agent(host), world.supply.process(host)
         assert agent is not None
         assert agent.traffic is not None
@@ -161,48 +216,48 @@ def test_a_host_that_hung_beyond_its_leases_answers_nothing() -> None:
             leased.extend(copy.leased(world.clock.now()) for copy in ends.copies)
 
         agent.traffic.receivers.answered.follow(follow)
-        traffic.place.wait(1.0)
+        dc.run(1.0)
         answered = len(leased)
         process.hang()
-        traffic.place.wait(9.5)
+        dc.run(9.5)
         process.wake()
-        traffic.place.wait(3.0)
+        dc.run(3.0)
         assert answered > 0
         assert all(leased)
-        traffic.place.settle()
-        assert traffic.flows("there")
+        settle(dc)
+        assert flows(dc, "there")
 
 
 def test_a_wrong_rule_is_a_gap_until_it_is_corrected() -> None:
-    with vm_traffic() as traffic:
-        traffic.set_rules(REFUSE)
-        assert not traffic.flows()
-        traffic.place.wait(5.0)
-        assert traffic.read()["there"].gaps[-1].to_s == -1.0  # it lasts
-        traffic.set_rules(ALLOW)
-        assert traffic.flows()
-        (gap,) = traffic.read()["there"].gaps
+    with vm_traffic() as dc:
+        dc.net.security_groups["web"].set(REFUSE)
+        assert not flows(dc)
+        dc.run(5.0)
+        assert results(dc)["there"].gaps[-1].to_s is None  # it lasts
+        dc.net.security_groups["web"].set(ALLOW)
+        assert flows(dc)
+        (gap,) = results(dc)["there"].gaps
         assert gap.to_s - gap.from_s > 6.0
 
 
 def test_a_closed_port_is_a_gap_for_both_directions() -> None:
-    with vm_traffic() as traffic:
-        host = traffic.place.world.agent(traffic.host_of("web-2"))
+    with vm_traffic() as dc:
+        host = world_of(dc).agent(dc.vms["web-2"].host)
         assert host is not None
         number = host.switches.number_of("web-2")
         assert number is not None
         host.switches.set_active(number, active=False)
-        assert not traffic.flows("there")
-        assert not traffic.flows("back")
+        assert not flows(dc, "there")
+        assert not flows(dc, "back")
         host.switches.set_active(number, active=True)
-        assert traffic.flows("there")
-        assert traffic.flows("back")
+        assert flows(dc, "there")
+        assert flows(dc, "back")
 
 
-def fail_uplinks(traffic: VmTraffic, *nics: str) -> Callable[[], None]:
+def fail_uplinks(dc: Datacenter, *nics: str) -> Callable[[], None]:
     """Let uplinks of the host of ``web-2`` fail; return a function that repairs them."""
-    host = traffic.host_of("web-2")
-    agent = traffic.place.world.agent(host)
+    host = dc.vms["web-2"].host
+    agent = world_of(dc).agent(host)
     assert agent is not None
     for nic in nics:
         agent.networks.links.set_uplink(host, nic, 0.0)
@@ -215,47 +270,45 @@ def fail_uplinks(traffic: VmTraffic, *nics: str) -> Callable[[], None]:
 
 
 def test_one_of_two_uplinks_fails_without_a_lost_request() -> None:
-    with vm_traffic() as traffic:
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        before = traffic.read()["there"].requests
-        repair = fail_uplinks(traffic, "eth0")
-        traffic.place.wait(10.0)
+    with vm_traffic() as dc:
+        separate(dc)
+        before = results(dc)["there"].requests
+        repair = fail_uplinks(dc, "eth0")
+        dc.run(10.0)
         repair()
-        traffic.place.wait(10.0)
-        for found in traffic.read().values():
+        dc.run(10.0)
+        for found in results(dc).values():
             assert found.lost == 0
             assert found.longest_gap_s < LONGEST_MOVE_S
             assert found.requests > before + 150
-        repair = fail_uplinks(traffic, "eth0", "eth1")
-        assert not traffic.flows("there")
-        assert not traffic.flows("back")
+        repair = fail_uplinks(dc, "eth0", "eth1")
+        assert not flows(dc, "there")
+        assert not flows(dc, "back")
         repair()
-        assert traffic.flows("there")
+        assert flows(dc, "there")
 
 
 def test_a_second_failure_during_the_first() -> None:
     """The receiver's new host dies, too, while the sender is cut off from the VRM and moves."""
-    with vm_traffic(traffic_datacenter(hosts=5)) as traffic:
-        place, world = traffic.place, traffic.place.world
-        if traffic.host_of("web-1") == traffic.host_of("web-2"):
-            traffic.migrate("web-2")
-        first = traffic.host_of("web-2")
-        world.kill_host(first)
-        place.until(lambda: traffic.host_of("web-2") not in ("", first), "a restart")
-        second = traffic.host_of("web-2")
-        if traffic.host_of("web-1") != second:
-            traffic.migrate("web-1")
-        sender = traffic.host_of("web-1")
+    with vm_traffic(traffic_datacenter(hosts=5)) as dc:
+        world = world_of(dc)
+        separate(dc)
+        first = dc.vms["web-2"].host
+        dc.hosts[first].crash()
+        dc.wait_until(lambda: dc.vms["web-2"].host not in (None, first))
+        second = dc.vms["web-2"].host
+        if dc.vms["web-1"].host != second:
+            move(dc, "web-1")
+        sender = dc.vms["web-1"].host
         world.wires.cut(sender, VRM, Plane.MANAGEMENT)
         if second != sender:
-            world.kill_host(second)
-        place.wait(2.0)
+            dc.hosts[second].crash()
+        dc.run(2.0)
         world.wires.mend(sender, VRM, Plane.MANAGEMENT)
-        place.wait(10.0)
-        place.settle()
-        assert traffic.flows("there")
-        assert traffic.flows("back")
+        dc.run(10.0)
+        settle(dc)
+        assert flows(dc, "there")
+        assert flows(dc, "back")
 
 
 def test_messages_without_sense_are_refused() -> None:
@@ -267,8 +320,8 @@ def test_messages_without_sense_are_refused() -> None:
         ("AnnouncePeers", pb.AnnouncePeersRequest(peers=[pb.Peer(host="x")]), "NOT_FOUND"),
         ("ReportResults", pb.ReportResultsRequest(results=pb.Results(pair=[1])), wrong),
     ]
-    with vm_traffic() as traffic:
-        network = traffic.place.world.network("stranger")
+    with vm_traffic() as dc:
+        network = world_of(dc).network("stranger")
         host = HostTrafficStub(network.channel("cna-01", Plane.SERVICE))
         vrm = TrafficReportsStub(network.channel(VRM))
 
@@ -277,9 +330,9 @@ def test_messages_without_sense_are_refused() -> None:
 
         for method, message, code in messages:
             with pytest.raises(grpc.aio.AioRpcError) as refused:
-                traffic.place.world.run(send(method, message))
+                world_of(dc).run(send(method, message))
             assert refused.value.code().name == code, message
-            assert traffic.flows()
+            assert flows(dc)
 
 
 def test_peers_of_any_number_share_a_message() -> None:
@@ -291,9 +344,9 @@ def test_peers_of_any_number_share_a_message() -> None:
         for receiver in names
         if sender != receiver
     ]
-    with vm_traffic(traffic_datacenter(*requests)) as traffic:
-        traffic.place.wait(5.0)
-        answered = {name for name, found in traffic.read().items() if found.answered}
+    with vm_traffic(traffic_datacenter(*requests)) as dc:
+        dc.run(5.0)
+        answered = {name for name, found in results(dc).items() if found.answered}
         assert answered == {"web-1>web-2", "web-2>web-1"}
 
 
@@ -306,6 +359,6 @@ def test_random_faults_and_changes_break_nothing(seed: int) -> None:
         RequestSpec("ring", *ends, 80, every_s=0.5, time_limit_s=1.0)
         for ends in pairs(names, names)
     ]
-    datacenter = replace(plain, traffic=Traffic(tuple(requests)))
+    datacenter = replace(plain, traffic=specification.Traffic(tuple(requests)))
     trial = run_trial(seed, datacenter, plan=STORED_PLAN, aimed=seed % 2 == 0)
     assert not trial.found

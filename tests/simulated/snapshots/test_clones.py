@@ -25,7 +25,7 @@ from tests.simulated.snapshots.test_snapshots import (
     kill_vrm,
 )
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
-from tests.support.network_operator import Networks
+from tests.support.simulations import simulate, violations
 from tests.support.site import Site, site
 from tests.support.switched_datacenter import web_datacenter
 from tests.support.trial import trials
@@ -131,14 +131,13 @@ def test_clones_have_addresses_of_their_own() -> None:
     plain = web_datacenter()
     (web, *others), named = plain.vms, Vnic("", port_group="web", address="10.0.10.77")
     web = replace(web, spec=replace(web.spec, vnics=(named,)))
-    with site(replace(plain, vms=(web, *others))) as there:
-        cloned(there, "copy", vm="web-1", count=2, start=True)
-        ports = Networks(there).ports()
-        of_copies = [ports[f"{name}.0"].port for name in ("web-1", "copy-1", "copy-2")]
-        assert of_copies[0].addresses == ["10.0.10.77"]
-        assert len({port.addresses[0] for port in of_copies}) == 3
+    with simulate(replace(plain, vms=(web, *others))) as dc:
+        dc.vms["web-1"].clone("copy", count=2, start=True)
+        of_copies = [dc.net.ports[f"{name}.0"] for name in ("web-1", "copy-1", "copy-2")]
+        assert of_copies[0].address == "10.0.10.77"
+        assert len({port.address for port in of_copies} - {None}) == 3
         assert len({port.mac for port in of_copies}) == 3
-        assert there.finish() == []
+        assert violations(dc) == []
 
 
 def test_clones_are_not_protected() -> None:
