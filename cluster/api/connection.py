@@ -56,14 +56,17 @@ class Connection:
         *,
         deployment: Deployment | None = None,
         sites: SiteDirectory | None = None,
+        vrm_name: str = VRM,
     ) -> None:
         self.name = name
         self.network = network
         self.clock = clock
         self._deployment = deployment
         self._sites = sites
+        #: Name of its VRM in ``network``.
+        self.vrm_name = vrm_name
         #: Channel to the VRM, for the stubs of its services.
-        self.channel = network.channel(VRM)
+        self.channel = network.channel(vrm_name)
         self._stub = VrmStub(self.channel)
         self._ids = (f"{sender}-{number}" for number in count(1))
 

@@ -1,17 +1,16 @@
-"""Requests of operators to the VRM: their messages, their repetition, and their outcomes."""
+"""Requests of operators to the VRM: their repetition, and their outcomes."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 import grpc
-from google.protobuf.message import Message
 
 from cluster.rpc.errors import NO_ANSWER
-from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
 
@@ -27,31 +26,13 @@ _OPEN = (vrm_pb2.TASK_STATUS_PENDING, vrm_pb2.TASK_STATUS_RUNNING)
 R = TypeVar("R")
 
 
-def order_of(
-    action: str, target: str, request_id: str, *, force: bool = False
-) -> tuple[str, Message]:
-    """Return the method of the service ``Vrm`` for ``action``, and the message about ``target``.
+@dataclass(frozen=True, slots=True)
+class SentOrder:
+    """A request with its outcome so far, and the task that a VRM has started for it, if any."""
 
-    VMs that have to leave a host migrate. With ``force``, guests are not asked.
-    """
-    mode = common_pb2.STOP_MODE_FORCE if force else common_pb2.STOP_MODE_SAFE
-    away = vrm_pb2.VMS_OF_HOST_MIGRATE
-    match action:
-        case "migrate":
-            return "MigrateVm", vrm_pb2.MigrateVmOrder(request_id=request_id, vm=target)
-        case "start" | "stop" | "reboot" | "pause" | "resume" | "hibernate" | "wake" | "delete":
-            order = vrm_pb2.VmOrder(request_id=request_id, vm=target, mode=mode)
-            return f"{action.capitalize()}Vm", order
-        case "enter_maintenance":
-            maintenance = vrm_pb2.MaintenanceOrder(request_id=request_id, host=target, vms=away)
-            return "EnterMaintenance", maintenance
-        case "exit_maintenance":
-            maintenance = vrm_pb2.MaintenanceOrder(request_id=request_id, host=target)
-            return "LeaveMaintenance", maintenance
-    power = vrm_pb2.PowerHostOrder(request_id=request_id, host=target)
-    if action == "power_off":
-        power.action, power.vms = vrm_pb2.POWER_ACTION_OFF, away
-    return "PowerHost", power
+    request: OperatorRequest
+    task: str = ""
+    at_other_site: bool = False
 
 
 async def call_until_answered(

@@ -81,7 +81,7 @@ def _order(
     vm: str, to: str, settings: common.MigrationSettings | None, together: Sequence[str]
 ) -> vrm.MigrateVmOrder:
     others = [each for each in dict.fromkeys(together) if each != vm]
-    settings = settings or common.MigrationSettings()
+    settings = settings if settings is not None and settings.ListFields() else None
     return vrm.MigrateVmOrder(vm=vm, host=to, settings=settings, together=others)
 
 

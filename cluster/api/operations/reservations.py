@@ -24,6 +24,17 @@ async def read_reservation(connection: Connection, volume: str) -> Row:
     return reservation_row(await connection.call(stub.GetReservation, query))
 
 
+def check_options(action: Action | None, key: str | None, kind: str | None, victim: str) -> None:
+    """Raise ``InvalidInput`` for an option that ``action`` does not have."""
+    for option, given, actions in (
+        ("--key", key, (Action.REGISTER, Action.PREEMPT)),
+        ("--type", kind, (Action.RESERVE, Action.PREEMPT, Action.RELEASE)),
+        ("--victim", victim, (Action.PREEMPT,)),
+    ):
+        if given and action not in actions:
+            raise InvalidInput(f"{option}: this only goes with {' and '.join(actions)}")
+
+
 def reservation_order(
     volume: str,
     action: Action,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 
 from cluster.api import values
 from cluster.api.connection import Connection, only
@@ -17,10 +18,12 @@ from fusion.errors import InvalidInput
 from fusion.storage.load_spec import LIMITS
 
 
-async def list_volumes(connection: Connection, vm: str = "") -> list[pb.VolumeEntry]:
-    """Return the volumes of a VM, or all."""
-    stub = VolumesStub(connection.channel)
-    return list((await connection.call(stub.ListVolumes, pb.ListVolumesQuery(vm=vm))).volumes)
+async def list_volumes(
+    connection: Connection, vm: str = "", *, without_use: bool = False
+) -> list[pb.VolumeEntry]:
+    """Return the volumes of a VM, or all. ``without_use``, the VRM asks no array."""
+    query = pb.ListVolumesQuery(vm=vm, without_use=without_use)
+    return list((await connection.call(VolumesStub(connection.channel).ListVolumes, query)).volumes)
 
 
 async def find_volume(connection: Connection, volume: str) -> pb.VolumeEntry:
@@ -28,6 +31,21 @@ async def find_volume(connection: Connection, volume: str) -> pb.VolumeEntry:
     query = pb.ListVolumesQuery(volumes=[volume])
     answer = await connection.call(VolumesStub(connection.channel).ListVolumes, query)
     return only(answer.volumes, "volume", volume)
+
+
+def name_and_size(words: Sequence[str], *, sized: bool) -> tuple[str, str | None]:
+    """Return name and size of a new volume; one word may be its name unless it is ``sized``."""
+    *names, last = words or [""]
+    if len(names) > 1:
+        raise InvalidInput(f"NAME: give one name, and then the size; there are {len(names)} names")
+    if names:
+        return names[0], last
+    if not sized:
+        try:
+            values.size(last, "SIZE")
+        except InvalidInput:
+            return last, None
+    return "", last or None
 
 
 def new_size(size: Size | None, source: str) -> int:

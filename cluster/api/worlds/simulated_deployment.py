@@ -34,9 +34,10 @@ def connect_to(
     network: Network,
     clock: Clock,
     sender: str,
-    time_status: Callable[[], TimeStatus],
+    time_status: Callable[[], TimeStatus] | None = None,
 ) -> Connection:
     """Return a connection over a ``network`` of the first site, which leads to the second too."""
+    time_status = time_status or (lambda: TimeStatus(world.loop.now_s, 1.0, 1.0))
     connections: dict[str, Connection] = {}
     sites = _Sites(connections, clock)
     for site in world.sites:

@@ -132,7 +132,8 @@ def plan_lines(loaded: Loaded) -> Iterator[str]:
         yield from paragraph(_aim_line(aim), "  ", indent=4)
     for order in experiment.orders:
         whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
-        yield f"  at {format_duration(order.at_s)}: {order.action.replace('_', ' ')} {whom}"
+        words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
+        yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
     yield "blast radius:"
     for line in _radius_lines(loaded):
         yield from paragraph(line, "  ", indent=4)

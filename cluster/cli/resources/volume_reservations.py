@@ -13,7 +13,6 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
-from fusion.errors import InvalidInput
 from fusion.storage.reservations import (
     Action,
     ReservationType,
@@ -53,13 +52,7 @@ def show_reservation(
     json: Json = False,
 ) -> None:
     """Show the keys and the reservation of a shared volume, or have a guest change them."""
-    for option, given, actions in (
-        ("--key", key, (Action.REGISTER, Action.PREEMPT)),
-        ("--type", kind, (Action.RESERVE, Action.PREEMPT, Action.RELEASE)),
-        ("--victim", victim, (Action.PREEMPT,)),
-    ):
-        if given and action not in actions:
-            raise InvalidInput(f"{option}: this only goes with {' and '.join(actions)}")
+    operations.check_options(action, key, kind, victim)
     if action is None:
         row = ask(datacenter, lambda client: operations.read_reservation(client, volume))
     else:

@@ -22,7 +22,6 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.errors import InvalidInput
 from fusion.units import format_size
 
 volumes = typer.Typer(help="Volumes, which can move between VMs.", no_args_is_help=True)
@@ -88,7 +87,7 @@ def create_volume(
     ] = False,
 ) -> None:
     """Create a volume that is attached to no VM, empty or with the content of another one."""
-    name, size = _name_and_size(words or [], sized=not source)
+    name, size = operations.name_and_size(words or [], sized=not source)
     size_bytes = operations.new_size(size, source)
 
     async def order(client: Connection, _: str) -> vrm.Task:
@@ -97,21 +96,6 @@ def create_volume(
         )
 
     submit_order(name or "new volume", order, "created", options)
-
-
-def _name_and_size(words: list[str], *, sized: bool) -> tuple[str, str | None]:
-    """Return name and size of a new volume; one word may be its name unless it is ``sized``."""
-    *names, last = words or [""]
-    if len(names) > 1:
-        raise InvalidInput(f"NAME: give one name, and then the size; there are {len(names)} names")
-    if names:
-        return names[0], last
-    if not sized:
-        try:
-            values.size(last, "SIZE")
-        except InvalidInput:
-            return last, None
-    return "", last or None
 
 
 @volumes.command("attach")

@@ -14,6 +14,7 @@ from cluster.simulated.runs.changes import (
     CallStep,
     Change,
     FollowedChoices,
+    GivenOrder,
     LeftOutFault,
     ReplacedPolicy,
     SentRequest,
@@ -41,7 +42,7 @@ def from_records(records: object) -> tuple[Change, ...]:
 def _record(change: Change) -> dict[str, Any]:
     record: dict[str, Any] = {"at_s": change.at_s}
     match change:
-        case CallStep():
+        case CallStep() | GivenOrder():
             return record | record_to_json(change)  # type: ignore[no-any-return]
         case SentRequest():
             message = json_format.MessageToDict(change.message, preserving_proto_field_name=True)
@@ -64,6 +65,8 @@ def _change(record: object, place: str) -> Change:
         match record:
             case {"call": int()}:
                 return record_from_json(CallStep, dict(record), "call")
+            case {"arguments": list()}:
+                return record_from_json(GivenOrder, dict(record), "order")
             case {"request": str(name), "message": Mapping() as message}:
                 request = method_of(name).request()
                 return SentRequest(at_s, name, json_format.ParseDict(dict(message), request))

@@ -39,6 +39,20 @@ class SentRequest:
 
 
 @dataclass(frozen=True, slots=True)
+class GivenOrder:
+    """An order of an operator, as the command ``name`` with its target, if any, and other words."""
+
+    at_s: float
+    name: str
+    target: str
+    arguments: tuple[str, ...]
+    request_id: str
+
+    def __str__(self) -> str:
+        return " ".join(filter(None, (self.name, self.target, *self.arguments)))
+
+
+@dataclass(frozen=True, slots=True)
 class AddedFault:
     """A fault beside those of the schedule, from its own instant on."""
 
@@ -121,7 +135,15 @@ class CallStep:
         return f"call {self.call}" + (f" {self.head.method}" if self.head else "")
 
 
-Change = CallStep | SentRequest | AddedFault | LeftOutFault | ReplacedPolicy | FollowedChoices
+Change = (
+    CallStep
+    | SentRequest
+    | GivenOrder
+    | AddedFault
+    | LeftOutFault
+    | ReplacedPolicy
+    | FollowedChoices
+)
 
 
 def in_order(changes: Iterable[Change]) -> tuple[Change, ...]:

@@ -15,6 +15,7 @@ from cluster.simulated.runs.changes import (
     CallStep,
     Change,
     FollowedChoices,
+    GivenOrder,
     LeftOutFault,
     ReplacedPolicy,
     SentRequest,
@@ -96,7 +97,7 @@ class Disturbances:
         match change:
             case CallStep():
                 self._outside.take(change)
-            case SentRequest():
+            case SentRequest() | GivenOrder():
                 self._requests.send(change)
             case AddedFault():
                 if self._chaos is None:

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 import grpc
 from google.protobuf.message import Message
 
 from cluster.rpc.methods import method_of
-from cluster.rpc.operator_requests import call_until_answered, refused, with_outcome
+from cluster.rpc.operator_requests import SentOrder, call_until_answered, refused, with_outcome
 from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.network.direct import at_once
-from cluster.simulated.runs.changes import SentRequest
+from cluster.simulated.runs.changes import GivenOrder, SentRequest
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
@@ -21,21 +21,13 @@ from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
 SENDER = "branch"
 
 
-@dataclass(frozen=True, slots=True)
-class _Sent:
-    """A request with its outcome so far, and the task that the VRM started for it."""
-
-    request: OperatorRequest
-    task: str = ""
-
-
 class SentRequests:
     """Sends requests as an operator does, until the VRM answers or the run ends at ``until_s``."""
 
     def __init__(self, world: SimulatedWorld, until_s: float) -> None:
         self._world = world
         self._until_s = until_s
-        self._sent: list[_Sent] = []
+        self._sent: list[SentOrder] = []
         self._open = 0
         self._last_s = 0.0
 
@@ -44,22 +36,42 @@ class SentRequests:
         """Instant of the last answer; the present one while one is missing."""
         return self._world.loop.now_s if self._open else self._last_s
 
-    def send(self, change: SentRequest) -> None:
+    def send(self, change: SentRequest | GivenOrder) -> None:
         """Send a request now. Its answer may arrive later."""
-        request = OperatorRequest(change.at_s, change.name, change.target)
-        self._sent.append(_Sent(replace(request, outcome=OrderOutcome.UNKNOWN)))
+        arguments = " ".join(change.arguments) if isinstance(change, GivenOrder) else ""
+        request = OperatorRequest(change.at_s, change.name, change.target, arguments=arguments)
+        self._sent.append(SentOrder(replace(request, outcome=OrderOutcome.UNKNOWN)))
         self._open += 1
-        self._world.spawn(self._send(change, request, len(self._sent) - 1))
+        self._world.spawn(self._follow(change, request, len(self._sent) - 1))
 
     def outcomes(self) -> tuple[OperatorRequest, ...]:
         """Return all requests with their outcomes at this instant."""
-        tasks = _tasks(self._world) if any(sent.task for sent in self._sent) else {}
+        sites = {sent.at_other_site for sent in self._sent if sent.task}
+        tasks = {other: _tasks(self._world.sites[other]) for other in sites}
         return tuple(
-            with_outcome(sent.request, tasks.get(sent.task)) if sent.task else sent.request
+            with_outcome(sent.request, tasks[sent.at_other_site].get(sent.task))
+            if sent.task
+            else sent.request
             for sent in self._sent
         )
 
-    async def _send(self, change: SentRequest, request: OperatorRequest, row: int) -> None:
+    async def _follow(
+        self, change: SentRequest | GivenOrder, request: OperatorRequest, row: int
+    ) -> None:
+        world = self._world
+        if isinstance(change, GivenOrder):
+            # The one import from a layer above: a record has orders as commands, and only the
+            # library knows their operations.
+            from cluster.api.worlds.given_orders import give
+
+            sending = give(world, world.network(SENDER), change, request, self._until_s)
+        else:
+            sending = self._send(change, request)
+        self._sent[row] = await sending
+        self._open -= 1
+        self._last_s = world.loop.now_s
+
+    async def _send(self, change: SentRequest, request: OperatorRequest) -> SentOrder:
         world, method = self._world, method_of(change.method)
         call = (
             world.network(SENDER)
@@ -77,12 +89,9 @@ class SentRequests:
                 until_s=self._until_s,
                 heartbeat_s=world.datacenter.heartbeat_interval_s,
             )
-            task = answer.id if isinstance(answer, vrm_pb2.Task) else ""
-            self._sent[row] = _Sent(request, task)
         except grpc.aio.AioRpcError as failure:
-            self._sent[row] = _Sent(refused(request, failure))
-        self._open -= 1
-        self._last_s = world.loop.now_s
+            return SentOrder(refused(request, failure))
+        return SentOrder(request, answer.id if isinstance(answer, vrm_pb2.Task) else "")
 
 
 def _tasks(world: SimulatedWorld) -> dict[str, vrm_pb2.Task]:

@@ -16,6 +16,8 @@ _INTENDED = frozenset({"maintenance", "powered-off", "booting", "initialising"})
 
 #: States of a VM that is hibernated, and of one that is about to be, or wakes.
 _ASLEEP = frozenset({"hibernating", "hibernated", "resuming"})
+_HIBERNATING = (HIBERNATE, "vm hibernate")
+_HALTING = ("vm stop", "vm reboot", "vm pause", "vm delete", "vm snapshot restore")
 
 
 def planned_radius(loaded: Loaded) -> tuple[str, ...]:
@@ -40,10 +42,12 @@ def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:
     requests between VMs with gaps.
 
     The state of a VM that is unknown to the VRM is decided by its clients. Hosts that an operator
-    or power management takes out of use are not affected by that, nor VMs that are hibernated.
+    or power management takes out of use are not affected by that, nor VMs that are hibernated,
+    or that an order halts.
     """
     put_away = {order.host for order in run.orders}
-    hibernated = {order.vm for order in run.orders if order.action == HIBERNATE}
+    hibernated = {order.vm for order in run.orders if order.action in _HIBERNATING}
+    halted = {order.vm for order in run.orders if order.action in _HALTING}
     put_away |= {each.host for each in run.recommendations if not each.vm}
     served = {client.vm for client in run.clients} - {c.vm for c in run.clients if c.gaps}
     carried = dict.fromkeys(vm for fault in run.faults for vm in fault.vms)
@@ -56,9 +60,11 @@ def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:
         if span.state not in HEALTHY_STATES
         and not (span.state == UNKNOWN and span.entity in served)
         and not (span.state in _INTENDED and span.entity in put_away)
+        and span.entity not in halted
         and not (span.state in _ASLEEP and span.entity in hibernated)
     ]
     suffered += [recovery.vm for recovery in run.recoveries]
-    suffered += [client.vm for client in run.clients if client.gaps and client.vm not in hibernated]
+    silent = hibernated | halted
+    suffered += [client.vm for client in run.clients if client.gaps and client.vm not in silent]
     suffered += [vm for pair in run.traffic if pair.gaps for vm in (pair.sender, pair.receiver)]
     return BlastRadius(planned_radius(loaded), tuple(dict.fromkeys(suffered)), tuple(carried))

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
+from cluster.api.connection import Connection
 from cluster.runtime.clock import Clock
 from cluster.runtime.injector import Health, Injector
 from cluster.runtime.network import Network
@@ -76,6 +77,7 @@ class RunContext:
     datacenter: Datacenter
     clock: Clock
     network: Network
+    operator: Connection  # over ``network``
     injector: Injector
     watcher: Callable[[ExperimentProgress], None] = ignore_progress
     interrupted: Callable[[], bool] = never_interrupted
@@ -159,7 +161,7 @@ class _ExperimentRun:
         self._planned = all_planned_faults(experiment, context.datacenter) if disturbed else ()
         self._abort_reason = ""
         self._active = ActiveMembers(experiment, context.datacenter, context.network)
-        self._orders = Orders(experiment, context.datacenter, context.network, context.clock)
+        self._orders = Orders(experiment, context.datacenter, context.operator, context.clock)
 
     async def run(self) -> Run:
         if self._active.needed:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
+from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.simulated.chaos.chaos import check_nodes
 from cluster.simulated.chaos.injector import SimulatedInjector
 from cluster.simulated.invariants import Violation, Watch
@@ -66,10 +67,12 @@ def settled_datacenter(
         SimulatedWorld(loaded.datacenter, loaded.datacenter.seed) as world,
         sampled(world, observers),
     ):
+        network = world.network("operator")
         context = RunContext(
             datacenter=loaded.datacenter,
             clock=world.clock,
-            network=world.network("operator"),
+            network=network,
+            operator=connect_to(world, network, world.clock, "chaos"),
             injector=SimulatedInjector(world),
             watcher=watcher,
             interrupted=interrupted,

@@ -190,10 +190,11 @@ class OperatorRequest:
     may_fail: bool = False
     group: str = ""  # of VMs that are copied to another site
     datastore: str = ""
+    arguments: str = ""  # of a command, after its target
 
     def __str__(self) -> str:
         target = self.vm or self.host or self.group or self.datastore
-        return f"{self.action.replace('_', ' ')} {target}".rstrip()
+        return " ".join(filter(None, (self.action.replace("_", " "), target, self.arguments)))
 
     @property
     def problem(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING
 
@@ -77,6 +77,12 @@ class Parties:
     def switched(self) -> bool:
         """Return whether there is a distributed switch."""
         return bool(self.names.get(PartyRole.PHYSICAL_SWITCH))
+
+    def with_named(self, role: PartyRole, selector: Selector) -> Parties:
+        """Return them with the parties that ``selector`` names without wildcards."""
+        named = (name for name in selector.names if not set(name) & set("*?["))
+        names = tuple(dict.fromkeys((*self.names[role], *named)))
+        return replace(self, names={**self.names, role: names})
 
     def all_of(self, roles: Sequence[PartyRole]) -> tuple[str, ...]:
         return tuple(name for role in roles for name in self.names.get(role, ()))

@@ -127,7 +127,7 @@ class ExperimentStep:
     """
 
     at_s: float
-    action: str  # one of ``VM_ACTIONS``, ``HOST_ACTIONS`` or ``GROUP_ACTIONS``
+    action: str  # one of the words above, or a command such as ``vm snapshot create``
     vms: Selector | None = None
     hosts: Selector | None = None
     may_fail: bool = False
@@ -137,6 +137,26 @@ class ExperimentStep:
     size_bytes: int = 0  # to which they expand
     to: tuple[str, ...] = ()  # datastores that get volumes
     volume: int = 0  # index of the one that moves
+    arguments: tuple[str, ...] = ()  # words of a command after its target
+
+    def about(self, role: PartyRole, targets: Selector) -> ExperimentStep:
+        """Return it with ``targets`` of the kind ``role``."""
+        match role:
+            case PartyRole.HOST:
+                return replace(self, hosts=targets)
+            case PartyRole.SITE_GROUP:
+                return replace(self, groups=targets)
+            case PartyRole.DATASTORE:
+                return replace(self, datastores=targets)
+        return replace(self, vms=targets)
+
+    @property
+    def is_command(self) -> bool:
+        return " " in self.action
+
+    @property
+    def has_targets(self) -> bool:
+        return any((self.vms, self.hosts, self.groups, self.datastores))
 
     @property
     def targets(self) -> Selector:

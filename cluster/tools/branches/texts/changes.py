@@ -6,9 +6,10 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from cluster.api.orders.reading import begins_order
 from cluster.simulated.runs.changes import Change
 from cluster.tools.branches.texts.faults import added_fault, faults_of, left_out_faults
-from cluster.tools.branches.texts.requests import OF_HOSTS, OF_VMS, SYNONYMS, requests
+from cluster.tools.branches.texts.requests import OF_HOSTS, OF_VMS, SYNONYMS, commands, requests
 from cluster.tools.branches.texts.scene import Scene
 from cluster.tools.branches.texts.settings import replaced_policy, settings
 from fusion.base.names import closest
@@ -86,6 +87,8 @@ def _changes(words: Sequence[str], scene: Scene) -> Sequence[Change]:
         return [*left_out_faults(_kind(rest), rest[1:], scene)]
     if first == "fault":
         return [added_fault(_kind(rest), rest[1:], scene)]
+    if begins_order(first):
+        return [*commands(words, scene)]
     if first in _REQUESTS and not _is_fault(first, rest, scene):
         return [*requests(first, rest, scene)]
     return [added_fault(_kind(words), rest, scene)]
@@ -115,5 +118,5 @@ def _kind(words: Sequence[str]) -> FaultKind:
         return FaultKind(word)
     possible = [*_REQUESTS, *_OTHERS, *FaultKind]
     close = closest(word, possible)
-    hint = f"did you mean {close}?" if close else f"there are {', '.join(possible)}"
+    hint = f"did you mean {close}?" if close else f"there are {', '.join(possible)}, and commands"
     raise InvalidInput(f"{words[0]!r} is neither a request nor a fault; {hint}")

@@ -1,12 +1,11 @@
-"""Requests of operators: ``migrate db-01``, ``power_off cna-03``."""
+"""Requests of operators: ``migrate db-01``, ``power_off cna-03``, and any command."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.rpc.operator_requests import order_of
-from cluster.rpc.v1 import vrm_pb2
-from cluster.simulated.runs.changes import SentRequest
+from cluster.api.orders.reading import first_request, read_order, short_order
+from cluster.simulated.runs.changes import GivenOrder, SentRequest
 from cluster.tools.branches.texts.scene import Scene
 from fusion.chaos.experiment.spec import HOST_ACTIONS, MIGRATE, VM_ACTIONS
 from fusion.chaos.faults.kinds import PartyRole
@@ -38,19 +37,34 @@ def requests(action: str, words: Sequence[str], scene: Scene) -> Iterator[SentRe
     force = len(rest) < len(words)
     if force and action not in _FORCIBLE:
         raise InvalidInput(f"{action} has no force; only {' and '.join(_FORCIBLE)} have")
-    destination = ""
+    options = ["--mode=force"] if force else []
     if action == MIGRATE:
         rest, destination = _with_destination(rest, scene)
+        options.append(f"--to={destination}")
     if not rest:
         example = next(iter(scene.parties.all_of((role,))), "NAME")
         what = "a host" if role is PartyRole.HOST else "a VM"
         raise InvalidInput(f"{action} needs {what}; write for example {action} {example}")
     for number, target in enumerate(scene.matches(rest, (role,)), start=1):
-        request_id = f"branch-{scene.at_s:g}-{scene.changes}-{number}"
-        method, message = order_of(action, target, request_id, force=force)
-        if isinstance(message, vrm_pb2.MigrateVmOrder):
-            message.host = destination
-        yield SentRequest(scene.at_s, f"/fusion.v1.Vrm/{method}", message)
+        order = short_order(action, target, *options)
+        yield SentRequest(scene.at_s, *first_request(order, _request_id(scene, number)))
+
+
+def commands(words: Sequence[str], scene: Scene) -> Iterator[GivenOrder]:
+    """Yield the order of a command for each of its targets. Raises ``FusionError``."""
+    order = read_order(words)
+    targets, role = order.targets or ("",), order.command.role
+    # An earlier branch may have made datastores and groups that the scene lacks.
+    if role in (PartyRole.VM, PartyRole.HOST) or (role and set("*?[") & set("".join(targets))):
+        targets = scene.matches(targets, (role,))
+    for number, target in enumerate(targets, start=1):
+        yield GivenOrder(
+            scene.at_s, order.name, target, order.arguments, _request_id(scene, number)
+        )
+
+
+def _request_id(scene: Scene, number: int) -> str:
+    return f"branch-{scene.at_s:g}-{scene.changes}-{number}"
 
 
 def _with_destination(words: list[str], scene: Scene) -> tuple[list[str], str]:

@@ -22,6 +22,7 @@ from fusion.chaos.experiment.spec import (
     Comparison,
     Condition,
     Experiment,
+    ExperimentStep,
     PlannedFault,
     Selector,
     When,
@@ -62,8 +63,7 @@ def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) ->
         _check_fault(fault, f"faults[{index}]", experiment, parties, mistakes)
     _check_names(experiment, mistakes)
     for index, order in enumerate(experiment.orders):
-        place = f"orders[{index}].{order.action}"
-        _check_selector(order.targets, (order.role,), place, parties, mistakes)
+        _check_targets(order, f"orders[{index}]", experiment, parties, mistakes)
         known = {device.name for array in datacenter.arrays for device in array.devices}
         for name in (name for name in order.devices if name not in known):
             sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
@@ -77,6 +77,21 @@ def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) ->
             mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
     check_contradictions(experiment.faults, parties, mistakes)
     _Conditions(experiment, datacenter, mistakes).check()
+
+
+def _check_targets(
+    order: ExperimentStep, place: str, experiment: Experiment, parties: Parties, mistakes: Mistakes
+) -> None:
+    if not order.is_command:
+        _check_selector(order.targets, (order.role,), f"{place}.{order.action}", parties, mistakes)
+    elif order.has_targets:
+        from cluster.api.orders.table import COMMANDS  # it imports all operations
+
+        earlier = (each for each in experiment.orders if each.is_command and each.at_s < order.at_s)
+        if any(COMMANDS[each.action].makes is order.role for each in earlier):
+            parties = parties.with_named(order.role, order.targets)
+        key = "do" if order.targets == Selector(order.targets.names) else "targets"
+        _check_selector(order.targets, (order.role,), f"{place}.{key}", parties, mistakes)
 
 
 def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
@@ -198,7 +213,7 @@ class _Conditions:
             for order in experiment.orders
         )
         self._copied = bool(datacenter.site_groups)
-        self._fails_over = any(order.action in GROUP_ACTIONS for order in experiment.orders)
+        self._fails_over = any(order.role is PartyRole.SITE_GROUP for order in experiment.orders)
         self._metered = all(host.power_watts for host in datacenter.hosts)
         self._mistakes = mistakes
 

@@ -24,9 +24,16 @@ from fusion.chaos.experiment.spec import (
     PlannedFault,
     Selector,
 )
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
 from fusion.errors import InvalidInput
+
+#: Kinds of the targets of orders that are not about VMs.
+_ROLES = {
+    **dict.fromkeys(HOST_ACTIONS, PartyRole.HOST),
+    **dict.fromkeys(GROUP_ACTIONS, PartyRole.SITE_GROUP),
+    **dict.fromkeys(DATASTORE_ACTIONS, PartyRole.DATASTORE),
+}
 
 
 def expand(
@@ -96,12 +103,17 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
         for action in known
         if (selected := getattr(entry, action)) is not None
     }
-    if len(wanted) != 1:
-        found = (
-            f"{' and '.join(wanted)} are separate requests" if wanted else "nothing is requested"
-        )
-        actions = f"{', '.join(known[:-1])} or {known[-1]}"
+    requested = [*(["do"] if entry.do is not None else []), *wanted]
+    if len(requested) != 1:
+        found = f"{' and '.join(requested)} are separate requests"
+        actions = f"{', '.join(known[:-1])} or {known[-1]}, or do with any command"
+        found = found if requested else "nothing is requested"
         mistakes.add(f"orders[{index}]", f"{found}; write one of {actions}")
+        return None
+    if entry.do is not None:
+        return _command(entry, entry.do, f"orders[{index}]", mistakes)
+    if entry.targets is not None:
+        mistakes.add(f"orders[{index}].targets", f"{requested[0]} has its own; leave the key out")
         return None
     ((action, selected_parties),) = wanted.items()
     if bool(entry.device) + bool(entry.size) != (action == EXPAND):
@@ -114,26 +126,32 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
     if sentence := _misplaced_target(action, to, entry.volume):
         mistakes.add(f"orders[{index}]", sentence)
         return None
-    if action == MOVE_VOLUME:
-        volume, may_fail = entry.volume or 0, entry.may_fail
-        return ExperimentStep(
-            entry.at, action, vms=selected_parties, to=to, volume=volume, may_fail=may_fail
-        )
-    if action in DATASTORE_ACTIONS:
-        return ExperimentStep(
-            entry.at,
-            action,
-            datastores=selected_parties,
-            devices=tuple(entry.device or ()),
-            size_bytes=entry.size or 0,
-            to=to,
-            may_fail=entry.may_fail,
-        )
-    if action in VM_ACTIONS:
-        return ExperimentStep(entry.at, action, vms=selected_parties, may_fail=entry.may_fail)
-    if action in GROUP_ACTIONS:
-        return ExperimentStep(entry.at, action, groups=selected_parties, may_fail=entry.may_fail)
-    return ExperimentStep(entry.at, action, hosts=selected_parties, may_fail=entry.may_fail)
+    return ExperimentStep(
+        entry.at,
+        action,
+        may_fail=entry.may_fail,
+        devices=tuple(entry.device or ()),
+        size_bytes=entry.size or 0,
+        to=to,
+        volume=entry.volume or 0,
+    ).about(_ROLES.get(action, PartyRole.VM), selected_parties)
+
+
+def _command(entry: OrderEntry, text: str, place: str, mistakes: Mistakes) -> ExperimentStep | None:
+    from cluster.api.orders.reading import read_order  # it imports all operations
+
+    for key in (key for key in ("device", "size", "volume", "to") if key in entry.given):
+        mistakes.add(f"{place}.{key}", "a command has its options in do, as in a terminal")
+    try:
+        order = read_order(text, selected=entry.targets is not None)
+    except InvalidInput as mistake:
+        mistakes.add(f"{place}.do", str(mistake))
+        return None
+    step = ExperimentStep(entry.at, order.name, may_fail=entry.may_fail, arguments=order.arguments)
+    if order.command.role is None:
+        return step
+    chosen = Selector(order.targets) if entry.targets is None else selector(entry.targets)
+    return step.about(order.command.role, chosen)
 
 
 def _misplaced_target(action: str, to: tuple[str, ...], volume: int | None) -> str:

@@ -70,10 +70,12 @@ class FaultEntry(Entry, others=True):
 
 
 class OrderEntry(Entry):
-    """A request of an operator; one of the keys after ``may_fail``."""
+    """A request of an operator; a command in ``do``, or one of the keys after ``targets``."""
 
     at: DurationOrZero = 0.0
     may_fail: bool = False
+    do: str | None = None
+    targets: Selected | None = None  # in place of those in ``do``
     migrate: Selected | None = None
     start: Selected | None = None
     hibernate: Selected | None = None

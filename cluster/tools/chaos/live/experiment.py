@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
@@ -100,6 +101,7 @@ async def carry_out(
                 datacenter=replace(loaded.datacenter, clients=choice.clients),
                 clock=clock,
                 network=network,
+                operator=RemoteConnection(run, network),
                 injector=injector,
                 watcher=watcher,
                 interrupted=interrupted,

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.chaos.report.order_lanes import ORDERS, order_cells
 from cluster.tools.chaos.report.phases import lasting_s
 from cluster.tools.chaos.report.service_lanes import periods
 from fusion.chaos.experiment.evidence import Evidence, Run
@@ -25,6 +26,7 @@ def tables(evidence: Evidence) -> list[Markup]:
     run = evidence.run
     made = [
         _table("Faults", "fault", _FAULTS, _faults(run)),
+        _table("Orders", "order", ORDERS, order_cells(run.orders)),
         _table("Outcomes", "figure", _OUTCOMES, _outcomes(evidence)),
         _table("Services", "service", _SERVICES, _services(run)),
         _table("Clients", "client", _CLIENTS, _clients(run)),

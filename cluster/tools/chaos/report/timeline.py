@@ -28,6 +28,7 @@ from cluster.tools.chaos.report.migration_lanes import (
     migration_lanes,
     switch_rows,
 )
+from cluster.tools.chaos.report.order_lanes import order_lanes
 from cluster.tools.chaos.report.outages import LOST, UNKNOWN, outages
 from cluster.tools.chaos.report.phases import PhaseColours, lasting_s, phase_bars
 from cluster.tools.chaos.report.service_lanes import key_of_services, other_services, service_rows
@@ -80,6 +81,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
             rows_as_lanes(axis, [_fault(fault, axis) for fault in run.faults], "fault"),
             key=[key_entry("fault", "a fault; the ground is shaded while any lasts")],
         ),
+        group("Orders", order_lanes(axis, run.orders)),
         group(
             "Services",
             rows_as_lanes(axis, service_rows(run.services), "service"),

@@ -477,7 +477,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"orders": [{"at": "1s"}]},
             "orders[0]: nothing is requested; write one of migrate, start, hibernate, wake, "
             "move_volume, power_on, power_off, enter_maintenance, exit_maintenance, fail_over, "
-            "fail_back, expand or evacuate",
+            "fail_back, expand or evacuate, or do with any command",
         ),
         ({"orders": [{"move_volume": "web-01"}]}, "orders[0]: write one datastore, for example"),
         ({"orders": [{"move_volume": "web-01", "to": "x"}]}, "orders[0].to: there is no datastore"),
