@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import grpc
 from google.protobuf.message import Message
 
-from cluster.api.errors import Closed, Unreachable
+from cluster.api.errors import Closed, SimulationFailed, Unreachable
 from cluster.api.served.pacer import Pacer
 from cluster.api.served.questions import described, is_answered_at_once, request_of
 from cluster.api.worlds.simulation import Simulation
@@ -121,6 +121,12 @@ class SiteEntrance:
             return False
         except grpc.aio.AioRpcError as error:
             listener(error)
+        except Exception as error:  # as within the world, a defect of a handler fails the run
+            text = f"exception in the handler of {question.head.method}: {error!r}"
+            defect = SimulationFailed(f"at {self.site.loop.now_s:.3f} s: {text}")
+            defect.__cause__ = error
+            self.simulation.report_failure(defect)
+            listener(failure(grpc.StatusCode.UNKNOWN, text))
         else:
             for answer in (*answers, None):
                 listener(answer)

@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import asyncio
 import os
+import resource
 import shutil
 import signal
 import time
 from argparse import Namespace
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
@@ -51,6 +53,7 @@ log = structlog.get_logger()
 def main() -> NoReturn:
     """Launch, run and shut down a datacenter; see the module docstring."""
     options, pipe, stop_signals = launcher.begin(None)
+    _allow_many_files()
     try:
         sites = _prepare(options)
     except FusionError as error:
@@ -69,6 +72,13 @@ def main() -> NoReturn:
         pipe.write(failure)
     logs.flush()
     os._exit(0 if failure is None else 2 if failure.refused else 1)  # a thread may read its input
+
+
+def _allow_many_files() -> None:
+    """Raise the limit of open files: each party has two ports and a log."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with suppress(OSError, ValueError):  # macOS has a lower limit than it reports
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 def _prepare(options: Namespace) -> list[PreparedLaunch]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 
@@ -32,7 +32,11 @@ class SiteMetrics:
     def __init__(self, entrance: SiteEntrance, threads: Threads, numbers: dict[str, int]) -> None:
         self.ports = PartyPorts(partial(_MetricsPort, self, threads), numbers)
         self._entrance = entrance
-        self._targets = SiteTargets(entrance.site, 0.0, str, entrance.pacer.status, by_hand=True)
+        #: Returns the name of an experiment that runs beside the datacenter, if any.
+        self.experiment: Callable[[], str] = str
+        self._targets = SiteTargets(
+            entrance.site, 0.0, self._running, entrance.pacer.status, by_hand=True
+        )
         self._targets.present()  # roles keep their views up to date from now on
 
     def read(self, party: str) -> list[Metric]:
@@ -51,6 +55,9 @@ class SiteMetrics:
                 for it in self._targets.present()
             ]
         return json.dumps(discovery(targets))
+
+    def _running(self) -> str:
+        return self.experiment()
 
     def _collectors(self, party: str) -> Sequence[Collector]:
         pair = self._entrance.site.storage.pairs.get(party)

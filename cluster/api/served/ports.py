@@ -50,7 +50,7 @@ class PartyPorts:
             self._open.pop(party).close()
         for party in wanted:
             if party not in self._open:
-                with suppress(FusionError):
+                with suppress(FusionError, OSError):
                     self._open[party] = self._open_port(party, self.number(party))
         return len(self._open) == len(wanted)
 

@@ -72,7 +72,7 @@ class Publication:
         if not record.state.console_url:
             port = free_port()
             url = console_url(port, token.write(record.folder))
-            program = console_program(record.state.file, port, LOCAL)
+            program = console_program(record.file, port, LOCAL)
             with record.log_of(NAME).open("wb") as output:
                 child = subprocess.Popen(
                     program.command,
@@ -117,7 +117,7 @@ class Publication:
             world=SIMULATED,
             embedded=True,
         )
-        held.callback(state.remove)
+        held.callback(state.file.unlink, missing_ok=True)
 
         def copy_certificate() -> None:
             if (

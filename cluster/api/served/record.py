@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.run_state import RunState
 
@@ -23,6 +24,7 @@ class ServedRecord(RunRecord):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
+        self.file = state.file  # a program may change FUSION_HOME
         self._lock = threading.RLock()
         self._faults = 0  # that have begun
         self._open_faults: list[int] = []
@@ -33,7 +35,7 @@ class ServedRecord(RunRecord):
 
     def _save(self) -> None:
         with suppress(OSError):  # a full disk must not fail the world; the next change is saved
-            self.state.save()
+            self.state.save(self.file)
 
     def follow(self, site: ServedSite) -> None:
         """Keep the addresses and the faults of ``site`` in the folder from now on."""
@@ -44,6 +46,9 @@ class ServedRecord(RunRecord):
             if any(getattr(self.state, field) != value for field, value in places.items()):
                 self.update(**places)
 
+        assert site.metrics is not None
+        experiments = ExperimentRegistry(self.folder)
+        site.metrics.experiment = lambda: next(iter(experiments.names(site.world.loop.now_s)), "")
         with simulation.turn():
             site.changed.follow(note_places)
             simulation.stepped.follow(lambda: self._keep_faults(site))
