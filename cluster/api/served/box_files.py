@@ -42,7 +42,7 @@ class BoxFiles:
 
     def _journals(self) -> dict[str, bytes]:
         """Return those of the processes of hosts, dead or alive, by the names of their files."""
-        supply, found = self._site.supply, {}
+        supply, found = self._site.supply, dict[str, bytes]()
         for chassis, host in {supply.chassis(it).name: it for it in supply.powered}.items():
             series = {
                 name: list(some) for name, some in self._site.disk(chassis).black_boxes.items()
