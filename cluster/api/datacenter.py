@@ -232,7 +232,8 @@ class Datacenter(
     def write_run(self, folder: str | PathLike[str]) -> None:
         """Write the run up to now to a new folder, for ``fusion console`` and ``fusion replay``.
 
-        A simulation is repeated for that, which takes about twice as long as it has taken.
+        A simulation is repeated for that, which takes about twice as long as it has taken. Of
+        other datacenters, ``fusion console`` shows what their own console has seen.
         """
         self._driver.write_run(values.path(folder, "folder"))
 

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from cluster.api.worlds.console_page import saved_page
 from cluster.cli.terminal import output
-from cluster.cli.terminal.console_page import saved_page
 from cluster.cli.terminal.options import Json
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.live.console.absence import reason_of_absence

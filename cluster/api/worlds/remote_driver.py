@@ -11,7 +11,7 @@ from typing import TypeVar
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote import opened
-from cluster.api.worlds.silence import killed, why_time_waits
+from cluster.api.worlds.silence import find_living, killed, why_time_waits
 from cluster.live.run import processes
 from cluster.live.run.run_copy import copy_run
 from cluster.live.run.run_state import RunState
@@ -74,11 +74,14 @@ class RemoteDriver(Driver):
             self._end()
 
     def write_run(self, folder: Path) -> None:
+        from cluster.api.worlds.console_page import write_history
         from cluster.simulated.runs.record import new_folder
 
         now_s = self.now()
         new_folder(folder)
         try:
             copy_run(Path(self.state.folder), folder, now_s)
+            if (run := find_living(self.name)).console_url:
+                write_history(run, folder)
         except OSError as error:
             raise FusionError(f"{folder} is not complete: {error.strerror or error}") from error

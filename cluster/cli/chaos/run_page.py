@@ -8,7 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from cluster.api.errors import Unreachable
-from cluster.cli.terminal.console_page import saved_page
+from cluster.api.worlds.console_page import saved_page
 from cluster.files.output_files import write_text
 from cluster.live.run.run_state import RunState
 from cluster.tools.chaos.report import write

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from cluster.api.errors import Unreachable
+from cluster.api.worlds.console_page import saved_page
 from cluster.cli.chaos.run_page import run_page
-from cluster.cli.terminal.console_page import saved_page
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.tools.console.app import build
 from cluster.tools.console.single_file import saved
