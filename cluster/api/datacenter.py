@@ -18,7 +18,7 @@ from cluster.api.handles.availability import WithAvailability
 from cluster.api.handles.balancing import WithBalancing
 from cluster.api.handles.clusters import WithClusters
 from cluster.api.handles.events import WithEvents
-from cluster.api.handles.faults import WithFaults
+from cluster.api.handles.faults import WithFaults, WithForecasts
 from cluster.api.handles.hosts import WithHosts
 from cluster.api.handles.networks import WithNetworks
 from cluster.api.handles.notebook import map_html
@@ -73,6 +73,7 @@ class Datacenter(
     WithStorage,
     WithNetworks,
     WithFaults,
+    WithForecasts,
     WithServing,
     WithStates,
     WithTime,

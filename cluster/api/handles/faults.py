@@ -140,7 +140,7 @@ class Faults(Collection[Fault]):
 
 
 class WithFaults(Driven):
-    """Part of ``Datacenter``."""
+    """Part of ``Datacenter`` and ``Site``."""
 
     @property
     def faults(self) -> Faults:
@@ -163,6 +163,10 @@ class WithFaults(Driven):
         wanted = _wanted(self._driver, kind, targets, duration, options)
         started = self._driver.do(lambda it: faults.inject(it, wanted))
         return Fault(self._driver, faults.status_row(started))
+
+
+class WithForecasts(Driven):
+    """Part of ``Datacenter``."""
 
     def forecast(
         self,

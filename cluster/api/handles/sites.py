@@ -12,6 +12,7 @@ from cluster.api.handles.availability import WithAvailability
 from cluster.api.handles.balancing import WithBalancing
 from cluster.api.handles.clusters import WithClusters
 from cluster.api.handles.events import WithEvents
+from cluster.api.handles.faults import WithFaults
 from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import WithHosts
 from cluster.api.handles.names import plain_names
@@ -45,6 +46,7 @@ class Site(
     WithVrm,
     WithBalancing,
     WithStatus,
+    WithFaults,
 ):
     """One of two sites, with its own ``vms``, ``hosts`` and so on, as a ``Datacenter`` has them."""
 

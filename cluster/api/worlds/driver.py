@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractAsyncContextManager, contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, TypeAlias, TypeVar
@@ -54,6 +54,10 @@ class Driver(ABC):
     @abstractmethod
     def close(self) -> None:
         """Free all that it holds; it may be called again."""
+
+    def connect_site(self, own: Connection, site: str) -> AbstractAsyncContextManager[Connection]:
+        """Return a connection to another ``site``, for an operation that has got its ``own``."""
+        return own.sites.connect(site)
 
     def check_open(self) -> None:
         if self.closed:

@@ -15,7 +15,7 @@ from cluster.simulated.world.world import SimulatedWorld
 
 
 class PresentNetwork:
-    """Has both VRMs, the gateway and the service of faults. They answer in the same step."""
+    """Has both VRMs, the gateway and the services of faults. They answer in the same step."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
@@ -23,10 +23,14 @@ class PresentNetwork:
             VRM if site is world else at_site(VRM, site.datacenter.name): _PresentVrm(site)
             for site in world.sites
         }
+        self._bmcs = {
+            BMC if site is world else at_site(BMC, site.datacenter.name): site
+            for site in world.sites
+        }
 
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
-        if peer == BMC:
-            return DirectChannel(self._world.fabric.services[BMC].handlers, {})
+        if peer in self._bmcs:
+            return DirectChannel(self._bmcs[peer].fabric.services[BMC].handlers, {})
         if peer == GATEWAY:
             return self._gateway()
         return self._vrms[peer]

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
-from contextlib import AsyncExitStack, closing
+from collections.abc import AsyncIterator, Callable
+from contextlib import AsyncExitStack, asynccontextmanager, closing
 from pathlib import Path
 from typing import TypeVar
 
+from cluster.api.connection import Connection
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote import opened
@@ -39,11 +40,20 @@ class RemoteDriver(Driver):
         self._clock = clock_of(run)
         self._thread = LoopThread()
         self._held = AsyncExitStack()
+        self._others: dict[tuple[str, float], Connection] = {}
         self._connection = self._thread.run(self._held.enter_async_context(opened(run)))
 
     def do(self, operation: Operation[T]) -> T:
         self.check_open()
         return self._thread.run(operation(self._connection))
+
+    @asynccontextmanager
+    async def connect_site(self, own: Connection, site: str) -> AsyncIterator[Connection]:
+        # It stays open, since it keeps the durations of the faults there.
+        run = find_living(site)
+        if (launch := (site, run.launched_at)) not in self._others:
+            self._others[launch] = await self._held.enter_async_context(opened(run))
+        yield self._others[launch]
 
     def now(self) -> float:
         self.check_open()

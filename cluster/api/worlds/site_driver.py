@@ -34,7 +34,7 @@ class _SiteDriver(Driver):
 
     def _there(self, operation: Operation[T]) -> Operation[T]:
         async def there(connection: Connection) -> T:
-            async with connection.sites.connect(self.name) as other:
+            async with self.first.connect_site(connection, self.name) as other:
                 return await operation(other)
 
         return there
