@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
-from fusion.chaos.faults.kinds import FaultKind
-from tests.support.paired_sites import GROUP, paired_sites, small_shop
-from tests.support.site import SUCCEEDED
+from cluster.api.operations.clients import read_clients
+from tests.support.paired_sites import (
+    GROUP,
+    await_copy,
+    group,
+    ledgers,
+    paired_sites,
+    running,
+    small_shop,
+)
 from tests.support.site_trial import run_site_trial
 from tests.support.trial import trials
 
@@ -34,19 +43,22 @@ def test_a_group_of_a_hundred_vms_is_recovered_in_time() -> None:
         site_groups=[{"name": GROUP, "vms": "*", "every": "30s", "order": ["db-*", "web-*"]}],
     )
     with paired_sites(datacenter) as (paris, lyon):
-        assert lyon.end(lyon.test()).status == SUCCEEDED
-        assert {client.failed for client in paris.ledgers()} == {0}
-        lyon.await_copy()
-        paris.wait(15.0)
-        paris.strike(FaultKind.SITE_LOSS, "paris", 30.0)
-        for site, options in ((lyon, {"force": True}), (paris, {"discard": True})):
-            assert site.end(site.fail_over(**options)).status == SUCCEEDED
-            recovery, ledgers = site.recovery(), site.ledgers()
-            lasted_s = recovery.ended_s - recovery.began_s
-            lost, reach_s = sum(e.lost for e in ledgers), max(e.lost_reach_s for e in ledgers)
+        group(paris).test()
+        assert {client.failed for client in ledgers(paris)} == {0}
+        await_copy(lyon)
+        paris.run(15.0)
+        paris.fault("site_loss", "paris", duration=30.0)
+        for site, start in (
+            (lyon, partial(group(paris).fail_over, force=True)),
+            (paris, group(paris).fail_back),
+        ):
+            recovery = start()
+            lasted_s, lost = recovery.took_s, sum(each.lost for each in ledgers(paris))
+            clients = paris._driver.do(partial(read_clients, verify=True))
+            reach_s = max(each.lost_reach_s for each in clients)
             print(f"{recovery.kind}: {lasted_s:.1f} s of {recovery.bound_s:.1f} s allowed")
             print(f"{lost} entries lost so far, of the last {reach_s:.1f} s")
             assert lasted_s <= recovery.bound_s
             assert reach_s <= 30.0
-            assert len(site.running()) == 100
-            paris.wait(30.0)
+            assert len(running(site)) == 100
+            paris.run(30.0)

@@ -1,4 +1,4 @@
-"""Two simulated datacenters that are each other's site, their operators, and clients of both."""
+"""Two simulated datacenters that are each other's site, and a group as each of them has it."""
 
 from __future__ import annotations
 
@@ -6,24 +6,20 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import grpc
-
+from cluster import (
+    Datacenter,
+    Site,
+    SiteGroup,
+    VerifiedClient,
+)
 from cluster.files.datacenter.loader import load
-from cluster.rpc.v1 import alarms_pb2, recoveries_pb2, service_pb2, vrm_pb2
 from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
+from cluster.rpc.v1.recoveries_pb2 import ListRecoveriesRequest, Recovery
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
-from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.runtime.network import Plane
-from cluster.runtime.parties import GATEWAY, VRM
-from cluster.simulated.chaos import FaultRunner
-from cluster.simulated.world.world import SimulatedWorld
-from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.schedule import Fault
-from fusion.spec import Datacenter
-from tests.support.site import RUNNING, Site
+from fusion import spec
+from tests.support.simulations import send, simulate, violations, world_of
+from tests.support.site import PATIENCE_S
 
 GROUP = "shop"
 EVERY_S = 20.0
@@ -44,111 +40,69 @@ _SMALL = {
 }
 
 
-def small_shop(**keys: Any) -> Datacenter:
+def small_shop(**keys: Any) -> spec.Datacenter:
     """Return a smaller ``two-sites``, with other values for these keys of its file."""
     return load("two-sites", replaced=_SMALL | keys)
 
 
-class PairedSite(Site):
-    """Operator of one site. The ``first`` one checks the invariants of both."""
-
-    def __init__(self, world: SimulatedWorld, first: PairedSite | None = None) -> None:
-        if first is None:
-            super().__init__(world)
-        else:
-            self.world, self.found, self._watch = world, first.found, first._watch
-            self.channel = world.network("operator").channel(VRM)
-            self.vrm = VrmStub(self.channel)
-        self.sites = SitesStub(self.channel)
-        self._first = world if first is None else first.world
-
-    def call(self, method: Any, request: Any) -> Any:
-        """Return the answer of a method of a stub."""
-
-        async def asked() -> Any:
-            return await method(request, timeout=10.0)
-
-        return self.world.run(asked())
-
-    def refusal(self, method: Any, request: Any) -> str:
-        """Return the sentence with which a request is refused; empty if it is not."""
-        try:
-            self.call(method, request)
-        except grpc.aio.AioRpcError as failure:
-            return failure.details()
-        return ""
-
-    def groups(self) -> list[pb.SiteGroup]:
-        return [*self.call(self.sites.GetSites, pb.GetSitesRequest()).groups]
-
-    def group(self) -> pb.SiteGroup:
-        (group,) = self.groups()
-        return group
-
-    @property
-    def role(self) -> str:
-        return self.group().seat.role
-
-    def await_copy(self) -> None:
-        """Wait until a copy of a later instant has arrived here."""
-        since_s = self.world.loop.now_s
-
-        def arrived() -> bool:
-            return any(0 <= e.age_s < self.world.loop.now_s - since_s for e in self.groups())
-
-        self.until(arrived, "a copy")
-
-    def fail_over(self, *, force: bool = False, discard: bool = False) -> vrm_pb2.Task:
-        """Have this site serve the group; return the task, which has begun."""
-        request = pb.FailOverGroupRequest(group=GROUP, force=force, discard=discard)
-        return self.call(self.sites.FailOverGroup, request)
-
-    def test(self, keep_s: float = 0.0) -> vrm_pb2.Task:
-        """Begin a test of the recovery."""
-        return self.call(self.sites.TestGroup, pb.TestGroupRequest(group=GROUP, keep_s=keep_s))
-
-    def recovery(self) -> recoveries_pb2.Recovery:
-        """Return the last recovery."""
-        request = recoveries_pb2.ListRecoveriesRequest()
-        return self.call(RecoveriesStub(self.channel).ListRecoveries, request).recoveries[-1]
-
-    def running(self) -> set[str]:
-        return {name for name, vm in self.vms().items() if vm.state == RUNNING}
-
-    def alarms(self) -> set[str]:
-        """Return the names of the active alarms about sites."""
-        reply = self.call(AlarmsStub(self.channel).ListAlarms, alarms_pb2.ListAlarmsQuery())
-        return {each.name for each in reply.alarms if each.name.startswith("site.")}
-
-    def ledgers(self) -> list[service_pb2.ReadClientsReply.Client]:
-        """Return the results of all clients, with what the ledgers of their VMs lack."""
-        gateway = GatewayStub(self._first.network("operator").channel(GATEWAY, Plane.SERVICE))
-        clients = self.call(
-            gateway.ReadClients, service_pb2.ReadClientsRequest(verify=True)
-        ).clients
-        assert all(client.verified for client in clients)
-        return [*clients]
-
-    def strike(self, kind: FaultKind, target: str, lasts_s: float) -> None:
-        """Begin a fault at this site."""
-        FaultRunner(self.world, ()).add(Fault(kind, self.world.loop.now_s, lasts_s, (target,)))
-        self.wait(0.01)
-
-
 @contextmanager
 def paired_sites(
-    datacenter: Datacenter | None = None, seed: int = 1, *, checked: bool = True
-) -> Iterator[tuple[PairedSite, PairedSite]]:
+    described: spec.Datacenter | None = None, seed: int = 1, *, checked: bool = True
+) -> Iterator[tuple[Datacenter, Site]]:
     """Yield both sites once all groups have copies; in the end, all invariants are ``checked``."""
-    datacenter = datacenter or small_shop()
-    with SimulatedWorld(datacenter, seed) as world:
-        assert world.second_site is not None
-        paris = PairedSite(world)
-        lyon = PairedSite(world.second_site, paris)
-        world.launch()
-        paris.settle()
-        wanted = len(datacenter.site_groups)
-        paris.until(lambda: sum(each.age_s >= 0 for each in paris.groups()) == wanted, "copies")
-        yield paris, lyon
+    described = described or small_shop()
+    with simulate(described, seed, checked=checked) as paris:
+        wanted = len(described.site_groups)
+        paris.wait_until(lambda: sum(e.age_s is not None for e in paris.sites.groups) == wanted)
+        yield paris, [*paris.sites][1]
         if checked:
-            assert paris.finish(settled=True) == []
+            assert violations(paris, settled=True) == []
+
+
+def group(paris: Datacenter) -> SiteGroup:
+    return paris.sites.groups[GROUP]
+
+
+def running(site: Datacenter | Site) -> set[str]:
+    return {vm.name for vm in site.vms if vm.state == "running"}
+
+
+def alarms(site: Datacenter | Site) -> set[str]:
+    """Return the names of the active alarms about sites."""
+    return {alarm.name for alarm in site.alarms.matching("site.*")}
+
+
+def ledgers(paris: Datacenter) -> list[VerifiedClient]:
+    """Return the results of all clients, with what the ledgers of their VMs lack."""
+    clients = paris.clients.verify()
+    assert all(client.lost is not None for client in clients)
+    return clients
+
+
+# The library joins the answers of both sites; these are those of one.
+
+
+def groups_at(site: Datacenter | Site) -> list[pb.SiteGroup]:
+    return [*send(site, SitesStub, "GetSites", pb.GetSitesRequest()).groups]
+
+
+def group_at(site: Datacenter | Site) -> pb.SiteGroup:
+    (found,) = groups_at(site)
+    return found
+
+
+def role(site: Datacenter | Site) -> str:
+    return group_at(site).seat.role
+
+
+def last_recovery(site: Datacenter | Site) -> Recovery:
+    return send(site, RecoveriesStub, "ListRecoveries", ListRecoveriesRequest()).recoveries[-1]
+
+
+def await_copy(site: Datacenter | Site) -> None:
+    """Wait until a copy of a later instant has arrived at ``site``."""
+    world = world_of(site)
+    since_s = world.loop.now_s
+    while not any(0 <= each.age_s < world.loop.now_s - since_s for each in groups_at(site)):
+        assert world.loop.now_s < since_s + PATIENCE_S, "no copy arrives"
+        world.run_until(world.loop.now_s + 0.5)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cluster import Datacenter
+from cluster import Datacenter, Site
 from cluster.api.worlds.simulation import Simulation
 from cluster.runtime.parties import VRM
 from cluster.simulated.invariants import Violation
@@ -17,16 +17,36 @@ from tests.support.come_to_rest import come_to_rest
 from tests.support.site import PATIENCE_S
 
 
-def launching(described: spec.Datacenter, seed: int = 1) -> Datacenter:
-    """Return a datacenter whose launch has just begun."""
-    return Datacenter(Simulation(SimulatedWorld(described, seed)))
+class _Inspected(Simulation):
+    def __init__(self, world: SimulatedWorld, checked: bool) -> None:
+        super().__init__(world)
+        #: Violations that were not raised.
+        self.found = self._violations
+        if not checked:
+            self._violations = []  # the watch goes on reporting to the other list
+
+    def finish(self, settled: bool) -> list[Violation]:
+        calm_since_s = self.now()
+        if settled:
+            come_to_rest(self._watch, self.found, calm_since_s)
+            calm_since_s = -math.inf  # everything has to be in order by now
+        self._watch.finish(calm_since_s)
+        return self.found.copy()
+
+
+def launching(described: spec.Datacenter, seed: int = 1, *, checked: bool = True) -> Datacenter:
+    """Return a datacenter at its launch. Only a ``checked`` one raises violations."""
+    return Datacenter(_Inspected(SimulatedWorld(described, seed), checked))
 
 
 @contextmanager
-def simulate(described: spec.Datacenter, seed: int = 1) -> Iterator[Datacenter]:
-    """Yield a datacenter once all its VMs run."""
-    with launching(described, seed) as dc:
+def simulate(
+    described: spec.Datacenter, seed: int = 1, *, checked: bool = True
+) -> Iterator[Datacenter]:
+    """Yield a datacenter once all its VMs run. Planted bugs need one that is not ``checked``."""
+    with launching(described, seed, checked=checked) as dc:
         settle(dc)
+        assert _simulation(dc).found == []
         yield dc
 
 
@@ -39,12 +59,12 @@ def settle(dc: Datacenter) -> None:
     )
 
 
-def world_of(dc: Datacenter) -> SimulatedWorld:
+def world_of(dc: Datacenter | Site) -> SimulatedWorld:
     """Return its world, for facts of its parties and for failures at exact instants."""
-    return _simulation(dc).world
+    return next(site for site in _simulation(dc).world.sites if site.datacenter.name == dc.name)
 
 
-def send(dc: Datacenter, stub: type, method: str, request: object) -> Any:
+def send(dc: Datacenter | Site, stub: type, method: str, request: object) -> Any:
     """Return the VRM's answer to a message that the library would not send, or that has more."""
     world = world_of(dc)
 
@@ -56,18 +76,10 @@ def send(dc: Datacenter, stub: type, method: str, request: object) -> Any:
 
 def violations(dc: Datacenter, *, settled: bool = False) -> list[Violation]:
     """Return the violations at an end without open orders: now, or once all has ``settled``."""
-    simulation, calm_since_s = _simulation(dc), dc.now
-    watch, found = simulation._watch, simulation._violations
-    if settled:
-        come_to_rest(watch, found, calm_since_s)
-        calm_since_s = -math.inf  # everything has to be in order by now
-    watch.finish(calm_since_s)
-    taken = found.copy()
-    found.clear()
-    simulation.has_failed |= bool(taken)  # the end of its block does not raise them again
-    return taken
+    return _simulation(dc).finish(settled)
 
 
-def _simulation(dc: Datacenter) -> Simulation:
-    assert dc._simulation is not None
-    return dc._simulation
+def _simulation(dc: Datacenter | Site) -> _Inspected:
+    driver = getattr(dc._driver, "first", dc._driver)
+    assert isinstance(driver, _Inspected)
+    return driver

@@ -1,31 +1,38 @@
 """Groups that one site ends alone: no VM runs at both sites afterwards."""
 
+from __future__ import annotations
+
+import grpc
 import pytest
 
 from cluster.roles.vrm.sites.group_log import GroupLog
 from cluster.rpc.v1 import sites_pb2 as pb
-from fusion.chaos.faults.kinds import FaultKind
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from tests.support import site_bugs
-from tests.support.paired_sites import GROUP, SHOP, paired_sites
-from tests.support.site import SUCCEEDED
-
-
-def end(site):
-    request = pb.UnprotectGroupRequest(group=GROUP, force=True)
-    site.order(lambda: site.sites.UnprotectGroup(request))
+from tests.support.paired_sites import (
+    GROUP,
+    SHOP,
+    group,
+    group_at,
+    groups_at,
+    paired_sites,
+    role,
+    running,
+)
+from tests.support.simulations import send, violations, world_of
 
 
 def records(site):
-    return [*site.world.vrm_facts.part(GroupLog)]
+    return [*world_of(site).vrm_facts.part(GroupLog)]
 
 
 def end_after_a_loss(paris, lyon, *, restart=False):
-    paris.strike(FaultKind.SITE_LOSS, "paris", 40.0)
-    assert lyon.end(lyon.fail_over(force=True)).status == SUCCEEDED
-    end(lyon)
+    paris.fault("site_loss", "paris", duration=40.0)
+    group(paris).fail_over(force=True)
+    group(paris).unprotect(at=lyon, force=True)
     if restart:
-        lyon.strike(FaultKind.VRM_CRASH, "vrm", 2.0)
-    paris.wait(70.0)
+        lyon.fault("vrm_crash", duration=2.0)
+    paris.run(70.0)
 
 
 @pytest.mark.parametrize("restart", [False, True])
@@ -33,44 +40,45 @@ def end_after_a_loss(paris, lyon, *, restart=False):
 def test_a_site_that_returns_keeps_its_old_vms_stopped(restart, keep):
     with paired_sites() as (paris, lyon):
         end_after_a_loss(paris, lyon, restart=restart)
-        assert (lyon.groups(), lyon.running(), paris.running()) == ([], SHOP, set())
-        assert (paris.role, paris.group().other_ended) == ("overtaken", True)
+        assert (groups_at(lyon), running(lyon), running(paris)) == ([], SHOP, set())
+        assert (role(paris), group_at(paris).other_ended) == ("overtaken", True)
         back = pb.FailOverGroupRequest(group=GROUP, discard=True)
-        assert "lyon has ended group shop" in paris.refusal(paris.sites.FailOverGroup, back)
+        with pytest.raises(grpc.aio.AioRpcError, match="lyon has ended group shop"):
+            send(paris, SitesStub, "FailOverGroup", back)
         if keep:
-            end(paris)
+            group(paris).unprotect(at="paris", force=True)
         else:
-            paris.call(paris.sites.DiscardGroup, pb.DiscardGroupRequest(group=GROUP))
-        paris.until(lambda: not (records(paris) or records(lyon)), "the end at both sites")
-        paris.wait(2.0)
-        assert len(paris.vms()) == (len(SHOP) if keep else 0)
-        assert not SHOP & paris.vms().keys()
-        assert (lyon.running(), paris.running()) == (SHOP, set())
+            group(paris).discard(at="paris")
+        paris.wait_until(lambda: not (records(paris) or records(lyon)))
+        paris.run(2.0)
+        assert len(paris.vms) == (len(SHOP) if keep else 0)
+        assert not any(name in paris.vms for name in SHOP)
+        assert (running(lyon), running(paris)) == (SHOP, set())
 
 
 def test_a_site_that_only_had_copies_deletes_them_when_it_returns():
     with paired_sites() as (paris, lyon):
-        with paris.world.site_line.cut():
-            end(paris)
-            paris.wait(5.0)
-            assert paris.world.vrm_facts.snapshots.all() == []
-        paris.until(lambda: not (records(paris) or lyon.vms()), "the end of the copies")
-        assert (lyon.groups(), paris.running()) == ([], SHOP)
+        with paris.fault("site_partition", "lyon"):
+            group(paris).unprotect(at="paris", force=True)
+            paris.run(5.0)
+            assert world_of(paris).vrm_facts.snapshots.all() == []
+        paris.wait_until(lambda: not (records(paris) or lyon.vms))
+        assert (groups_at(lyon), running(paris)) == ([], SHOP)
 
 
 def test_a_later_failover_by_force_overrules_the_end():
     with paired_sites() as (paris, lyon):
-        with paris.world.site_line.cut():
-            end(paris)
-            assert lyon.end(lyon.fail_over(force=True)).status == SUCCEEDED
-        paris.until(lambda: not paris.running(), "the stop of the old VMs")
-        assert paris.role == "overtaken"
-        assert paris.end(paris.fail_over(discard=True)).status == SUCCEEDED
-        assert (paris.running(), lyon.running()) == (SHOP, set())
+        with paris.fault("site_partition", "lyon"):
+            group(paris).unprotect(at="paris", force=True)
+            group(paris).fail_over(force=True)
+        paris.wait_until(lambda: not running(paris))
+        assert role(paris) == "overtaken"
+        group(paris).fail_back()
+        assert (running(paris), running(lyon)) == (SHOP, set())
 
 
 @pytest.mark.planted
 def test_a_site_that_forgets_its_seat_is_found():
     with site_bugs.ended_groups_are_forgotten(), paired_sites(checked=False) as (paris, lyon):
         end_after_a_loss(paris, lyon)
-        assert any("runs at both sites" in each.text for each in paris.found)
+        assert any("runs at both sites" in each.text for each in violations(paris))

@@ -1,13 +1,21 @@
 """Planned failovers stop no VM that could not start at the other site; new VMs need a copy."""
 
+from __future__ import annotations
+
 import pytest
 
+from cluster import TaskFailed
 from cluster.files.datacenter import load
 from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2
-from fusion.chaos.faults.kinds import FaultKind
-from tests.support.paired_sites import GROUP, paired_sites
-from tests.support.site import SUCCEEDED
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from tests.support.paired_sites import (
+    GROUP,
+    group,
+    group_at,
+    paired_sites,
+    running,
+)
+from tests.support.simulations import send
 
 VMS = """
 vms: [{name: "vm-{}", count: 3, vcpus: 1, mhz: 1000, memory: 6GiB, boot: 2s, shutdown: 1s}]
@@ -30,24 +38,31 @@ def sites(folder, lyon, groups=((GROUP, "vm-*"),)):
     return paired_sites(load(str(folder / "paris.yaml")))
 
 
+def failed_over(paris):
+    """Return the task of a failover once it has ended."""
+    task = group(paris).fail_over(wait=False)
+    paris.wait_until(lambda: task.ended)
+    return task
+
+
 def has_stopped_a_vm(site):
-    return any(task.kind == "vm.stop" for task in site.tasks())
+    return any(task.kind == "vm.stop" for task in site.tasks)
 
 
 @pytest.mark.parametrize(("hosts", "fits"), [(2, False), (3, True)])
 def test_hosts_on_standby_count_as_empty_ones(tmp_path, hosts, fits):
     with sites(tmp_path, HOSTS % hosts + SLEEPING) as (paris, lyon):
-        lyon.until(lambda: any(e.kind == "host.power-off" for e in lyon.events()), "a standby")
-        task = lyon.end(lyon.fail_over())
-        assert (task.status == SUCCEEDED, has_stopped_a_vm(paris)) == (fits, fits)
-        assert len((lyon if fits else paris).running()) == 3
+        paris.wait_until(lambda: any(e.kind == "host.power-off" for e in lyon.events))
+        task = failed_over(paris)
+        assert (task.status == "succeeded", has_stopped_a_vm(paris)) == (fits, fits)
+        assert len(running(lyon if fits else paris)) == 3
 
 
 @pytest.mark.parametrize(("size_gib", "fits"), [(17, False), (19, True)])
 def test_swap_files_need_room_together(tmp_path, size_gib, fits):
-    with sites(tmp_path, HOSTS % 3 + SWAPPING % size_gib) as (paris, lyon):
-        task = lyon.end(lyon.fail_over())
-        assert (task.status == SUCCEEDED, has_stopped_a_vm(paris)) == (fits, fits)
+    with sites(tmp_path, HOSTS % 3 + SWAPPING % size_gib) as (paris, _):
+        task = failed_over(paris)
+        assert (task.status == "succeeded", has_stopped_a_vm(paris)) == (fits, fits)
         assert fits or "swap file" in task.reason
 
 
@@ -57,38 +72,38 @@ def test_the_placement_policy_of_users_decides_what_fits(tmp_path):
         "def place(request, hosts): return Decision(None, 'not here')"
     )
     own = f"clusters: [{{name: default, policy: '{tmp_path}/none.py:place'}}]"
-    with sites(tmp_path, HOSTS % 3 + own) as (paris, lyon):
-        assert "not here" in lyon.end(lyon.fail_over()).reason
+    with sites(tmp_path, HOSTS % 3 + own) as (paris, _):
+        with pytest.raises(TaskFailed, match="not here"):
+            group(paris).fail_over()
         assert not has_stopped_a_vm(paris)
 
 
 def test_groups_that_are_ordered_together_do_not_get_the_same_room(tmp_path):
     with sites(tmp_path, HOSTS % 2, [("one", "vm-1, vm-2"), ("two", "vm-3")]) as (paris, lyon):
         orders = [pb.FailOverGroupRequest(group=name) for name in ("one", "two")]
-        tasks = [lyon.call(lyon.sites.FailOverGroup, order) for order in orders]
-        assert [lyon.end(task).status == SUCCEEDED for task in tasks] == [True, False]
-        assert (lyon.running(), paris.running()) == ({"vm-1", "vm-2"}, {"vm-3"})
+        tasks = [lyon.tasks[send(lyon, SitesStub, "FailOverGroup", each).id] for each in orders]
+        paris.wait_until(lambda: all(task.ended for task in tasks))
+        assert [task.status for task in tasks] == ["succeeded", "failed"]
+        assert (running(lyon), running(paris)) == ({"vm-1", "vm-2"}, {"vm-3"})
 
 
 def test_a_vm_that_has_grown_since_the_last_copy_is_not_stopped_in_vain(tmp_path):
-    with sites(tmp_path, (HOSTS % 3).replace("8GiB", "6500MiB")) as (paris, lyon):
-        order = vrm_pb2.ReconfigureVmOrder(request_id="grow", vm="vm-1")
-        order.spec.memory_bytes = 7 << 30
-        order.mask.paths.append("memory_bytes")
-        paris.order(lambda: paris.vrm.ReconfigureVm(order))
-        assert "vm-1" in lyon.end(lyon.fail_over()).reason
-        paris.wait(10.0)
-        assert (len(paris.running()), has_stopped_a_vm(paris)) == (3, False)
+    with sites(tmp_path, (HOSTS % 3).replace("8GiB", "6500MiB")) as (paris, _):
+        paris.vms["vm-1"].set(memory="7GiB")
+        with pytest.raises(TaskFailed, match="vm-1"):
+            group(paris).fail_over()
+        paris.run(10.0)
+        assert (len(running(paris)), has_stopped_a_vm(paris)) == (3, False)
 
 
 def test_a_vm_without_a_copy_is_named_by_status_and_failover(tmp_path):
     with sites(tmp_path, HOSTS % 3, [(GROUP, "vm-1")]) as (paris, lyon):
-        assert list(paris.group().uncopied) == []
-        request = pb.ProtectGroupRequest(group=GROUP, vms=["vm-1", "vm-2"], interval_s=60.0)
-        assert list(paris.call(paris.sites.ProtectGroup, request).uncopied) == ["vm-2"]
-        paris.strike(FaultKind.SITE_LOSS, "paris", 30.0)
-        assert list(lyon.group().uncopied) == ["vm-2"]
-        lyon.end(lyon.fail_over(force=True))
-        assert list(lyon.recovery().uncopied) == ["vm-2"]
-        assert any("without vm-2, which had no copy" in event.message for event in lyon.events())
-        paris.wait(30.0)
+        assert group(paris).uncopied == []
+        assert paris.sites.protect(GROUP, ["vm-1", "vm-2"], every=60, wait=False).uncopied == [
+            "vm-2"
+        ]
+        paris.fault("site_loss", "paris", duration=30.0)
+        assert list(group_at(lyon).uncopied) == ["vm-2"]
+        assert group(paris).fail_over(force=True).uncopied == ["vm-2"]
+        assert any("without vm-2, which had no copy" in event.message for event in lyon.events)
+        paris.run(30.0)

@@ -4,13 +4,19 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 
 import pytest
 
-from fusion.chaos.faults.kinds import FaultKind
+from cluster import Datacenter, Site, TaskFailed
 from tests.support import copy_bugs, site_bugs
-from tests.support.paired_sites import PairedSite, paired_sites, small_shop
+from tests.support.paired_sites import (
+    await_copy,
+    group,
+    paired_sites,
+    small_shop,
+)
+from tests.support.simulations import violations
 from tests.support.site_trial import run_site_trial
 from tests.support.trial import seeds_from
 
@@ -24,32 +30,33 @@ def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
 
 def test_a_run_may_end_at_any_instant_of_a_copy() -> None:
     with paired_sites() as (paris, _lyon):
-        paris.wait(paris.group().next_s - 0.003)
+        paris.run(group(paris).next_s - 0.003)
         for _ in range(60):
-            paris.wait(0.001)
-            paris._watch.finish(-math.inf)
-        assert paris.group().age_s < 0.1
+            paris.run(0.001)
+            paris._simulation._watch.finish(-math.inf)
+        assert group(paris).age_s < 0.1
 
 
-def planned(paris: PairedSite, lyon: PairedSite) -> None:
-    paris.wait(3.0)
-    lyon.end(lyon.fail_over())
+def planned(paris: Datacenter, lyon: Site) -> None:
+    paris.run(3.0)
+    with suppress(TaskFailed):
+        group(paris).fail_over()
 
 
-def lost(paris: PairedSite, lyon: PairedSite) -> None:
-    paris.strike(FaultKind.SITE_LOSS, "paris", 10.0)
-    with paris.world.site_line.cut():
-        lyon.fail_over(force=True)
-        paris.wait(55.0)
+def lost(paris: Datacenter, lyon: Site) -> None:
+    paris.fault("site_loss", "paris", duration=10.0)
+    with paris.fault("site_partition", "lyon"):
+        group(paris).fail_over(force=True, wait=False)
+        paris.run(55.0)
 
 
-def cut(paris: PairedSite, lyon: PairedSite) -> None:
-    with paris.world.site_line.cut():
-        lyon.end(lyon.fail_over(force=True))
+def cut(paris: Datacenter, lyon: Site) -> None:
+    with paris.fault("site_partition", "lyon"):
+        group(paris).fail_over(force=True)
 
 
-def copied(paris: PairedSite, lyon: PairedSite) -> None:
-    lyon.await_copy()
+def copied(paris: Datacenter, lyon: Site) -> None:
+    await_copy(lyon)
 
 
 @pytest.mark.planted
@@ -65,10 +72,10 @@ def copied(paris: PairedSite, lyon: PairedSite) -> None:
 )
 def test_planted_bugs_are_found(
     bug: Callable[[], AbstractContextManager[None]],
-    course: Callable[[PairedSite, PairedSite], None],
+    course: Callable[[Datacenter, Site], None],
     found: str,
 ) -> None:
     clients = [{"vms": ["db", "web-2"], "every": "500ms"}]
     with bug(), paired_sites(small_shop(clients=clients), checked=False) as (paris, lyon):
         course(paris, lyon)
-        assert any(found in each.text for each in paris.finish(settled=True))
+        assert any(found in each.text for each in violations(paris, settled=True))

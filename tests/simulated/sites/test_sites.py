@@ -4,112 +4,127 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import grpc
 import pytest
 
+from cluster import (
+    Recovery,
+    Refused,
+    TaskFailed,
+)
 from cluster.rpc.v1 import sites_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2
-from cluster.simulated.chaos import FaultRunner
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import LinkImpairment
-from fusion.chaos.faults.schedule import Fault
 from fusion.spec import GIB
-from tests.support.paired_sites import EVERY_S, GROUP, SHOP, PairedSite, paired_sites, small_shop
-from tests.support.site import SUCCEEDED
+from tests.support.paired_sites import (
+    EVERY_S,
+    GROUP,
+    SHOP,
+    alarms,
+    await_copy,
+    group,
+    group_at,
+    last_recovery,
+    ledgers,
+    paired_sites,
+    role,
+    running,
+    small_shop,
+)
+from tests.support.simulations import send, world_of
 
-FAILED = vrm_pb2.TASK_STATUS_FAILED
 LATE = "site.copy-late"
 
 
-def take_over(site: PairedSite, **options: bool) -> None:
-    """Have ``site`` serve the group, and check the order and the time of its start."""
-    task = site.end(site.fail_over(**options))
-    assert task.status == SUCCEEDED, task.reason
-    recovery = site.recovery()
+def check_start(recovery: Recovery) -> None:
+    """Check the order and the time of a start of the group."""
     first, second = recovery.steps
-    assert list(first.vms) == ["db"]
+    assert first.vms == ["db"]
     assert first.answered_s <= second.started_s
-    assert recovery.ended_s - recovery.began_s <= recovery.bound_s
+    assert recovery.took_s <= recovery.bound_s
 
 
 def test_a_group_goes_to_the_other_site_and_back_without_a_loss() -> None:
     clients = [{"vms": "db", "every": "1s"}, {"vms": "web-1", "every": "1s", "durability": "ram"}]
     with paired_sites(small_shop(clients=clients)) as (paris, lyon):
         for here, there in ((paris, lyon), (lyon, paris)):
-            there.wait(3.0)
-            take_over(there)
-            assert (here.running(), there.running()) == (set(), SHOP)
-            assert (here.role, there.role) == ("following", "serving")
-            assert [client.lost for client in there.ledgers()] == [0, 0]
-        assert not [e for site in (paris, lyon) for e in site.events() if e.kind == LATE]
+            paris.run(3.0)
+            check_start(group(paris).fail_over(to=there.name))
+            assert (running(here), running(there)) == (set(), SHOP)
+            assert (role(here), role(there)) == ("following", "serving")
+            assert [client.lost for client in ledgers(paris)] == [0, 0]
+        assert not [e for site in (paris, lyon) for e in site.events if e.kind == LATE]
 
 
 def test_a_site_dies_and_returns() -> None:
     with paired_sites() as (paris, lyon):
-        paris.wait(10.0)
-        age_s = lyon.group().age_s
-        paris.strike(FaultKind.SITE_LOSS, "paris", 35.0)
-        task = lyon.end(lyon.fail_over())
-        assert task.status == FAILED
-        assert "paris does not answer" in task.reason
-        assert "--force" in task.reason
+        paris.run(10.0)
+        age_s = group_at(lyon).age_s
+        paris.fault("site_loss", "paris", duration=35.0)
+        with pytest.raises(TaskFailed, match=r"paris does not answer.*--force"):
+            group(paris).fail_over()
 
-        take_over(lyon, force=True)
-        for client in lyon.ledgers():  # each sends an entry a second
+        check_start(group(paris).fail_over(force=True))
+        for client in ledgers(paris):  # each sends an entry a second
             assert age_s - 1.0 <= client.lost <= age_s + 1.0 <= EVERY_S
-        paris.wait(35.0)
-        paris.until(lambda: paris.role == "overtaken", "paris to find out")
-        assert (paris.running(), lyon.running()) == (set(), SHOP)
-        assert (paris.alarms(), lyon.alarms()) == ({"site.overtaken"}, {LATE})
-        start = vrm_pb2.VmOrder(request_id="start", vm="db")
-        assert "which lyon took over by force" in paris.refusal(paris.vrm.StartVm, start)
+        paris.run(35.0)
+        paris.wait_until(lambda: role(paris) == "overtaken")
+        assert (running(paris), running(lyon)) == (set(), SHOP)
+        assert (alarms(paris), alarms(lyon)) == ({"site.overtaken"}, {LATE})
+        with pytest.raises(Refused, match="which lyon took over by force"):
+            paris.vms["db"].start()
         plain = pb.FailOverGroupRequest(group=GROUP)
-        assert "fail-back' discards them" in paris.refusal(paris.sites.FailOverGroup, plain)
+        with pytest.raises(grpc.aio.AioRpcError, match="fail-back' discards them"):
+            send(paris, SitesStub, "FailOverGroup", plain)
 
-        lost = [client.lost for client in lyon.ledgers()]
-        take_over(paris, discard=True)
-        assert (paris.running(), lyon.running()) == (SHOP, set())
-        assert [client.lost for client in paris.ledgers()] == lost
-        lyon.await_copy()
-        assert paris.alarms() == set()
+        lost = [client.lost for client in ledgers(paris)]
+        check_start(group(paris).fail_back())
+        assert (running(paris), running(lyon)) == (SHOP, set())
+        assert [client.lost for client in ledgers(paris)] == lost
+        await_copy(lyon)
+        assert alarms(paris) == set()
 
 
 def test_clients_get_no_answers_of_both_sites_after_force() -> None:
-    with paired_sites() as (paris, lyon), paris.world.site_line.cut():
-        take_over(lyon, force=True)
-        paris.world.kill_gateway()
-        lyon.strike(FaultKind.VRM_CRASH, "vrm", 5.0)  # only paris claims the group for a time
-        paris.world.run(paris.world.start_gateway())
-        paris.wait(10.0)
-        assert paris.running() == lyon.running() == SHOP
+    with paired_sites() as (paris, lyon), paris.fault("site_partition", "lyon"):
+        check_start(group(paris).fail_over(force=True))
+        with paris.fault("gateway_crash"):
+            lyon.fault("vrm_crash", duration=5.0)  # only paris claims the group for a time
+        paris.run(10.0)
+        assert running(paris) == running(lyon) == SHOP
 
-        answers = list(paris.world.gateway.facts.answered())
+        answers = list(world_of(paris).gateway.facts.answered())
         moved_s = min(at_s for _, _, at_s, elsewhere in answers if elsewhere)
         assert all(elsewhere for _, _, at_s, elsewhere in answers if at_s >= moved_s)
-        copy_s = lyon.recovery().copy_s
-        for client in lyon.ledgers():
+        copy_s = last_recovery(lyon).copy_s
+        for client in ledgers(paris):
             later = [a for a in answers if a[0].name == client.name and a[2] > copy_s and not a[3]]
             assert client.lost == len(later) > 5
 
 
 def test_only_changes_go_back_once_they_are_discarded() -> None:
     with paired_sites() as (paris, lyon):
-        paris.wait(120.0)
-        lyon.await_copy()
-        paris.wait(1.0)
-        of_an_interval = paris.group().copied_bytes
-        with paris.world.site_line.cut():
-            take_over(lyon, force=True)
-            paris.wait(5.0)
-        paris.until(lambda: paris.role == "overtaken", "paris to find out")
-        with paris.world.site_line.cut():  # nothing is discarded for a fail-back that fails
-            assert paris.end(paris.fail_over(discard=True)).status == FAILED
-            assert paris.role == "overtaken"
-        paris.call(paris.sites.DiscardGroup, pb.DiscardGroupRequest(group=GROUP))
-        paris.await_copy()
-        paris.wait(1.0)
-        assert 0 < lyon.group().copied_bytes < 3 * of_an_interval
-        assert (paris.running(), lyon.running()) == (set(), SHOP)
-        assert lyon.alarms() == set()
+        paris.run(120.0)
+        await_copy(lyon)
+        paris.run(1.0)
+        of_an_interval = group(paris).copied_bytes
+        with paris.fault("site_partition", "lyon"):
+            check_start(group(paris).fail_over(force=True))
+            paris.run(5.0)
+        paris.wait_until(lambda: role(paris) == "overtaken")
+        with paris.fault(
+            "site_partition", "lyon"
+        ):  # nothing is discarded for a fail-back that fails
+            back = pb.FailOverGroupRequest(group=GROUP, discard=True)
+            with pytest.raises(TaskFailed):
+                paris.tasks[send(paris, SitesStub, "FailOverGroup", back).id].wait()
+            assert role(paris) == "overtaken"
+        group(paris).discard(at="paris")
+        await_copy(paris)
+        paris.run(1.0)
+        assert 0 < group_at(lyon).copied_bytes < 3 * of_an_interval
+        assert (running(paris), running(lyon)) == (set(), SHOP)
+        assert alarms(lyon) == set()
 
 
 def test_a_line_that_is_cut_for_an_hour_raises_an_alarm_and_then_carries_one_copy() -> None:
@@ -117,19 +132,19 @@ def test_a_line_that_is_cut_for_an_hour_raises_an_alarm_and_then_carries_one_cop
     slow = small_shop(site_groups=groups, clients=[{"vms": "db", "every": "30s"}])
     slow = replace(slow, heartbeat_interval_s=10.0, tick_s=10.0, lease_s=90.0, renewal_s=30.0)
     with paired_sites(slow) as (paris, lyon):
-        copy_s = paris.world.loop.now_s - paris.group().age_s
-        with paris.world.site_line.cut():
-            paris.wait(3600.0)
+        copy_s = paris.now - group(paris).age_s
+        with paris.fault("site_partition", "lyon"):
+            paris.run(3600.0)
             for site in (paris, lyon):
-                (alarm,) = (event for event in site.events() if event.kind == LATE)
+                (alarm,) = (event for event in site.events if event.kind == LATE)
                 assert alarm.time_s == pytest.approx(copy_s + 300.0, abs=0.1)
-                assert site.alarms() == {LATE}
-            assert paris.group().reason == "lyon does not answer"
-        lyon.await_copy()
-        paris.wait(120.0)
-        assert paris.group().age_s >= 120.0
-        assert paris.group().copied_bytes == pytest.approx(120 * slow.clients[0].size_bytes, 0.03)
-        assert paris.alarms() == lyon.alarms() == set()
+                assert alarms(site) == {LATE}
+            assert group_at(paris).reason == "lyon does not answer"
+        await_copy(lyon)
+        paris.run(120.0)
+        assert group(paris).age_s >= 120.0
+        assert group(paris).copied_bytes == pytest.approx(120 * slow.clients[0].size_bytes, 0.03)
+        assert alarms(paris) == alarms(lyon) == set()
 
 
 @pytest.mark.parametrize(("bandwidth", "late"), [("8Mbit/s", False), ("1500kbit/s", True)])
@@ -139,20 +154,18 @@ def test_copies_begin_early_enough_or_there_is_an_alarm(bandwidth: str, late: bo
     with paired_sites(datacenter) as (paris, lyon):
         ages_s = []
         for _ in range(100):
-            paris.wait(1.0)
-            ages_s.append(lyon.group().age_s)
+            paris.run(1.0)
+            ages_s.append(group_at(lyon).age_s)
         assert (max(ages_s) > EVERY_S) == late
         for site in (paris, lyon):
-            assert any(event.kind == LATE for event in site.events()) == late
+            assert any(event.kind == LATE for event in site.events) == late
 
 
 def test_guests_pause_longer_if_there_would_be_no_copy_otherwise() -> None:
     with paired_sites() as (paris, lyon):
-        slow = LinkImpairment(latency_s=0.1)
-        fault = Fault(FaultKind.SLOW_LINK, paris.world.loop.now_s, 40.0, ("san-1",), slow)
-        FaultRunner(paris.world, ()).add(fault)
-        paris.wait(40.0)
-        assert lyon.group().age_s < EVERY_S
+        paris.fault("slow_link", "san-1", latency=0.1, duration=40.0)
+        paris.run(40.0)
+        assert group_at(lyon).age_s < EVERY_S
 
 
 @pytest.mark.parametrize(
@@ -168,14 +181,14 @@ def test_a_further_failure_only_delays_the_start(
     kind: FaultKind, target: str, lasts_s: float, after_s: float
 ) -> None:
     with paired_sites() as (paris, lyon):
-        paris.strike(FaultKind.SITE_LOSS, "paris", 60.0)
-        task = lyon.fail_over(force=True)
-        lyon.wait(after_s)
-        assert lyon.running() != SHOP
-        (paris if kind is FaultKind.SITE_LOSS else lyon).strike(kind, target, lasts_s)
-        assert lyon.end(task).status == SUCCEEDED
-        lyon.until(lambda: lyon.running() == SHOP, "all VMs")
-        paris.wait(50.0)
+        paris.fault("site_loss", "paris", duration=60.0)
+        task = group(paris).fail_over(force=True, wait=False)
+        paris.run(after_s)
+        assert running(lyon) != SHOP
+        (paris if kind is FaultKind.SITE_LOSS else lyon).fault(kind, target, duration=lasts_s)
+        task.wait()
+        paris.wait_until(lambda: running(lyon) == SHOP)
+        paris.run(50.0)
 
 
 def test_with_too_little_room_only_force_goes_on_and_keeps_the_order() -> None:
@@ -185,31 +198,34 @@ def test_with_too_little_room_only_force_goes_on_and_keeps_the_order() -> None:
     host = replace(host, memory_bytes=host.dom0.memory_bytes + 5 * GIB)
     second = replace(second, datacenter=replace(second.datacenter, hosts=(host,)))
     with paired_sites(replace(datacenter, second_site=second)) as (paris, lyon):
-        task = lyon.end(lyon.fail_over())
-        assert "stays where it is, since here 1 of 3 VMs could not start (web-2" in task.reason
-        assert paris.running() == SHOP
+        with pytest.raises(
+            TaskFailed, match=r"stays where it is, since here 1 of 3 VMs could not start \(web-2"
+        ):
+            group(paris).fail_over()
+        assert running(paris) == SHOP
 
-        task = lyon.end(lyon.fail_over(force=True))
-        assert task.status == FAILED
-        assert "is served here, but 1 of 2 VMs did not start (web-2" in task.reason
-        assert lyon.running() == {"db", "web-1"}
-        assert "site.start" in lyon.alarms()
+        with pytest.raises(
+            TaskFailed, match=r"is served here, but 1 of 2 VMs did not start \(web-2"
+        ):
+            group(paris).fail_over(force=True)
+        assert running(lyon) == {"db", "web-1"}
+        assert "site.start" in alarms(lyon)
 
-        lyon.order(lambda: lyon.vrm.StopVm(vrm_pb2.VmOrder(request_id="room", vm="web-1")))
-        lyon.until(lambda: lyon.running() == {"db", "web-2"}, "the start in the free room")
-        lyon.until(lambda: "site.start" not in lyon.alarms(), "the end of the alarm")
+        lyon.vms["web-1"].stop()
+        paris.wait_until(lambda: running(lyon) == {"db", "web-2"})
+        paris.wait_until(lambda: "site.start" not in alarms(lyon))
 
 
 def test_a_step_waits_until_clients_get_answers_unless_it_is_cancelled() -> None:
     with paired_sites() as (paris, lyon):
-        lyon.strike(FaultKind.CLOSED_PORT, "db", 25.0)
-        lyon.fail_over()
-        lyon.until(lambda: "db" in lyon.running(), "the database")
-        lyon.wait(8.0)
-        assert lyon.running() == {"db"}
+        lyon.fault("closed_port", "db", duration=25.0)
+        group(paris).fail_over(wait=False)
+        paris.wait_until(lambda: "db" in running(lyon))
+        paris.run(8.0)
+        assert running(lyon) == {"db"}
 
-        (start,) = (task for task in lyon.tasks() if task.kind == "site.start")
-        lyon.call(lyon.vrm.CancelTask, vrm_pb2.CancelTaskRequest(id=start.id))
-        lyon.order(lambda: lyon.vrm.StartVm(vrm_pb2.VmOrder(request_id="web", vm="web-1")))
-        assert lyon.running() == {"db", "web-1"}
-        assert paris.role == "following"
+        (start,) = (task for task in lyon.tasks if task.kind == "site.start")
+        start.cancel(wait=False)
+        lyon.vms["web-1"].start()
+        assert running(lyon) == {"db", "web-1"}
+        assert role(paris) == "following"

@@ -5,7 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from cluster.rpc.v1 import common_pb2, sites_pb2, transfers_pb2, volumes_pb2, vrm_pb2
+import pytest
+
+from cluster import Refused
+from cluster.rpc.v1 import common_pb2, transfers_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.clones_pb2 import CloneSettings, CloneVmRequest, TemplateOrder
 from cluster.rpc.v1.clones_pb2_grpc import ClonesStub, TemplatesStub
 from cluster.rpc.v1.pairs_pb2 import ProtectVmOrder
@@ -175,17 +178,13 @@ def test_members_leave_a_host_for_its_maintenance() -> None:
 
 def test_groups_of_two_sites_have_no_members() -> None:
     with paired_sites() as (paris, _):
-        shared = Sharing(paris)
-        shared.done("Create", name=SHARED, size_bytes=GIB, shared=True)
-        assert f"is in group {GROUP}" in shared.refusal(lambda: shared.ask("Attach", vm="db"))
-
-        def protect(*vms: str) -> None:
-            request = sites_pb2.ProtectGroupRequest(group=GROUP, vms=vms, interval_s=20.0)
-            paris.call(paris.sites.ProtectGroup, request)
-
-        protect("web-*")
-        shared.done("Attach", vm="db")
-        assert "cannot be copied to another site" in shared.refusal(lambda: protect("db", "web-*"))
+        shared = paris.volumes.create(SHARED, GIB, shared=True)
+        with pytest.raises(Refused, match=f"is in group {GROUP}"):
+            shared.attach("db")
+        paris.sites.protect(GROUP, "web-*", every=20, wait=False)
+        shared.attach("db")
+        with pytest.raises(Refused, match="cannot be copied to another site"):
+            paris.sites.protect(GROUP, ["db", "web-*"], every=20, wait=False)
 
 
 def test_members_do_not_hibernate_when_idle() -> None:

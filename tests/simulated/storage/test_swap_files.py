@@ -110,7 +110,7 @@ def test_the_invariant_detects_a_file_that_is_left_behind() -> None:
     def keeping(target):
         return lambda files, array, number: target(files, array, number) or array.files.get(number)
 
-    with replaced(VmSwapFiles, "_target", keeping), simulate(swapping()) as dc:
+    with replaced(VmSwapFiles, "_target", keeping), simulate(swapping(), checked=False) as dc:
         dc.vms["v-1"].stop()
         assert [each.invariant for each in violations(dc, settled=True)] == ["3 (swap files)"]
 
@@ -118,8 +118,8 @@ def test_the_invariant_detects_a_file_that_is_left_behind() -> None:
 @pytest.mark.planted
 def test_the_invariant_detects_a_start_without_room() -> None:
     careless = replaced(VmSwapFiles, "_has_enough", lambda _: lambda *_: True)
-    with careless, launching(swapping(3)) as dc:
-        world_of(dc).run_until(10.0)  # the library would raise the first violation
+    with careless, launching(swapping(3), checked=False) as dc:
+        dc.run(10.0)
         assert len(dc.events.matching("vm.swap-file")) == 1
         assert [each.invariant for each in violations(dc)] == ["3 (swap files)"]
 

@@ -100,7 +100,7 @@ def test_the_audit_finds_what_an_array_has_otherwise() -> None:
 @pytest.mark.planted
 def test_the_invariant_detects_a_vrm_that_ignores_digests() -> None:
     ignoring = replaced(VolumeCorrections, "note_report", lambda _: lambda *_: None)
-    with ignoring, simulate(LIMITED) as dc:
+    with ignoring, simulate(LIMITED, checked=False) as dc:
         lose_limits(dc)
         assert {each.invariant for each in violations(dc, settled=True)} == {
             "6 (limits of volumes)"

@@ -21,10 +21,13 @@ from cluster.telemetry.state_history.history import CurrentTables
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.telemetry.state_history.sections import inventory
 from cluster.tools.console.party_requests import PartyRequests
-from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import FusionError, Refused
 from tests.support.array_pairs import small_paired
-from tests.support.paired_sites import GROUP, paired_sites
+from tests.support.paired_sites import (
+    GROUP,
+    paired_sites,
+)
+from tests.support.simulations import world_of
 from tests.support.switched_datacenter import web_datacenter
 
 
@@ -132,13 +135,13 @@ def test_switchovers_and_a_takeover_are_followed() -> None:
 
 def test_a_group_fails_over_from_a_site_without_power() -> None:
     with paired_sites(checked=False) as (paris, _):
-        console = Console(paris.world)
+        console = Console(world_of(paris))
         console.wait(1)
         before = console.present("site_groups")[GROUP]
         assert (before["state"], before["served_by"]) == ("protected", "paris")
-        assert before["copied"] <= paris.world.loop.now_s
+        assert before["copied"] <= paris.now
 
-        paris.strike(FaultKind.SITE_LOSS, "paris", 600.0)
+        paris.fault("site_loss", "paris", duration=600.0)
         console.wait(8)
         site = console.present("sites")["lyon"]
         assert (site["answering"], site["connected"]) == (["lyon"], False)
