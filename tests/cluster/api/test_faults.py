@@ -175,3 +175,13 @@ def test_foreign_handles_and_closed_datacenters_are_refused(dc: Datacenter) -> N
 
 def test_the_tour_with_its_forecast(dc: Datacenter) -> None:
     assert all(tour(dc))
+
+
+def test_the_second_site_has_faults_of_its_own() -> None:
+    host = {"name": "cna", "cores": 4, "mhz": 2000, "memory": "16GiB"}
+    with Datacenter.simulate({"hosts": [host], "second_site": {"name": "lyon"}}) as dc:
+        lyon = dc.sites["lyon"]
+        fault = lyon.fault("host_hang", lyon.hosts["cna"], duration="20s")
+        dc.wait_until(lambda: lyon.hosts["cna"].state != "normal", timeout="20s")
+        assert (list(lyon.faults), dc.hosts["cna"].state) == ([fault], "normal")
+        dc.wait_until(lambda: fault.healed, timeout="20s")

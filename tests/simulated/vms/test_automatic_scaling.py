@@ -6,12 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import load
+from cluster import Datacenter, Refused
 from cluster.roles.vrm.vms.configuration import VmConfiguration
-from fusion.errors import Refused
-from fusion.spec import Datacenter
-from tests.support.raised_alarms import raised_alarms
-from tests.support.site import site
 
 BUSY_S, REST_S = 100.0, 400.0
 
@@ -43,29 +39,22 @@ vms:
 def lab(tmp_path: Path, guest: str = "linux") -> Datacenter:
     file = tmp_path / "lab.yaml"
     file.write_text(FILE.replace("name: web", f"name: web\n    guest: {guest}"))
-    return load(file)
+    return Datacenter.simulate(file, seed=1)
 
 
 def test_a_busy_vm_gains_a_vcpu_in_a_minute_and_releases_it_in_ten(tmp_path: Path) -> None:
-    with site(lab(tmp_path)) as there:
-
-        def vcpus() -> int:
-            return there.vms()["web"].spec.vcpus
-
-        def wait_until(at_s: float) -> None:
-            there.wait(at_s - there.world.loop.now_s)
-
-        wait_until(BUSY_S)
-        assert vcpus() == 2
-        there.until(lambda: vcpus() == 3, "a third vCPU")
-        assert there.world.loop.now_s <= BUSY_S + 60
-        wait_until(REST_S)
-        assert vcpus() == 4
-        assert there.vms()["capped"].spec.vcpus == 2  # at its limit, it could not use more
-        there.wait(200.0)
-        there.until(lambda: vcpus() == 2, "the release")
-        assert there.world.loop.now_s <= REST_S + 600
-        assert there.finish() == []
+    with lab(tmp_path) as dc:
+        web = dc.vms["web"]
+        dc.run(BUSY_S - dc.now)
+        assert web.vcpus == 2
+        dc.wait_until(lambda: web.vcpus == 3)
+        assert dc.now <= BUSY_S + 60
+        dc.run(REST_S - dc.now)
+        assert web.vcpus == 4
+        assert dc.vms["capped"].vcpus == 2  # at its limit, it could not use more
+        dc.run(200.0)
+        dc.wait_until(lambda: web.vcpus == 2, every=0.5)
+        assert dc.now <= REST_S + 600
 
 
 @pytest.mark.parametrize("guest", ["linux", "windows"])
@@ -78,10 +67,13 @@ def test_a_vm_that_cannot_grow_is_an_alarm_while_it_needs_to(
         raise Refused("there is no room")
 
     monkeypatch.setattr(VmConfiguration, "scale", refuse)
-    with raised_alarms() as alarms, site(lab(tmp_path, guest)) as there:
-        there.until(lambda: alarms.active == {"vm.scaling"}, "the alarm")
-        there.world.kill_vrm()
-        there.world.run(there.world.start_vrm())
-        there.wait(REST_S - 1.0 - there.world.loop.now_s)
-        assert alarms.active == {"vm.scaling"}
-        there.until(lambda: not alarms.active, "the end of the alarm")
+    with lab(tmp_path, guest) as dc:
+
+        def alarms() -> set[str]:
+            return {alarm.name for alarm in dc.alarms}
+
+        dc.wait_until(lambda: alarms() == {"vm.scaling"}, timeout=300, every=0.5)
+        dc.fault("vrm_crash").heal()
+        dc.run(REST_S - 1.0 - dc.now)
+        assert alarms() == {"vm.scaling"}
+        dc.wait_until(lambda: not alarms(), timeout=300, every=0.5)

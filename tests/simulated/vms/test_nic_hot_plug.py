@@ -2,74 +2,52 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
-import grpc
 import pytest
 
+from cluster import Datacenter, FusionError
 from cluster.rpc.convert import vm_from_message, vm_to_message
-from cluster.rpc.v1 import common_pb2, network_pb2, vrm_pb2
-from cluster.rpc.v1 import devices_pb2 as pb
-from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
-from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from fusion.spec import Datacenter
+from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from fusion import spec
 from fusion.vms.states import vm_number
 from tests.support.ha_world import disk_vm, stored
-from tests.support.site import Site, site
+from tests.support.simulations import send, simulate, violations, world_of
 from tests.support.switched_datacenter import web_datacenter
 
 
-def devices(there: Site) -> DevicesStub:
-    return DevicesStub(there.channel)
-
-
-def ports(there: Site, vm: str) -> dict[str, list[str]]:
+def ports(dc: Datacenter, vm: str) -> dict[str, str | None]:
     """Return the addresses of the ports of ``vm``, by their names."""
-
-    async def asked() -> network_pb2.ListPortsResponse:
-        stub = NetworksStub(there.channel)
-        return await stub.ListPorts(network_pb2.ListPortsRequest(name=vm))
-
-    found = there.world.run(asked()).ports
-    return {each.port.name: list(each.port.addresses) for each in found}
-
-
-def refused(there: Site, question: Callable[[], Awaitable[vrm_pb2.Task]]) -> str:
-    with pytest.raises(grpc.aio.AioRpcError) as caught:
-        there.ask(question)
-    return str(caught.value.details())
+    return {port.name: port.address for port in dc.net.ports.of(vm)}
 
 
 def test_a_card_gets_a_port_on_the_host_while_its_vm_runs() -> None:
-    with site(web_datacenter()) as there:
-        stub, before = devices(there), ports(there, "web-1")
-        card = common_pb2.Vnic(port_group="web")
-        there.order(lambda: stub.AttachNic(pb.AttachNicOrder(vm="web-1", nic=card)))
-        after = ports(there, "web-1")
+    with simulate(web_datacenter()) as dc:
+        vm, before = dc.vms["web-1"], ports(dc, "web-1")
+        vm.attach(port_group="web")
+        after = ports(dc, "web-1")
         assert after["web-1.0"] == before["web-1.0"]
-        assert len(after["web-1.1"]) == 1
-        vm = there.vms()["web-1"]
-        agent, number = there.world.agent(vm.host), vm_number(vm.id)
-        there.until(lambda: len(agent.switches.ports(number)) == 2, "the port on the host")
-        spec = there.vms()["web-1"].spec
-        there.order(lambda: stub.DetachNic(pb.DetachNicOrder(vm="web-1", nic="web-1.0")))
-        assert vm_to_message(vm_from_message(spec)) == spec  # shared messages are as they were
-        assert ports(there, "web-1") == {"web-1.1": after["web-1.1"]}
-        there.until(lambda: [port.vnic for port in agent.switches.ports(number)] == [1], "its end")
-        there.order(lambda: stub.AttachNic(pb.AttachNicOrder(vm="web-1", nic=card)))
-        assert [*ports(there, "web-1")] == ["web-1.0", "web-1.1"]
-        assert ports(there, "web-1")["web-1.1"] == after["web-1.1"]
-        there.order(lambda: stub.DetachNic(pb.DetachNicOrder(vm="web-1", nic="web-1.1")))
-        why = refused(there, lambda: stub.DetachNic(pb.DetachNicOrder(vm="web-1", nic="web")))
-        assert "the only network card" in why
-        unknown = common_pb2.Vnic(port_group="wbe")
-        why = refused(there, lambda: stub.AttachNic(pb.AttachNicOrder(vm="web-1", nic=unknown)))
-        assert "did you mean web?" in why
-        assert there.finish() == []
+        assert after["web-1.1"] is not None
+        agent, number = world_of(dc).agent(vm.host), vm_number(vm.id)
+        dc.wait_until(lambda: len(agent.switches.ports(number)) == 2)
+        (sent,) = send(dc, VrmStub, "ListVms", vrm_pb2.ListVmsQuery(vms=["web-1"])).vms
+        vm.detach(nic="web-1.0")
+        assert vm_to_message(vm_from_message(sent.spec)) == sent.spec  # shared messages are intact
+        assert ports(dc, "web-1") == {"web-1.1": after["web-1.1"]}
+        dc.wait_until(lambda: [port.vnic for port in agent.switches.ports(number)] == [1])
+        vm.attach(port_group="web")
+        assert [*ports(dc, "web-1")] == ["web-1.0", "web-1.1"]
+        assert ports(dc, "web-1")["web-1.1"] == after["web-1.1"]
+        vm.detach(nic="web-1.1")
+        with pytest.raises(FusionError, match="the only network card"):
+            vm.detach(nic="web")
+        with pytest.raises(FusionError, match=r"did you mean web\?"):
+            vm.attach(port_group="wbe")
+        assert violations(dc) == []
 
 
-def attached(*networks: str) -> Datacenter:
+def attached(*networks: str) -> spec.Datacenter:
     """Return a datacenter with a distributed switch, whose hosts are attached to ``networks``."""
     plain = web_datacenter()
     return replace(plain, hosts=tuple(replace(each, networks=networks) for each in plain.hosts))
@@ -85,16 +63,14 @@ def attached(*networks: str) -> Datacenter:
     ],
 )
 def test_a_network_that_nobody_knows_is_refused(name: str, hint: str) -> None:
-    with site(attached("storage")) as there:
-        order = pb.AttachNicOrder(vm="web-1", nic=common_pb2.Vnic(network=name))
-        why = refused(there, lambda: devices(there).AttachNic(order))
-        assert f"no host has a network {name!r}; {hint}" in why
-        order.nic.network = "storage"
-        there.order(lambda: devices(there).AttachNic(order))
+    with simulate(attached("storage")) as dc:
+        with pytest.raises(FusionError) as refused:
+            dc.vms["web-1"].attach(nic=name)
+        assert f"no host has a network {name!r}; {hint}" in str(refused.value)
+        dc.vms["web-1"].attach(nic="storage")
 
 
 def test_hosts_without_configured_networks_have_all_if_there_is_no_switch() -> None:
-    with site(stored([disk_vm("web")], hosts=1)) as there:
-        order = pb.AttachNicOrder(vm="web", nic=common_pb2.Vnic(network="anything"))
-        there.order(lambda: devices(there).AttachNic(order))
-        assert [card.network for card in there.vms()["web"].spec.vnics] == ["anything"]
+    with simulate(stored([disk_vm("web")], hosts=1)) as dc:
+        dc.vms["web"].attach(nic="anything")
+        assert [card.network for card in dc.vms["web"].nics] == ["anything"]
