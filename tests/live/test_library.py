@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import signal
 import subprocess
@@ -37,21 +38,37 @@ def fusion(*words):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.parametrize("beginning", ["launch", "connect"])
-def test_the_tour_has_the_outcomes_of_a_simulation(beginning, tmp_path, capfd):
-    with Datacenter.simulate(library_tour.FILE, seed=3) as dc:
-        expected = whole.tour(dc, tmp_path / "simulated")
-    with Datacenter.launch(library_tour.FILE, seed=3) as launched:
+def check_tour(dc, folder):
+    with Datacenter.simulate(library_tour.FILE, seed=3) as simulated:
+        expected = whole.tour(simulated, folder / "simulated")
+    assert whole.tour(dc, folder / "run") == expected
+    shown = fusion("console", str(folder / "run"), "--to", str(folder / "run.html"))
+    assert shown.returncode == 0, shown.stderr
+
+
+def test_a_launch_has_the_outcomes_of_a_simulation(tmp_path, capfd):
+    with Datacenter.launch(library_tour.FILE, seed=3) as dc:
         run = find("tour")
-        with launched if beginning == "launch" else Datacenter.connect("tour") as dc:
-            assert (dc.world, dc.digest) == ("live", None)
-            assert whole.tour(dc, tmp_path / "live") == expected
-        assert len(running()) == (beginning == "connect")
+        with Datacenter.connect("tour") as connected:
+            assert (connected.world, connected.digest) == ("live", None)
+            assert connected.vms["web-1"].host == dc.vms["web-1"].host
+        check_tour(dc, tmp_path)
     assert (running(), processes_of(run)) == ([], [])
     assert capfd.readouterr() == ("", "")
-    assert (
-        fusion("console", str(tmp_path / "live"), "--to", str(tmp_path / "a.html")).returncode == 0
-    )
+
+
+@pytest.mark.parametrize("world", ["live", "simulated"])
+def test_a_connection_has_the_outcomes_of_a_simulation(world, tmp_path):
+    (file := tmp_path / "tour.yaml").write_text(json.dumps({**library_tour.FILE, "seed": 3}))
+    try:
+        up = fusion("up", str(file), "--detach", "--api", "--libvirt", "--world", world)
+        assert up.returncode == 0, up.stderr
+        with Datacenter.connect() as dc:
+            assert dc.world == world
+            check_tour(dc, tmp_path)
+        assert len(running()) == 1
+    finally:
+        fusion("down")
 
 
 def test_two_sites_have_the_outcomes_of_a_simulation():

@@ -33,7 +33,7 @@ WITHOUT_COUNTERPART = (
 
 
 def commands(command, words):
-    if not hasattr(command, "commands"):
+    if words and getattr(command, "invoke_without_command", True):
         yield " ".join(words)
     for name, below in getattr(command, "commands", {}).items():
         yield from commands(below, [*words, name])
@@ -101,8 +101,10 @@ def test_all_types_are_public_and_none_is_any():
     assert sorted(wrong) == []
 
 
-def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path):
-    called = {Datacenter.launch.__code__, Datacenter.connect.__code__}  # in the live tests
+def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
+    only_live = ("launch", "connect", "serve_commands", "serve_console")
+    called = {getattr(Datacenter, name).__code__ for name in only_live}
 
     def once(record):
         with Datacenter.simulate(FILE, seed=3) as dc, Datacenter.simulate(sites.FILE) as two:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from cluster import Datacenter
-from tests.support.library_tour import faults, hosts, networks, storage, vms
+from tests.support.library_tour import faults, hosts, networks, serving, storage, vms
 
 
 def tour(dc: Datacenter, record: Path) -> dict[str, list[object]]:
@@ -17,6 +17,7 @@ def tour(dc: Datacenter, record: Path) -> dict[str, list[object]]:
         "networks": networks.tour(dc),
         "faults": faults.tour(dc),
         "rest": _rest(dc),
+        "serving": serving.tour(dc),
     }
     dc.write_run(record)
     return seen

@@ -114,7 +114,7 @@ def test_the_dark_theme_is_dark(browser: Browser, pages: dict[str, Path]) -> Non
         browser.open(pages["passed"], dark=dark)
         grounds.append([int(part) for part in re.findall(r"\d+", browser.answer(GROUND))])
     bright, dim = grounds
-    assert min(bright) > 240
+    assert min(bright) > 230  # the light grey of the console
     assert max(dim) < 40
 
 
