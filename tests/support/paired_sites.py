@@ -6,12 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cluster import (
-    Datacenter,
-    Site,
-    SiteGroup,
-    VerifiedClient,
-)
+from cluster import Datacenter, Site, SiteGroup, VerifiedClient
 from cluster.files.datacenter.loader import load
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2 import ListRecoveriesRequest, Recovery

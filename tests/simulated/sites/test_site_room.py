@@ -8,13 +8,7 @@ from cluster import TaskFailed
 from cluster.files.datacenter import load
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
-from tests.support.paired_sites import (
-    GROUP,
-    group,
-    group_at,
-    paired_sites,
-    running,
-)
+from tests.support.paired_sites import GROUP, group, group_at, paired_sites, running
 from tests.support.simulations import send
 
 VMS = """

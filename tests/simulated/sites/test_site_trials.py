@@ -10,12 +10,7 @@ import pytest
 
 from cluster import Datacenter, Site, TaskFailed
 from tests.support import copy_bugs, site_bugs
-from tests.support.paired_sites import (
-    await_copy,
-    group,
-    paired_sites,
-    small_shop,
-)
+from tests.support.paired_sites import await_copy, group, paired_sites, small_shop
 from tests.support.simulations import violations
 from tests.support.site_trial import run_site_trial
 from tests.support.trial import seeds_from

@@ -7,11 +7,7 @@ from dataclasses import replace
 import grpc
 import pytest
 
-from cluster import (
-    Recovery,
-    Refused,
-    TaskFailed,
-)
+from cluster import Recovery, Refused, TaskFailed
 from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.chaos.faults.kinds import FaultKind
