@@ -14,10 +14,12 @@ Bools: TypeAlias = NDArray[np.bool_]
 _Scalar = TypeVar("_Scalar", bound=np.generic)
 
 
-def grown(column: NDArray[_Scalar], rows: int) -> NDArray[_Scalar]:
-    """Return a copy of ``column`` with ``rows`` rows; the added ones are zero."""
+def grown(column: NDArray[_Scalar], rows: int, value: float = 0) -> NDArray[_Scalar]:
+    """Return a copy of ``column`` with ``rows`` rows; the added ones have ``value``."""
     larger = np.zeros((rows, *column.shape[1:]), dtype=column.dtype)
     larger[: len(column)] = column
+    if value:
+        larger[len(column) :] = value
     return larger
 
 

@@ -25,6 +25,7 @@ from fusion.chaos.faults.distributions import Duration
 from fusion.chaos.faults.kinds import PLANNED_KINDS
 from fusion.chaos.faults.plan import Between, FaultPlan, plan_fields, plan_values, recurrence
 from fusion.errors import InvalidInput
+from fusion.hosts.changes import HostHistory
 from fusion.hosts.gpus.spec import HostGpus
 from fusion.networks.switching.config import NetworkConfig
 from fusion.spec import ClusterSpec, Datacenter
@@ -340,7 +341,7 @@ _RARE = {
     kind.__name__: kind
     for kind in (
         *(Datacenter, FaultPlan, HostGpus, NetworkConfig, PairSettings, Tariff),
-        *(GuestClusterSpec, SecondSite, SiteGroup),
+        *(GuestClusterSpec, HostHistory, SecondSite, SiteGroup),
     )
 }
 

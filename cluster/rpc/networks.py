@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
 from cluster.rpc import network_objects as objects
 from cluster.rpc.network_objects import word
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.hosts.changes import with_cards
 from fusion.networks.shaping.settings import (
     LAST_PRIORITY,
     UNSHAPED,
@@ -20,12 +21,14 @@ from fusion.networks.switching import layers
 from fusion.networks.switching.config import (
     Binding,
     Direction,
+    HostSwitch,
     NetworkConfig,
     PortGroup,
     PortMode,
     Protocol,
     SecurityGroup,
     SecurityRule,
+    Uplink,
 )
 from fusion.networks.switching.ports import Port
 from fusion.networks.switching.wiring import connected
@@ -205,7 +208,19 @@ def changed(config: NetworkConfig, changes: pb.NetworkChanges) -> NetworkConfig:
         removed = getattr(changes, f"removed_{kind.field}", ())
         if found or removed:
             items[name] = found | dict.fromkeys(removed)
+    if changes.added_cards:
+        config = _with_added(config, changes.added_cards)
     return replace(with_changes(config, items), revision=changes.revision)
+
+
+def _with_added(config: NetworkConfig, added: Iterable[pb.NetworkChanges.Card]) -> NetworkConfig:
+    """Return ``config`` with the network cards of hosts that were added."""
+    uplinks: dict[str, tuple[Uplink, ...]] = {}
+    for card in added:
+        uplinks[card.host] = (*uplinks.get(card.host, ()), Uplink(card.nic, card.to, card.vlans))
+    cards = {each.host: each for each in config.wiring.cards}
+    cards |= {host: HostSwitch(host, "", its) for host, its in uplinks.items()}
+    return with_cards(config, [*cards.values()])
 
 
 def with_changes(config: NetworkConfig, changes: Mapping[str, Mapping[str, Any]]) -> NetworkConfig:

@@ -1,6 +1,12 @@
 """Seam to the power of hosts."""
 
-from typing import Protocol
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Protocol
+
+if TYPE_CHECKING:
+    from fusion.hosts.changes import HostChange
 
 #: Line in the log of power control after ``fusion host crash``.
 CUT_BY_OPERATOR = "an operator cuts the power"
@@ -25,6 +31,13 @@ class Power(Protocol):
         """Return how long ago an incarnation of ``host`` lost its power.
 
         ``None`` where it has power, or where no loss is recorded. Raises ``FusionError``.
+        """
+        ...
+
+    async def change_hosts(self, changes: Sequence[HostChange]) -> None:
+        """Install and remove hosts, by all ``changes`` since the launch; new ones have no power.
+
+        Raises ``Refused`` where hosts cannot change, also without any ``changes``.
         """
         ...
 

@@ -310,6 +310,8 @@ ALARMS.register(
 
 # Requests that failed: a later one that succeeds clears the alarm.
 for _kind, _meaning, _cleared_by in (
+    ("host.add", "a host that was added did not come on", ("host.registered",)),
+    ("host.remove", "a host could not be removed", ("host.exit-maintenance",)),
     ("host.power-on", "a request to switch a host on failed", ("host.registered",)),
     ("host.power-off", "a request to switch a host off failed", ("host.power-on",)),
     ("host.reboot", "a request to reboot a host failed", ("host.registered",)),

@@ -21,6 +21,12 @@ class DemandTotals:
         self._demand_mhz_s = np.zeros(len(hosts))
         self._unmet_mhz_s = np.zeros(len(hosts))
 
+    def append(self, host: HostSpec) -> None:
+        """Add a row for ``host``."""
+        self._clusters = np.append(self._clusters, host.cluster)
+        self._demand_mhz_s = np.append(self._demand_mhz_s, 0.0)
+        self._unmet_mhz_s = np.append(self._unmet_mhz_s, 0.0)
+
     def add(self, lasting_s: Floats, *, demand_mhz: Floats, used_mhz: Floats, rows: Ints) -> None:
         """Let ``lasting_s`` pass for the hosts of ``rows``, each at most once."""
         unmet_mhz = demand_mhz - used_mhz

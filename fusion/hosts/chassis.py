@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 
 from fusion.spec import Datacenter, HostSpec
+
+#: Names of the processes that a datacenter may have besides single hosts and arrays.
+RESERVED = re.compile(r"vrm|bmc|launcher|arbiter|gateway|chassis-[0-9]+", re.ASCII)
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,9 +20,12 @@ class Chassis:
 
 
 def chassis_of(datacenter: Datacenter) -> list[Chassis]:
-    """Return the processes of the hosts of ``datacenter``, in the order of the hosts."""
-    size = datacenter.hosts_per_actor
-    groups = [datacenter.hosts[k : k + size] for k in range(0, len(datacenter.hosts), size)]
-    if size == 1:
-        return [Chassis(group[0].name, group) for group in groups]
-    return [Chassis(f"chassis-{k}", group) for k, group in enumerate(groups)]
+    """Return the processes of the hosts of ``datacenter``, in the order of the hosts.
+
+    A removed host keeps its place, without power. An added one has a process of its own.
+    """
+    size, hosts = datacenter.hosts_per_actor, datacenter.all_hosts
+    packed = hosts[: len(datacenter.first_hosts)] if size > 1 else ()
+    groups = [packed[k : k + size] for k in range(0, len(packed), size)]
+    shared = [Chassis(f"chassis-{k}", group) for k, group in enumerate(groups)]
+    return shared + [Chassis(host.name, (host,)) for host in hosts[len(packed) :]]

@@ -60,6 +60,15 @@ class HostTotals:
         self._full_s = np.zeros(len(hosts))
         self._joules = np.zeros(len(hosts))
 
+    def append(self, host: HostSpec) -> None:
+        """Add a row for ``host``."""
+        self._clusters.append(host.cluster)
+        self._metered = np.append(self._metered, bool(host.power_watts))
+        self._any_metered = some(self._metered)
+        self._watts = np.append(self._watts, [host.power_watts or NO_POWER], axis=0)
+        for total in ("_used_mhz_s", "_offered_mhz_s", "_serving_s", "_full_s", "_joules"):
+            setattr(self, total, np.append(getattr(self, total), 0.0))
+
     def add(
         self,
         lasting_s: float | Floats,

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from functools import partial
+from typing import Literal, overload
+
 from cluster.api.connection import Connection, only
-from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.handle import Collection, Driven, Handle, name_of
 from cluster.api.handles.host_resources import BlackBoxes, HostCpu, HostGpus, HostMemory, HostNuma
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.handles.tasks import Task, submitted
@@ -14,7 +17,7 @@ from cluster.api.operations.faults import crash_host
 from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.hosts import host_details, host_row
 from cluster.api.operations.rows import Row
-from cluster.api.values import Duration
+from cluster.api.values import Duration, Frequency, Size
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
 
@@ -228,6 +231,10 @@ class Host(HostFields, Handle):
             wait,
         )
 
+    def remove(self, *, wait: bool = True) -> Task:
+        """Power it off, and take it out of the datacenter. It has to be in maintenance."""
+        return submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
+
 
 class Hosts(Collection[Host]):
     """The hosts of a datacenter, by their names."""
@@ -236,6 +243,86 @@ class Hosts(Collection[Host]):
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [host_row(host) for host in await connection.hosts()]
+
+    @overload
+    def add(
+        self,
+        name: str,
+        *,
+        cluster: str | Handle | None = None,
+        like: str | Host | None = None,
+        rack: str | None = None,
+        sockets: int | None = None,
+        cores: int | None = None,
+        mhz: Frequency | None = None,
+        memory: Size | None = None,
+        threads_per_core: int | None = None,
+        numa_nodes: int | None = None,
+        cpu_generation: str | None = None,
+        boot: Duration | None = None,
+        wait: Literal[True] = True,
+    ) -> Host: ...
+
+    @overload
+    def add(
+        self,
+        name: str,
+        *,
+        cluster: str | Handle | None = None,
+        like: str | Host | None = None,
+        rack: str | None = None,
+        sockets: int | None = None,
+        cores: int | None = None,
+        mhz: Frequency | None = None,
+        memory: Size | None = None,
+        threads_per_core: int | None = None,
+        numa_nodes: int | None = None,
+        cpu_generation: str | None = None,
+        boot: Duration | None = None,
+        wait: Literal[False],
+    ) -> Task: ...
+
+    def add(
+        self,
+        name: str,
+        *,
+        cluster: str | Handle | None = None,
+        like: str | Host | None = None,
+        rack: str | None = None,
+        sockets: int | None = None,
+        cores: int | None = None,
+        mhz: Frequency | None = None,
+        memory: Size | None = None,
+        threads_per_core: int | None = None,
+        numa_nodes: int | None = None,
+        cpu_generation: str | None = None,
+        boot: Duration | None = None,
+        wait: bool = True,
+    ) -> Host | Task:
+        """Add a host, and return it when it is in use.
+
+        What is not given is as in the host ``like``, by default the first of its cluster and rack.
+        ``cores`` are those of a socket. ``cluster`` is needed only if there are several.
+        """
+        from cluster.api.handles.clusters import Cluster  # it imports this module
+
+        order = partial(
+            operations.add,
+            name=name,
+            cluster="" if cluster is None else name_of(cluster, Cluster, "cluster"),
+            like="" if like is None else name_of(like, Host, "like"),
+            rack=rack,
+            sockets=sockets,
+            cores=cores,
+            mhz=mhz,
+            memory=memory,
+            threads_per_core=threads_per_core,
+            numa_nodes=numa_nodes,
+            cpu_generation=cpu_generation,
+            boot=boot,
+        )
+        task = submitted(self._driver, order, wait)
+        return self[name] if wait else task
 
     def gpus(self) -> Records[HostGpus]:
         """Return the GPUs of all hosts that have some."""
@@ -259,6 +346,8 @@ COMMANDS: dict[str, str] = {
     "host cpu": "Host.cpu",
     "host gpus": "Hosts.gpus",
     "host black-box": "Host.black_box",
+    "host add": "Hosts.add",
+    "host remove": "Host.remove",
     "host on": "Host.on",
     "host off": "Host.off",
     "host reboot": "Host.reboot",

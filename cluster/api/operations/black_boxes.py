@@ -49,7 +49,7 @@ async def _search(connection: Connection, host: str) -> ReadBlackBoxesReply:
     """Return the copies in files and at parties, and name those that gave none."""
     deployment = connection.deployment
     datacenter = deployment.spec()
-    names = [each.name for each in datacenter.hosts]
+    names = [each.name for each in datacenter.all_hosts]
     if host not in names:
         hint = suggestion(host, names, "see 'fusion host list'")
         raise NotFound(f"there is no host {host}; {hint}")

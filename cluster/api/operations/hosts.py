@@ -7,10 +7,14 @@ from cluster.api.connection import Connection, only
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
 from cluster.rpc.enumerations import HOST_STATE_OF
+from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from fusion.base import plausible
 from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound, Refused
+from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
+from fusion.hosts.numa.rules import MOST_NODES
 
 
 def host_row(host: vrm.Host) -> Row:
@@ -81,6 +85,54 @@ async def libvirt_addresses(connection: Connection, host: str) -> Row:
             "'fusion up --libvirt'"
         )
     return places.addresses(host)
+
+
+async def add(
+    connection: Connection,
+    name: str,
+    *,
+    cluster: str = "",
+    like: str = "",
+    rack: str | None = None,
+    sockets: int | None = None,
+    cores: int | None = None,
+    mhz: values.Frequency | None = None,
+    memory: values.Size | None = None,
+    threads_per_core: int | None = None,
+    numa_nodes: int | None = None,
+    cpu_generation: str | None = None,
+    boot: values.Duration | None = None,
+) -> vrm.Task:
+    """Add a host, and power it on. What is not given is as in the host ``like``."""
+
+    def count(value: int | None, place: str, most: int) -> int | None:
+        return None if value is None else values.whole(value, place, 1, most)
+
+    def text(value: str | None, place: str) -> str | None:
+        return None if value is None else values.text(value, place)
+
+    host = common_pb2.HostChange(
+        name=values.text(name, "name"),
+        cluster=cluster,
+        like=like,
+        rack=text(rack, "rack") or "",
+        sockets=count(sockets, "sockets", MOST_SOCKETS),
+        cores_per_socket=count(cores, "cores", MOST_CORES),
+        core_mhz=None if mhz is None else values.parsed(plausible.CORE.parsed, mhz, "mhz"),
+        memory_bytes=None if memory is None else min(values.size(memory, "memory"), 2**63),
+        threads_per_core=count(threads_per_core, "threads_per_core", 2),
+        numa_nodes=count(numa_nodes, "numa_nodes", MOST_NODES),
+        cpu_generation=text(cpu_generation, "cpu_generation"),
+        boot_s=None if boot is None else values.duration(boot, "boot"),
+    )
+    order = vrm.AddHostOrder(request_id=connection.request_id(), host=host)
+    return await connection.call(VrmStub(connection.channel).AddHost, order)
+
+
+async def remove(connection: Connection, host: str) -> vrm.Task:
+    """Power off a host that is in maintenance, and take it out of the datacenter."""
+    order = vrm.RemoveHostOrder(request_id=connection.request_id(), host=host)
+    return await connection.call(VrmStub(connection.channel).RemoveHost, order)
 
 
 async def power_on(connection: Connection, host: str) -> vrm.Task:

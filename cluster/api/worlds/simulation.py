@@ -194,7 +194,7 @@ class Simulation(Driver):
                 f"datacenter {self.name} continues a saved state, and only a run from its launch "
                 "on can be repeated"
             )
-        datacenter = replace(self.world.datacenter, seed=self.world.seed, faults=None)
+        datacenter = replace(self.world.launched, seed=self.world.seed, faults=None)
         until_s = math.nextafter(self.world.loop.now_s, math.inf)
         return RunRequest(datacenter, until_s, changes=tuple(self.steps), is_cut_off=True)
 

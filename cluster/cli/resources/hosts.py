@@ -12,6 +12,7 @@ from cluster.api.operations import hosts as operations
 from cluster.api.operations.hosts import host_details, host_row, host_state
 from cluster.api.operations.tasks import ENDED, Order, task_status
 from cluster.api.worlds.remote import RemoteConnection
+from cluster.cli.resources import host_changes
 from cluster.cli.resources.host_black_box import show_black_box
 from cluster.cli.resources.host_crash import crash
 from cluster.cli.resources.host_gpus import show_gpus
@@ -92,6 +93,8 @@ hosts.command("numa")(show_numa)
 hosts.command("cpu")(show_processors)
 hosts.command("black-box")(show_black_box)
 hosts.command("gpus")(show_gpus)
+hosts.command("add")(host_changes.add)
+hosts.command("remove")(host_changes.remove)
 
 
 @hosts.command("on")

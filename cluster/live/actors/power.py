@@ -7,9 +7,11 @@ from collections.abc import Sequence
 import grpc
 
 from cluster.rpc.errors import error_of
+from cluster.rpc.host_changes import change_to_message
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import BMC
+from fusion.hosts.changes import HostChange
 
 
 class LivePower:
@@ -46,6 +48,14 @@ class LivePower:
         except grpc.aio.AioRpcError as failure:
             raise error_of(failure) from failure
         return loss.ago_s if loss.HasField("ago_s") else None
+
+    async def change_hosts(self, changes: Sequence[HostChange]) -> None:
+        racks = power_pb2_grpc.RacksStub(self._network.channel(self._peer, Plane.BMC))
+        request = power_pb2.ChangeHostsRequest(changes=map(change_to_message, changes))
+        try:
+            await racks.ChangeHosts(request, timeout=self._timeout_s)
+        except grpc.aio.AioRpcError as failure:
+            raise error_of(failure) from failure
 
     async def without_power(self) -> Sequence[str]:
         """Return all hosts that have no power."""

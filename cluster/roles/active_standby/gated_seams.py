@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Sequence
 from typing import Any, NoReturn
 
 import grpc
@@ -15,6 +15,7 @@ from cluster.rpc.wrapped_channel import WrappedChannel
 from cluster.rpc.wrapped_server import Behaviour, WrappedServer
 from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.power import Power
+from fusion.hosts.changes import HostChange
 
 
 class GatedNetwork:
@@ -128,6 +129,10 @@ class GatedPower:
 
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return await self._plain.lost_ago_s(host, incarnation)
+
+    async def change_hosts(self, changes: Sequence[HostChange]) -> None:
+        await self._gate.passed()
+        await self._plain.change_hosts(changes)
 
 
 class _GatedContext:

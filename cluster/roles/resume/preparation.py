@@ -82,7 +82,9 @@ def prepare_resume(
                 each.name: stack.enter_context(closing(_open_array(stores, each.name, heirs)))
                 for each in datacenter.arrays
             }
-            findings = Repair(vrm, Inventory.open(vrm, datacenter), arrays).run()
+            inventory = Inventory.open(vrm, datacenter)
+            datacenter = inventory.datacenter  # with the hosts that the VRM has on record
+            findings = Repair(vrm, inventory, arrays).run()
             doubtful = findings.torn or not complete
             at_s = max(at_s, *(vrm.read(question)[0][0] or 0.0 for question in _INSTANTS))
             if datacenter.clients:

@@ -56,6 +56,8 @@ class Core:
         generation = store.raise_counter("generation")
         tasks, inventory = Tasks(store, clock), Inventory.open(store, datacenter, clock.now)
         events = Events(store, clock)
+        reach = StorageReach(inventory.hosts, [array.name for array in datacenter.arrays])
+        inventory.hooks.hosts_changed.follow(lambda _: reach.count_again())
         return Core(
             store=store,
             clock=clock,
@@ -71,7 +73,7 @@ class Core:
             migrations=MigrationLog(store, inventory, tasks),
             evacuated=Evacuated(store),
             pairs=PairLog(store, inventory),
-            reach=StorageReach(inventory.hosts, [array.name for array in datacenter.arrays]),
+            reach=reach,
             hooks=inventory.hooks,
             outcomes=Outcomes(tasks, events),
             published=Published(),

@@ -38,21 +38,26 @@ def states_answer(
     states = vms.state[numbers]
     usage, used_mhz = inventory.usage.hosts, inventory.usage.vms.cpu_used_mhz
     names = (generation << 32) + inventory.revisions.named  # a later VRM counts anew
+    present, host_row = inventory.present_hosts, vms.host_row[numbers]
+    rows: list[int] | slice = slice(None)
+    if len(present) < len(inventory.hosts):  # removed hosts have no row in the answer
+        rows = [host.row for host in present]
+        host_row = np.where(host_row < 0, host_row, np.searchsorted(rows, host_row))
     answer = vrm_pb2.States(
         now_s=now_s,
-        host_state=[HOST_STATES[host.state] for host in inventory.hosts],
-        cpu_capacity_mhz=hosts.cpu_mhz.tolist(),
-        cpu_used_mhz=usage.cpu_used_mhz.tolist(),
-        cpu_demand_mhz=usage.cpu_demand_mhz.tolist(),
-        vms=hosts.vms.tolist(),
+        host_state=[HOST_STATES[host.state] for host in present],
+        cpu_capacity_mhz=hosts.cpu_mhz[rows].tolist(),
+        cpu_used_mhz=usage.cpu_used_mhz[rows].tolist(),
+        cpu_demand_mhz=usage.cpu_demand_mhz[rows].tolist(),
+        vms=hosts.vms[rows].tolist(),
         vm_state=states.tolist(),
-        host_row=vms.host_row[numbers].tolist(),
+        host_row=host_row.tolist(),
         names=names,
         generation=generation,
         vm_cpu_used_mhz=used_mhz[numbers].tolist(),
-        last_report_s=hosts.last_report_s.tolist(),
-        standby_host=[host.row for host in inventory.hosts if host.standby],
-        storage_less_host=[host.row for host in inventory.hosts if host.missed],
+        last_report_s=hosts.last_report_s[rows].tolist(),
+        standby_host=[row for row, host in enumerate(present) if host.standby],
+        storage_less_host=[row for row, host in enumerate(present) if host.missed],
         # Few VMs have a pair or are stopped; a property of each takes longer than all the rest.
         protected_vm=[
             row for row, vm in enumerate(records) if vm.pair is not None and vm.protected
@@ -67,7 +72,7 @@ def states_answer(
         ],
     )
     if known_names != names:
-        answer.host.extend(host.name for host in inventory.hosts)
+        answer.host.extend(host.name for host in present)
         answer.vm.extend(vm.name for vm in records)
         answer.vm_number.extend(inventory.vms)
         answer.vm_cpu_mhz.extend(vm.spec.cpu_mhz for vm in records)

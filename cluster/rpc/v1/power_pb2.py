@@ -22,27 +22,34 @@ _runtime_version.ValidateProtobufRuntimeVersion(
 _sym_db = _symbol_database.Default()
 
 
+from cluster.rpc.v1 import common_pb2 as cluster_dot_rpc_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/power.proto\x12\tfusion.v1\"F\n\x0cPowerRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x13\n\x0b\x62y_operator\x18\x03 \x01(\x08\"!\n\nPowerReply\x12\x13\n\x0bincarnation\x18\x01 \x01(\x04\"\x12\n\x10PowerListRequest\"\x1a\n\tPowerList\x12\r\n\x05hosts\x18\x01 \x03(\t\")\n\tPowerLoss\x12\x12\n\x05\x61go_s\x18\x01 \x01(\x01H\x00\x88\x01\x01\x42\x08\n\x06_ago_s2\xad\x01\n\x05Power\x12\x34\n\x02On\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x35\n\x03Off\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x37\n\x05Reset\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply2\x83\x01\n\x08PowerLog\x12\x39\n\x08ReadLoss\x12\x17.fusion.v1.PowerRequest\x1a\x14.fusion.v1.PowerLoss\x12<\n\x07ListOff\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.PowerListb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/power.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\"<\n\x12\x43hangeHostsRequest\x12&\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x15.fusion.v1.HostChange\"\x12\n\x10\x43hangeHostsReply\"F\n\x0cPowerRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x13\n\x0b\x62y_operator\x18\x03 \x01(\x08\"!\n\nPowerReply\x12\x13\n\x0bincarnation\x18\x01 \x01(\x04\"\x12\n\x10PowerListRequest\"\x1a\n\tPowerList\x12\r\n\x05hosts\x18\x01 \x03(\t\")\n\tPowerLoss\x12\x12\n\x05\x61go_s\x18\x01 \x01(\x01H\x00\x88\x01\x01\x42\x08\n\x06_ago_s2\xad\x01\n\x05Power\x12\x34\n\x02On\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x35\n\x03Off\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x37\n\x05Reset\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply2\x83\x01\n\x08PowerLog\x12\x39\n\x08ReadLoss\x12\x17.fusion.v1.PowerRequest\x1a\x14.fusion.v1.PowerLoss\x12<\n\x07ListOff\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.PowerList2R\n\x05Racks\x12I\n\x0b\x43hangeHosts\x12\x1d.fusion.v1.ChangeHostsRequest\x1a\x1b.fusion.v1.ChangeHostsReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'cluster.rpc.v1.power_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_POWERREQUEST']._serialized_start=41
-  _globals['_POWERREQUEST']._serialized_end=111
-  _globals['_POWERREPLY']._serialized_start=113
-  _globals['_POWERREPLY']._serialized_end=146
-  _globals['_POWERLISTREQUEST']._serialized_start=148
-  _globals['_POWERLISTREQUEST']._serialized_end=166
-  _globals['_POWERLIST']._serialized_start=168
-  _globals['_POWERLIST']._serialized_end=194
-  _globals['_POWERLOSS']._serialized_start=196
-  _globals['_POWERLOSS']._serialized_end=237
-  _globals['_POWER']._serialized_start=240
-  _globals['_POWER']._serialized_end=413
-  _globals['_POWERLOG']._serialized_start=416
-  _globals['_POWERLOG']._serialized_end=547
+  _globals['_CHANGEHOSTSREQUEST']._serialized_start=70
+  _globals['_CHANGEHOSTSREQUEST']._serialized_end=130
+  _globals['_CHANGEHOSTSREPLY']._serialized_start=132
+  _globals['_CHANGEHOSTSREPLY']._serialized_end=150
+  _globals['_POWERREQUEST']._serialized_start=152
+  _globals['_POWERREQUEST']._serialized_end=222
+  _globals['_POWERREPLY']._serialized_start=224
+  _globals['_POWERREPLY']._serialized_end=257
+  _globals['_POWERLISTREQUEST']._serialized_start=259
+  _globals['_POWERLISTREQUEST']._serialized_end=277
+  _globals['_POWERLIST']._serialized_start=279
+  _globals['_POWERLIST']._serialized_end=305
+  _globals['_POWERLOSS']._serialized_start=307
+  _globals['_POWERLOSS']._serialized_end=348
+  _globals['_POWER']._serialized_start=351
+  _globals['_POWER']._serialized_end=524
+  _globals['_POWERLOG']._serialized_start=527
+  _globals['_POWERLOG']._serialized_end=658
+  _globals['_RACKS']._serialized_start=660
+  _globals['_RACKS']._serialized_end=742
 # @@protoc_insertion_point(module_scope)

@@ -301,3 +301,79 @@ class PowerLog(object):
             timeout,
             metadata,
             _registered_method=True)
+
+
+class RacksStub(object):
+    """Hosts that power control has, which the launcher serves.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ChangeHosts = channel.unary_unary(
+                '/fusion.v1.Racks/ChangeHosts',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsReply.FromString,
+                _registered_method=True)
+
+
+class RacksServicer(object):
+    """Hosts that power control has, which the launcher serves.
+    """
+
+    def ChangeHosts(self, request, context):
+        """Installs hosts without power, and removes others. A repetition changes nothing.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_RacksServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ChangeHosts': grpc.unary_unary_rpc_method_handler(
+                    servicer.ChangeHosts,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsReply.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.Racks', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.Racks', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class Racks(object):
+    """Hosts that power control has, which the launcher serves.
+    """
+
+    @staticmethod
+    def ChangeHosts(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Racks/ChangeHosts',
+            cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_power__pb2.ChangeHostsReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)

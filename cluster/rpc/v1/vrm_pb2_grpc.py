@@ -150,6 +150,16 @@ class VrmStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.MaintenanceOrder.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
                 _registered_method=True)
+        self.AddHost = channel.unary_unary(
+                '/fusion.v1.Vrm/AddHost',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.AddHostOrder.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+                _registered_method=True)
+        self.RemoveHost = channel.unary_unary(
+                '/fusion.v1.Vrm/RemoveHost',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.RemoveHostOrder.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+                _registered_method=True)
         self.MigrateVm = channel.unary_unary(
                 '/fusion.v1.Vrm/MigrateVm',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.MigrateVmOrder.SerializeToString,
@@ -359,6 +369,19 @@ class VrmServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AddHost(self, request, context):
+        """The task of an addition ends when the host is in use. A removal needs maintenance mode.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RemoveHost(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def MigrateVm(self, request, context):
         """Live migration. A plan returns all checks and a forecast, and moves nothing.
         """
@@ -547,6 +570,16 @@ def add_VrmServicer_to_server(servicer, server):
             'LeaveMaintenance': grpc.unary_unary_rpc_method_handler(
                     servicer.LeaveMaintenance,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.MaintenanceOrder.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
+            ),
+            'AddHost': grpc.unary_unary_rpc_method_handler(
+                    servicer.AddHost,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.AddHostOrder.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
+            ),
+            'RemoveHost': grpc.unary_unary_rpc_method_handler(
+                    servicer.RemoveHost,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.RemoveHostOrder.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.SerializeToString,
             ),
             'MigrateVm': grpc.unary_unary_rpc_method_handler(
@@ -1225,6 +1258,60 @@ class Vrm(object):
             target,
             '/fusion.v1.Vrm/LeaveMaintenance',
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.MaintenanceOrder.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def AddHost(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Vrm/AddHost',
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.AddHostOrder.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def RemoveHost(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Vrm/RemoveHost',
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.RemoveHostOrder.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.Task.FromString,
             options,
             channel_credentials,

@@ -10,7 +10,7 @@ from contextlib import asynccontextmanager, contextmanager
 from cluster.runtime.clock import Clock
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.errors import FusionError
+from fusion.errors import FusionError, NotFound
 
 #: Interval of attempts to switch a packed host while its process hangs.
 RETRY_S = 1.0
@@ -84,6 +84,8 @@ class SimulatedHostCrashes:
                 try:
                     await (supply.off(host) if down else supply.on(host))
                     done = down
+                except NotFound:  # it was removed
+                    return
                 except FusionError:  # lost while it booted, or its process hangs
                     await self._world.clock.sleep(RETRY_S)
 

@@ -19,6 +19,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import LinkState, link_state, struck_hosts, uplinks_of
 from fusion.networks.switching.config import Wiring
+from fusion.spec import Datacenter
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -38,8 +39,7 @@ class SimulatedUplinkFaults:
         datacenter = world.datacenter
         self._world = world
         self._links = links
-        self._uplinks = uplinks_of(datacenter)
-        self._wiring = Wiring() if datacenter.network is None else datacenter.network.wiring
+        self._read_hosts(datacenter)
         arrays = (array.name for array in datacenter.arrays)
         gateway = (GATEWAY,) if datacenter.clients else ()
         self._others = (VRM, ARBITER, *arrays, *gateway)
@@ -48,6 +48,15 @@ class SimulatedUplinkFaults:
         self.state = LinkState()
         if datacenter.network is not None:
             world.supply.came_on.follow(self._restore)
+            world.supply.hosts_changed.follow(self._change_hosts)
+
+    def _read_hosts(self, datacenter: Datacenter) -> None:
+        self._uplinks = uplinks_of(datacenter)
+        self._wiring = Wiring() if datacenter.network is None else datacenter.network.wiring
+
+    def _change_hosts(self, datacenter: Datacenter, _: str) -> None:
+        self._read_hosts(datacenter)
+        self._update()
 
     @asynccontextmanager
     async def under(self, fault: Fault) -> AsyncIterator[None]:

@@ -60,7 +60,7 @@ class Balancing(Invariant):
 def _lost_host(scene: Scene, at_s: float) -> bool:
     """Return whether the VRM has lost a host, or a host its storage, at the instant ``at_s``."""
     assert scene.facts is not None
-    hosts = [host.name for host in scene.datacenter.hosts]
+    hosts = list(scene.names)
     events = scene.facts.events(hosts, _EVENTS)
     return any(event.kind in _LOSSES and event.time_s == at_s for event in events)
 

@@ -10,6 +10,7 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess
 from fusion.arrays import Bools, Floats, Ints, places, some
 from fusion.hosts.compute.spec import BOTH_THREADS
+from fusion.spec import HostSpec
 from fusion.units import format_mhz, format_size
 from fusion.vms.states import vm_id
 
@@ -32,6 +33,8 @@ class Capacity(Invariant):
     name = "3 (capacity)"
 
     def __init__(self) -> None:
+        self._hosts: tuple[HostSpec, ...] = ()
+        self._overcommitted: Bools = np.empty(0, dtype=np.bool_)
         self._cpu_mhz: Floats = np.empty(0)
         self._core_mhz: Floats = np.empty(0)
         self._threaded: Bools = np.empty(0, dtype=np.bool_)  # hosts with hyper-threads
@@ -41,7 +44,9 @@ class Capacity(Invariant):
         self._published = Published()
 
     def check(self, scene: Scene, report: Report) -> None:
-        if not len(self._cpu_mhz):
+        if self._hosts is not scene.hosts:
+            self._check_published(scene, report)  # a name may get other hardware
+            self._hosts, self._group, self._overcommitted = scene.hosts, None, scene.overcommitted
             self._cpu_mhz = np.array([max(host.vm_cpu_mhz, 0.0) for host in scene.hosts])
             self._threaded = np.array([host.threads_per_core > 1 for host in scene.hosts])
             self._core_mhz = scene.core_mhz
@@ -64,7 +69,7 @@ class Capacity(Invariant):
         if not published.views:
             return
         if self._group is None or not self._group.consists_of(published.frames):
-            self._group = Frames.of(published.frames, scene.core_mhz, scene.overcommitted)
+            self._group = Frames.of(published.frames, self._core_mhz, self._overcommitted)
             self._check_memory(self._group, report)  # frames have all figures of memory
         found = granted(published, self._group)
         self._check_processors(found, report)

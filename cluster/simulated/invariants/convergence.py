@@ -112,7 +112,7 @@ def _check_tasks(scene: Scene, facts: VrmInspection, report: Report) -> None:
 def _check_hosts(scene: Scene, facts: VrmInspection, report: Report) -> None:
     usable = (HostState.NORMAL, HostState.MAINTENANCE)
     incarnations = scene.world.supply.incarnations
-    for row, host in enumerate(facts.hosts()):
+    for row, host in enumerate(facts.hosts()[: len(scene.hosts)]):
         if scene.answers[row] and host.state not in usable:
             report(host.name, text=f"host {host.name} is up, and the VRM has it {host.state}")
         elif scene.answers[row] and host.incarnation != incarnations[host.name]:

@@ -10,6 +10,7 @@ from fusion.arrays import Ints, places
 from fusion.fleet.frames import MemoryUse
 from fusion.fleet.view import FleetView
 from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.spec import HostSpec
 from fusion.units import format_size
 from fusion.vms.states import vm_id
 
@@ -25,10 +26,12 @@ class FramesAddUp(Invariant):
 
     def __init__(self) -> None:
         self._seen: dict[HostProcess, MemoryUse] = {}
+        self._hosts: tuple[HostSpec, ...] = ()
         self._frames: Ints = np.empty(0, dtype=np.int64)
 
     def check(self, scene: Scene, report: Report) -> None:
-        if not len(self._frames):
+        if self._hosts is not scene.hosts:
+            self._hosts = scene.hosts
             built = [host.vm_frames_bytes // PAGE_BYTES for host in scene.hosts]
             self._frames = np.array(built, dtype=np.int64)
         for process in scene.fresh:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from cluster.rpc.enumerations import VM_STATE_OF
 from cluster.simulated.invariants.scene import Instances, Scene
-from fusion.arrays import places
+from fusion.arrays import grown, places
 from fusion.vms.states import vm_id
 
 #: Number of changes at agents that are kept.
@@ -34,7 +34,7 @@ class History:
             self._vrm_up = scene.vrm_up
             self._note((), f"the VRM {'answers' if scene.vrm_up else 'does not answer'}")
         if scene.answers_changed:
-            for row in places(scene.answers != self._answers).tolist():
+            for row in places(scene.answers != grown(self._answers, len(scene.answers))).tolist():
                 does = "answers" if scene.answers[row] else "does not answer"
                 self._note((scene.names[row],), f"host {scene.names[row]} {does}")
             self._answers = scene.answers

@@ -43,7 +43,7 @@ class MustRules(Invariant):
     name = "7 (rules)"
 
     def __init__(self) -> None:
-        self._of: tuple[VrmInspection, int, int] | None = None
+        self._of: tuple[VrmInspection, int, int, object] | None = None
         self._ruled: list[_Ruled] = []
         self._launched = False  # rules from now on are added by operators
 
@@ -54,7 +54,8 @@ class MustRules(Invariant):
         if not (self._ruled or facts.rules):
             self._launched = True
             return
-        population = facts, facts.rules_revision, int(np.count_nonzero(known.vm_state))
+        vms = int(np.count_nonzero(known.vm_state))
+        population = facts, facts.rules_revision, vms, scene.hosts
         if population != self._of:
             self._of, self._ruled = population, self._strict(scene, facts)
             self._launched = True

@@ -16,7 +16,7 @@ def names_of(datacenter: Datacenter) -> frozenset[str]:
     gateway = (GATEWAY,) if datacenter.clients else ()
     nodes = VRM_NODES if datacenter.standby_vrm else ()
     arrays = (array.name for array in datacenter.arrays)
-    hosts = (host.name for host in datacenter.hosts)
+    hosts = (host.name for host in datacenter.all_hosts)
     processes = (process.name for process in chassis_of(datacenter))
     return frozenset(
         (*always, *nodes, *datacenter.array_nodes, *gateway, *arrays, *hosts, *processes)

@@ -6,6 +6,7 @@ The sums are therefore exact for the model, whatever the intervals of ticks and 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -19,6 +20,8 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.arrays import Bools, Codes, Ints, grown, joined, places, some
 from fusion.fleet.demand_totals import DemandTotals
 from fusion.fleet.view import CODE_OF, FleetView
+from fusion.hosts.changes import is_packed
+from fusion.spec import Datacenter
 from fusion.studies.fleet_measures import (
     HostMeasures,
     HostTotals,
@@ -58,11 +61,11 @@ class Meter:
         datacenter = world.datacenter
         self._clusters = [cluster.name for cluster in datacenter.clusters]
         row_of = {name: row for row, name in enumerate(self._clusters)}
-        cluster_row = np.array([row_of[h.cluster] for h in datacenter.hosts], dtype=np.int64)
+        cluster_row = np.array([row_of[h.cluster] for h in datacenter.all_hosts], dtype=np.int64)
         self._cluster_row = cluster_row
         self._processes = ProcessViews(world, cluster_row)
-        self._hosts = HostTotals(datacenter.hosts)
-        self._demand = DemandTotals(datacenter.hosts)
+        self._hosts = HostTotals(datacenter.all_hosts)
+        self._demand = DemandTotals(datacenter.all_hosts)
         self._migrations = MigrationTotals(self._clusters)
         self._ready = ReadyTotals(self._clusters)
         self._states = StateTotals(self._clusters)
@@ -74,6 +77,18 @@ class Meter:
         self.moves = MigrationCounter(world)
         self._finished = False
         world.loop.after_instant.follow(self._instant_ends)
+        world.supply.hosts_changed.follow(self._change_hosts)
+
+    def _change_hosts(self, datacenter: Datacenter, name: str) -> None:
+        """Give a host that was added a new row; the measures of removed ones stay."""
+        host = next((each for each in datacenter.hosts if each.name == name), None)
+        if host is None or is_packed(datacenter, name):
+            return
+        cluster_row = self._clusters.index(host.cluster)
+        self._processes.add(name, len(self._cluster_row), cluster_row)
+        self._cluster_row = np.append(self._cluster_row, cluster_row)
+        self._hosts.append(host)
+        self._demand.append(host)
 
     def finish(self) -> None:
         """Measure up to now, and then no more."""
@@ -93,7 +108,7 @@ class Meter:
         for process in self._processes.all:
             if process.view is not None:
                 serving[process.rows] = _serving(process.view)
-        count = np.bincount(self._cluster_row, minlength=len(self._clusters))
+        count = Counter(host.cluster for host in self._world.datacenter.hosts)
         at_end = np.bincount(self._cluster_row[serving], minlength=len(self._clusters))
         now_s = self._now_s
         return tuple(
@@ -104,7 +119,7 @@ class Meter:
                 ready_s=self._ready.ready_s(name),
                 ready_share=self._demand.ready_share(name),
                 migrations=migrations[name],
-                host_count=int(count[row]),
+                host_count=count[name],
                 hosts_with_vms=self._hosts.serving_s(name) / now_s if now_s else 0.0,
                 hosts_with_vms_at_end=int(at_end[row]),
             )

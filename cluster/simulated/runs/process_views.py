@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -50,16 +50,23 @@ class ProcessViews:
         self._world = world
         self._fabric = world.fabric
         self._population = -1
-        row_of = {host.name: row for row, host in enumerate(world.datacenter.hosts)}
+        row_of = {host.name: row for row, host in enumerate(world.datacenter.all_hosts)}
         rows = [
             np.array([row_of[host.name] for host in chassis.hosts], dtype=np.int64)
             for chassis in chassis_of(world.datacenter)
         ]
-        names = [host.name for host in world.datacenter.hosts]
-        self.all: Sequence[ProcessView] = [
-            ProcessView(names[int(of[0])], of, cluster_row[of]) for of in rows
-        ]
+        names = [host.name for host in world.datacenter.all_hosts]
+        self.all = [ProcessView(names[int(of[0])], of, cluster_row[of]) for of in rows]
         self.published: dict[ProcessView, FleetView | None] = {}
+
+    def add(self, host: str, row: int, cluster_row: int) -> None:
+        """Follow a host with a process of its own, in place of a former one of its name."""
+        process = next((each for each in self.all if each.host == host), None)
+        rows, clusters = np.array([row]), np.array([cluster_row])
+        if process is None:
+            self.all.append(ProcessView(host, rows, clusters))
+        else:
+            process.rows, process.cluster_row = rows, clusters
 
     @property
     def any_changed(self) -> bool:

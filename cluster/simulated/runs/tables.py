@@ -66,10 +66,8 @@ class Tables:
     """
 
     def __init__(self, folder: Path, request: RunRequest) -> None:
-        datacenter, second = request.datacenter, request.datacenter.second_site
-        sites = [datacenter, *([second.datacenter] if second is not None else [])]
+        datacenter = request.datacenter
         self._folder = folder
-        self._chassis = {site.name: chassis_of(site) for site in sites}
         least_s = max(datacenter.heartbeat_interval_s, request.for_s / MOST_SAMPLES)
         self.period_s = math.ceil(least_s / datacenter.tick_s) * datacenter.tick_s
         self._due_s = 0.0
@@ -151,7 +149,7 @@ class Tables:
         self._due_s += self.period_s
         for site in world.sites:
             facts, full_name = site.vrm_facts, site.fabric.full_name
-            views = list(_views(site, self._chassis[site.datacenter.name]))
+            views = list(_views(site, chassis_of(site.datacenter)))
             self._write("hosts", self._hosts(now_s, views, facts, site))
             if facts is not None:
                 self._write("vms", self._vms(now_s, views, facts, full_name))

@@ -20,6 +20,7 @@ from cluster.runtime.power import PowerLosses
 from cluster.simulated.time.party import Party
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.hosts.chassis import Chassis, chassis_of
 from fusion.hosts.heartbeats import POWER_ON_S, delays_s
 from fusion.spec import Datacenter, HostSpec
@@ -86,6 +87,32 @@ class SimulatedPowerSupply:
         self.agents: dict[str, Agent] = {}
         #: Called with every host that has come on.
         self.came_on = Event[[str]]()
+        #: Called with the datacenter after each addition or removal of a host, and with its name.
+        self.hosts_changed = Event[[Datacenter, str]]()
+        self._present = {host.name for host in datacenter.hosts}
+
+    async def change_hosts(self, changes: Sequence[HostChange]) -> None:
+        """Take those of all ``changes`` since the launch that are new."""
+        for count in range(len(changes_of(self._datacenter)), len(changes)):
+            name = changes[count].name
+            datacenter = self._datacenter = with_changes(self._datacenter, changes[: count + 1])
+            self._present = {host.name for host in datacenter.hosts}
+            self._surroundings = replace(Surroundings.of(datacenter), sample=0.0)
+            self._chassis = {h.name: c for c in chassis_of(datacenter) for h in c.hosts}
+            if name not in self._cuts:
+                self._switching[name], self._starting[name] = asyncio.Lock(), asyncio.Lock()
+                self._delays[name] = _delays(datacenter, self._starting)[name]
+                self._cuts[name] = self.incarnations[name] = 0
+                self.powered[name] = self.requested[name] = False
+            self.hosts_changed(datacenter, name)
+        for host in [host for host, on in self.requested.items() if on]:
+            if host not in self._present:  # the end of a fault has switched it on meanwhile
+                await self.off(host)
+
+    def check_present(self, host: str) -> None:
+        """Raise ``NotFound`` unless ``host`` exists, and was not removed."""
+        if host not in self._present:
+            raise NotFound(f"no host is called {host}")
 
     def chassis(self, host: str) -> Chassis:
         """Return the chassis of ``host``. Raises ``NotFound``."""
@@ -101,10 +128,12 @@ class SimulatedPowerSupply:
 
     async def on(self, host: str) -> int:
         """Switch ``host`` on. Raises ``FusionError`` where its power was cut before it came on."""
+        self.check_present(host)
         chassis = self.chassis(host)
         self.requested[host] = True
         async with self._switching[host]:
             async with self._starting[chassis.name]:  # its first host starts the process
+                self.check_present(host)
                 process = running = self.process(host)
                 if process is not None and self.powered[host]:
                     return self.incarnations[host]
@@ -218,6 +247,13 @@ class SimulatedPower:
 
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return self._supply.lost_ago_s(host, incarnation)
+
+    async def change_hosts(self, changes: Sequence[HostChange]) -> None:
+        async def change(_: str) -> int:
+            await self._supply.change_hosts(changes)
+            return 0
+
+        await self._run(change, "")
 
     async def _run(self, switch: Callable[[str], Coroutine[Any, Any, int]], host: str) -> int:
         if self._party.dead:

@@ -75,7 +75,8 @@ class SimulatedWorld:
         log_requests: bool = False,
         first_site: SimulatedWorld | None = None,
     ) -> None:
-        self.datacenter = datacenter
+        #: The datacenter with its present hosts, and with those of the beginning.
+        self.datacenter = self.launched = datacenter
         self.seed = seed
         self._log_requests = log_requests
         if first_site is None:
@@ -115,6 +116,7 @@ class SimulatedWorld:
         for chassis in chassis_of(datacenter):
             for host in chassis.hosts:
                 self.fabric.place(host.name, chassis.name)
+        self.supply.hosts_changed.follow(self._change_hosts)
         self._arbiter: Server | None = None
         self._arbiters_down = 0
         #: World of the other datacenter, and the line between both.
@@ -408,6 +410,11 @@ class SimulatedWorld:
         return self.gateway
 
     # --- hosts
+
+    def _change_hosts(self, datacenter: Datacenter, host: str) -> None:
+        self.datacenter = datacenter
+        self.fabric.limit_names(names_of(datacenter))
+        self.fabric.population += 1
 
     def agent(self, host: str) -> Agent | None:
         """Return the living agent of ``host``, if there is one."""

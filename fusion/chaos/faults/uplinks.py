@@ -69,8 +69,8 @@ def link_state(
                 delays_s[host] = max(fault.parameters.delay_s, delays_s.get(host, 0.0))
         elif fault.kind.spec.sort is FaultSort.UPLINK:
             share = _share(fault, after_s)
-            for name in fault.targets:
-                uplink = uplinks[name]
+            # The host of a target may have been removed since.
+            for uplink in filter(None, map(uplinks.get, fault.targets)):
                 shares[uplink] = min(share, shares.get(uplink, 1.0))
     for connected in wiring.hosts if switches_down else ():
         for card in connected.uplinks:

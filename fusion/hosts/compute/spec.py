@@ -32,3 +32,7 @@ class Scheduler:
 def thread_speed(threads_per_core: int) -> float:
     """Return the speed of a thread while all threads of its core are busy."""
     return BOTH_THREADS / threads_per_core if threads_per_core > 1 else 1.0
+
+
+#: Most sockets of a host, and most cores of a socket.
+MOST_SOCKETS, MOST_CORES = 64, 1024

@@ -12,7 +12,7 @@ from typing import Protocol
 
 import numpy as np
 
-from fusion.arrays import Bools, Codes, Floats, Ints
+from fusion.arrays import Bools, Codes, Floats, Ints, grown
 from fusion.policy.normal_tail import phi_of, quantile_of
 from fusion.spec import DetectorKind, DetectorSpec
 
@@ -33,6 +33,10 @@ class Detector(Protocol):
 
     def suspicion(self, now_s: float) -> Bools:
         """Return for every row whether it has been silent for too long."""
+        ...
+
+    def grow(self, rows: int) -> None:
+        """Have this number of rows; the new ones are not watched."""
         ...
 
     def why(self, row: int, now_s: float) -> str:
@@ -62,6 +66,9 @@ class FixedCount:
 
     def record_heartbeat(self, rows: int | Ints, now_s: float) -> None:
         self._last_s[rows] = now_s
+
+    def grow(self, rows: int) -> None:
+        self._last_s = grown(self._last_s, rows, np.inf)
 
     def suspicion(self, now_s: float) -> Bools:
         silent: Bools = now_s - self._last_s > self._misses * self._interval_s
@@ -138,6 +145,12 @@ class PhiAccrual:
         self._update_limits()
         silent: Bools = now_s - self._last_s > self._limit_s
         return silent
+
+    def grow(self, rows: int) -> None:
+        self._last_s = grown(self._last_s, rows, np.inf)
+        self._counted_s = grown(self._counted_s, rows, np.inf)
+        self._late_s, self._gaps = grown(self._late_s, rows), grown(self._gaps, rows)
+        self._update_limits()
 
     def phi(self, row: int, now_s: float) -> float:
         """Return the suspicion level of ``row``, with the limits of the last ``suspicion``."""

@@ -67,6 +67,12 @@ class LoadSamples:
         )
         self._known = running
 
+    def change_hosts(self, former: Ints) -> None:
+        """Have other hosts, each by its ``former`` place; -1 is a new one, which had no demand."""
+        self._host_count = len(former)
+        samples = (np.append(each, 0.0)[former] for each in self._hosts)
+        self._hosts = deque(samples, self._hosts.maxlen)
+
     def _start_again(self, every_s: float) -> None:
         """Drop all samples."""
         self._every_s = every_s

@@ -24,6 +24,7 @@ from cluster.files.datacenter.schema.schema import (
 )
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
+from fusion.hosts.chassis import RESERVED
 from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.numa.rules import host_violations, numa_violations
 from fusion.hosts.numa.spec import HostNuma, VmNuma
@@ -44,7 +45,6 @@ from fusion.vms.rules import (
 )
 
 #: Network names of the other parties of a datacenter.
-_RESERVED = re.compile(r"vrm|bmc|launcher|arbiter|gateway|chassis-[0-9]+", re.ASCII)
 _VRM_NODES = re.compile(r"vrm-[12]", re.ASCII)
 
 #: Least heartbeat interval in wall time. On a busy machine, scheduling alone would delay shorter
@@ -82,7 +82,7 @@ def check(
     _check_unique(((plan.place, plan.names) for plan in hosts), mistakes)
     _check_unique(((plan.place, plan.names) for plan in vms), mistakes)
     for plan in hosts:
-        _check_names(plan, _RESERVED, "is the name of another party of the datacenter", mistakes)
+        _check_names(plan, RESERVED, "is the name of another party of the datacenter", mistakes)
         if file.vrm.standby:
             _check_names(plan, _VRM_NODES, "is the name of a node of the VRM", mistakes)
         _check_host(plan, mistakes)
@@ -95,7 +95,7 @@ def check(
         ):
             mistakes.add(violation.place(f"vms[{index}]"), violation.sentence)
     check_storage(file, hosts, vms, mistakes)
-    check_array_pairs(file, hosts, _RESERVED, mistakes)
+    check_array_pairs(file, hosts, RESERVED, mistakes)
     check_migration(file, hosts, vms, mistakes)
     check_gpus(hosts, vms, mistakes)
     _check_rare_keys(file, hosts, vms, mistakes)

@@ -25,6 +25,7 @@ class Peers:
         self, process_of: Mapping[str, str], network: Network, clock: Clock, interval_s: float
     ) -> None:
         self._process_of = process_of
+        self._network = network
         self._stubs = Stubs(network, PeersStub)
         self._others = VmLocations(
             ask=self._ask_vrm, clock=clock, interval_s=interval_s, changed=self._note_change
@@ -53,7 +54,7 @@ class Peers:
 
     def process_of(self, host: str) -> str:
         """Return the process that runs ``host``, by a name that it can be called by."""
-        return self._process_of[host]
+        return self._process_of.get(host, host)  # one that was added since has its own
 
     def has_worked(self, vm: str) -> bool:
         """Return whether the guest of a VM is known to have booted, so that it should answer."""
@@ -70,8 +71,15 @@ class Peers:
         """
         for peer in peers:
             if peer.host not in self._process_of:
-                raise NotFound(f"there is no host {peer.host!r}")
+                self._check_added(peer.host)
             self._others.note_announcement(location_from_message(peer), peer.name)
+
+    def _check_added(self, host: str) -> None:
+        """Raise ``NotFound`` unless ``host`` was added after the start of this process."""
+        try:
+            self._network.channel(host)
+        except NotFound:
+            raise NotFound(f"there is no host {host!r}") from None
 
     def message(self, vm: str) -> pb.Peer | None:
         """Return the location of a VM for other hosts, if it is known."""

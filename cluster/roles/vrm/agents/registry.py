@@ -59,13 +59,13 @@ class Registry(registry_pb2_grpc.RegistryServicer):
         check_columns(len(request.hosts), request.vms)
         check_numbers("sequence", [request.sequence])
         check_numbers("hosts.incarnation", [entry.incarnation for entry in request.hosts])
-        hosts = [self.core.inventory.host(entry.spec.name) for entry in request.hosts]
+        hosts = [self.core.inventory.recorded_host(entry.spec.name) for entry in request.hosts]
         with self.core.store.transaction():
             session = self.core.store.raise_counter("session")
             registered: list[Host | None] = []
             for host, entry in zip(hosts, request.hosts, strict=True):
                 position = entry.incarnation, request.sequence
-                ended = entry.incarnation <= host.ended
+                ended = host.removed or entry.incarnation <= host.ended
                 if ended or position <= (host.incarnation, host.sequence):
                     log.warning("ignored an old registration", host=host.name)
                     registered.append(None)

@@ -151,6 +151,11 @@ class AlarmLog:
             for record in [each for each in records.values() if each.vm_id == vm_id]:
                 self._clear(record, at_s, "")
 
+    def clear_host(self, host: str, at_s: float) -> None:
+        """Clear all alarms of a host that was removed."""
+        for name in [name for name in self._active if name.startswith("host.")]:
+            self.clear(name, host, at_s)
+
     def serials(self) -> list[int]:
         """Return the numbers of all active alarms, the latest first."""
         found = (each.serial for of in self._active.values() for each in of.values())

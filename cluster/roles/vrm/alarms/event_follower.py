@@ -11,8 +11,8 @@ from cluster.roles.vrm.tasks.events import Event, Severity
 from fusion.availability.alarms import AGENT, ALARMS, Alarm
 from fusion.errors import NotFound
 
-#: Event after which a VM has no alarms.
-_DELETED = "vm.delete"
+#: Events after which a VM has no alarms, and a host.
+_DELETED, _REMOVED = "vm.delete", "host.remove"
 
 #: Event after which a VM has no alarms about its last copy.
 _RESTARTED = "vm.failover.running"
@@ -51,6 +51,8 @@ class EventFollower:
                     self._log.clear(alarm.name, key, event.time_s)
         if event.kind == _DELETED and event.severity is Severity.INFO and event.vm:
             self._log.clear_vm(event.vm, event.time_s)
+        if event.kind == _REMOVED and event.severity is Severity.INFO:
+            self._log.clear_host(event.host, event.time_s)
 
     def _is_over(self, alarm: Alarm, event: Event) -> bool:
         """Return whether an event is about a VM that is gone, or a host reports one that is

@@ -11,7 +11,7 @@ from cluster.roles.vrm.alarms.alarm_log import AlarmObject
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.rpc.enumerations import HOST_STATES
-from fusion.arrays import Floats, Ints
+from fusion.arrays import Floats
 from fusion.hosts.states import HostState
 from fusion.policy.placement import most_mhz
 from fusion.vms.states import vm_id
@@ -43,10 +43,6 @@ class UsageColumns:
             "host.memory-usage": lambda: self._hosts(*self._memory()),
             "vm.cpu-usage": self._vms,
         }
-        row_of = {name: row for row, name in enumerate(inventory.clusters)}
-        self._clusters_of: Ints = np.array(
-            [row_of[host.spec.cluster] for host in inventory.hosts], dtype=np.int64
-        )
         # Of VMs by number, for one revision of the inventory.
         self._revision = -1
         self._vm_mhz = np.zeros(0)
@@ -72,9 +68,11 @@ class UsageColumns:
 
     def _clusters(self, used: Floats, capacity: Floats) -> UsageColumn:
         names = list(self._inventory.clusters)
+        row_of = {name: row for row, name in enumerate(names)}
+        clusters = [row_of[host.spec.cluster] for host in self._inventory.hosts]
         in_use = self._inventory.host_figures.state == _NORMAL
-        total = np.bincount(self._clusters_of, used * in_use, len(names)).astype(np.float64)
-        of = np.bincount(self._clusters_of, capacity * in_use, len(names)).astype(np.float64)
+        total = np.bincount(clusters, used * in_use, len(names)).astype(np.float64)
+        of = np.bincount(clusters, capacity * in_use, len(names)).astype(np.float64)
         return UsageColumn(
             _percent(total, of), names, lambda row: AlarmObject(names[row], names[row])
         )

@@ -105,10 +105,14 @@ class Observation:
 def targets(endpoint: Endpoint, inventory: Inventory) -> tuple[Target, ...]:
     """Return the targets: the VRM, and each process of agents that is not switched off."""
     hosts_at: dict[str, list[str]] = {}
-    for host in inventory.hosts:
+    for host in inventory.present_hosts:
         if host.metrics_url:
             hosts_at.setdefault(host.metrics_url, []).append(host.name)
-    on = {host.metrics_url for host in inventory.hosts if host.state is not HostState.POWERED_OFF}
+    on = {
+        host.metrics_url
+        for host in inventory.present_hosts
+        if host.state is not HostState.POWERED_OFF
+    }
     agents = (
         Target("agent", hosts[0] if len(hosts) == 1 else f"{hosts[0]}..{hosts[-1]}", url)
         for url, hosts in hosts_at.items()
@@ -120,13 +124,13 @@ def targets(endpoint: Endpoint, inventory: Inventory) -> tuple[Target, ...]:
 def _hosts(inventory: Inventory) -> dict[tuple[str, str], int]:
     """Count hosts by cluster and state, with zeros: alerts do not see a missing series."""
     counts = {(cluster, state.value): 0 for cluster in inventory.clusters for state in HostState}
-    counts.update(Counter((host.spec.cluster, host.state) for host in inventory.hosts))
+    counts.update(Counter((host.spec.cluster, host.state) for host in inventory.present_hosts))
     return counts
 
 
 def _hosts_standby(inventory: Inventory) -> dict[str, int]:
     counts = dict.fromkeys(inventory.clusters, 0)
-    counts.update(Counter(host.spec.cluster for host in inventory.hosts if host.standby))
+    counts.update(Counter(host.spec.cluster for host in inventory.present_hosts if host.standby))
     return counts
 
 
@@ -140,7 +144,7 @@ def _vms(inventory: Inventory) -> dict[tuple[str, str], int]:
 def _known_hosts(inventory: Inventory) -> tuple[KnownHost, ...]:
     return tuple(
         KnownHost(host.spec.cluster, host.spec.rack, host.name, host.state.value)
-        for host in inventory.hosts
+        for host in inventory.present_hosts
     )
 
 

@@ -30,6 +30,7 @@ from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.rpc import convert, field_mask
 from cluster.rpc.enumerations import Members
 from cluster.rpc.errors import streaming, unary
+from cluster.rpc.host_changes import change_from_message
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2, vrm_pb2_grpc
 from fusion.errors import FusionError, InvalidInput, NotFound
 from fusion.vms.states import VmState
@@ -110,7 +111,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.now_s = self._clock.now()
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(
-            messages.host_answer(self._inventory, host) for host in self._inventory.hosts
+            messages.host_answer(self._inventory, host) for host in self._inventory.present_hosts
         )
         status.services.extend(self._services.present())
         await self._vm_lists.add_all(status, list(self._inventory.vms.values()))
@@ -132,7 +133,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
 
     @unary
     async def ListHosts(self, request: vrm_pb2.ListHostsQuery) -> vrm_pb2.ListHostsAnswer:
-        hosts: list[Host] = self._inventory.hosts
+        hosts: list[Host] = self._inventory.present_hosts
         if request.names:
             hosts = [self._inventory.host(name) for name in request.names]
         if request.cluster:
@@ -303,6 +304,22 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     async def LeaveMaintenance(self, request: vrm_pb2.MaintenanceOrder) -> vrm_pb2.Task:
         return self._start_host_task(
             request, HostAction.EXIT_MAINTENANCE, bring_back=request.bring_back
+        )
+
+    @unary
+    async def AddHost(self, request: vrm_pb2.AddHostOrder) -> vrm_pb2.Task:
+        await self._hosts.membership.check_possible()
+        change, request_id = change_from_message(request.host), request.request_id
+        return self._once(
+            request_id, HostAction.ADD, change.name, lambda: self._hosts.add(change, request_id)
+        )
+
+    @unary
+    async def RemoveHost(self, request: vrm_pb2.RemoveHostOrder) -> vrm_pb2.Task:
+        await self._hosts.membership.check_possible()
+        name, request_id = request.host, request.request_id
+        return self._once(
+            request_id, HostAction.REMOVE, name, lambda: self._hosts.remove(name, request_id)
         )
 
     @unary

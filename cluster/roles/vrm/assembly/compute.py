@@ -52,6 +52,7 @@ class ComputeParts:
             interval_s=core.interval_s,
             misses=datacenter.heartbeat_misses,
         )
+        core.hooks.hosts_changed.follow(lambda _: detector.grow(len(core.inventory.hosts)))
         resync = self.resync = HostResync(core.inventory)
         self.placer = placement.build(core, policies)
         self.liveness = Liveness(core, detector=detector)

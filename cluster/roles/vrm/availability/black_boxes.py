@@ -163,7 +163,7 @@ class LostBlackBoxes(BlackBoxesServicer):
 
     @unary
     async def ReadBlackBoxes(self, request: pb.ReadBlackBoxesRequest) -> pb.ReadBlackBoxesReply:
-        hosts = [self._core.inventory.host(name) for name in dict.fromkeys(request.hosts)]
+        hosts = [self._core.inventory.recorded_host(name) for name in dict.fromkeys(request.hosts)]
         names = [host.name for host in hosts]
         asked = [(Source.ARRAY, array, names) for array in self._arrays if names]
         asked += [(Source.HOST, host.name, [host.name]) for host in hosts if host.reachable]

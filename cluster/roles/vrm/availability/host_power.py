@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 
@@ -39,7 +40,7 @@ class HostPower:
     power: Power
 
     def __post_init__(self) -> None:
-        self._ready = {host.name: Broadcast() for host in self.core.inventory.hosts}
+        self._ready = defaultdict[str, Broadcast](Broadcast)
 
     def notify_ready(self, host: Host) -> None:
         """Wake all that wait for ``host``, which accepts requests now."""

@@ -17,7 +17,7 @@ from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
-from fusion.arrays import Bools
+from fusion.arrays import Bools, grown
 from fusion.errors import FusionError
 from fusion.policy.availability.restarts import Turn, Waiting, back_off_s, next_turns, rank
 from fusion.policy.availability.return_waits import ReturnWaits
@@ -82,6 +82,10 @@ class RestartQueue:
         )
         self._kept_places = False  # in the last round, or hosts were late
         self._changed = Broadcast()
+        self.core.hooks.hosts_changed.follow(lambda _: self._grow())
+
+    def _grow(self) -> None:
+        self._booting = grown(self._booting, len(self.core.inventory.hosts))
 
     @property
     def waiting(self) -> int:

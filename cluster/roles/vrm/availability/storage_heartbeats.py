@@ -11,6 +11,7 @@ from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.rpc.v1 import storage_pb2
+from fusion.arrays import grown
 from fusion.errors import FusionError
 from fusion.hosts.states import HostState
 from fusion.policy.availability.storage_heartbeats import LONG_AGO_S, HeartbeatReading
@@ -36,6 +37,12 @@ class StorageHeartbeats:
         # it boot: until then it cannot renew anything.
         self._incarnation = np.full(len(self.core.inventory.hosts), -1, dtype=np.int64)
         self._since_s = np.zeros(len(self.core.inventory.hosts))
+        self.core.hooks.hosts_changed.follow(lambda _: self._grow())
+
+    def _grow(self) -> None:
+        rows = len(self.core.inventory.hosts)
+        self._incarnation = grown(self._incarnation, rows, -1)
+        self._since_s = grown(self._since_s, rows, self.core.clock.now())
 
     async def read(self) -> HeartbeatReading:
         """Read the heartbeats of all arrays, at the same time."""

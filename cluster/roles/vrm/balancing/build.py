@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import dataclass
-
-import numpy as np
 
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.availability.resync import HostResync
@@ -22,12 +19,10 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.build import PairParts
 from cluster.roles.vrm.hibernation.plans.planned_vms import PlannedVms
 from cluster.roles.vrm.hosts.operations import HostOperations
-from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.migration.build import MigrationParts
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.telemetry.metrics.vrm_balancing import planned_clusters
-from fusion.arrays import Ints
 from fusion.spec import Datacenter
 
 
@@ -54,13 +49,11 @@ def build(
 ) -> BalancingParts:
     """Return the parts; ``migration`` and ``hosts`` carry out recommendations."""
     log = RecommendationLog(core)
-    histories = {
-        name: LoadHistory(core.inventory, _rows(core.inventory.hosts_of(name)))
-        for name in core.inventory.clusters
-    }
+    histories = {name: LoadHistory(core.inventory, name) for name in core.inventory.clusters}
     execution = Execution(
         core, log, migration=migration.service, hosts=hosts, rules=placer.rules, pairs=pairs
     )
+    core.hooks.hosts_changed.follow(execution.expire)
     core.hooks.planned_moves.answer_with(execution.moves)
     balancer = Balancer(
         core,
@@ -93,7 +86,3 @@ def build(
     core.published.metrics(observation.clusters, planned_clusters)
     core.published.show(log)
     return BalancingParts(balancer, execution)
-
-
-def _rows(hosts: Iterable[Host]) -> Ints:
-    return np.array([host.row for host in hosts], dtype=np.int64)

@@ -92,7 +92,10 @@ class ClusterStates:
         at = [vm.host for vm in vms if vm.host is not None]
         allowed, bounds = self._bounds(cluster, vms, at, rows)
         moving = {
-            each.vm: self.core.inventory.host(each.destination) for each in planned if each.vm
+            each.vm: host
+            for each in planned
+            if each.vm and (host := self.core.inventory.known_host(each.destination)) in row_of
+            if host is not None
         }
         switched = {each.host: each.action for each in planned if not each.vm}
         tenancy = self._tenancy(hosts, rows, moving)

@@ -72,18 +72,26 @@ class Execution:
         for record in self.log.applied():
             self.core.spawn(self._carry_out(record))
 
+    def expire(self, host: Host) -> None:
+        """End the open recommendations that name ``host``, if it was removed."""
+        for record in self.log.open() if host.removed else ():
+            if host.name in (record.host, record.destination):
+                self.log.end(record, EXPIRED, f"{host.name} was removed")
+
     def moves(self) -> dict[Vm, Host]:
         """Return the destinations of VMs whose migrations are under way, or will be requested."""
         found = {}
         for record in self.log.applied():
             vm = self.core.inventory.known_vm(record.vm) if record.action == MIGRATE else None
-            if vm is not None and vm.host is self.core.inventory.host(record.host):
-                found[vm] = self.core.inventory.host(record.destination)
+            if vm is not None and vm.host is self.core.inventory.recorded_host(record.host):
+                found[vm] = self.core.inventory.recorded_host(record.destination)
         return found
 
     def outdated(self, record: Recommendation) -> str:
         """Return why ``record`` no longer fits the present state, or an empty string."""
-        host = self.core.inventory.host(record.host)
+        host = self.core.inventory.recorded_host(record.host)
+        if host.removed:
+            return f"{host.name} was removed"
         if record.action == POWER_ON:
             return "" if host.state is HostState.POWERED_OFF else f"{host.name} is {host.state}"
         if record.action != MIGRATE:
@@ -96,7 +104,9 @@ class Execution:
             return f"VM {vm.name} is {where}, not on {host.name}"
         if vm.state is not VmState.RUNNING:
             return f"VM {vm.name} is {vm.state}"
-        return _why_unused(host) or _why_unused(self.core.inventory.host(record.destination))
+        return _why_unused(host) or _why_unused(
+            self.core.inventory.recorded_host(record.destination)
+        )
 
     def _with_dependencies(self, numbers: Iterable[int]) -> list[Recommendation]:
         found: dict[int, Recommendation] = {}
@@ -152,10 +162,10 @@ class Execution:
         return self.core.tasks.recall(record.task, kind, record.vm or record.host, record.vm_name)
 
     def _start(self, record: Recommendation) -> Task:
-        host = self.core.inventory.host(record.host)
+        host = self.core.inventory.recorded_host(record.host)
         if record.action == MIGRATE:
             vm = self.core.inventory.vm(record.vm)
-            destination = self.core.inventory.host(record.destination)
+            destination = self.core.inventory.recorded_host(record.destination)
             to_standby = vm.pair is not None and vm.pair.standby is destination
             if to_standby and self.pairs.clearing.can_switch(vm):
                 return self.pairs.orders.switch(vm, "")

@@ -16,10 +16,19 @@ _RUNNING = VM_STATES[VmState.RUNNING], VM_STATES[VmState.MIGRATING]
 class LoadHistory(LoadSamples):
     """Recent demand of the hosts ``rows`` of a cluster, and of its VMs by their numbers."""
 
-    def __init__(self, inventory: Inventory, rows: Ints) -> None:
-        super().__init__(len(rows))
+    def __init__(self, inventory: Inventory, cluster: str) -> None:
+        super().__init__(0)
         self._inventory = inventory
-        self.rows = rows
+        self._cluster = cluster
+        self.rows: Ints = np.zeros(0, dtype=np.int64)
+        self._read_hosts()
+        inventory.hooks.hosts_changed.follow(lambda _: self._read_hosts())
+
+    def _read_hosts(self) -> None:
+        place_of = {row: place for place, row in enumerate(self.rows.tolist())}
+        rows = [host.row for host in self._inventory.hosts_of(self._cluster)]
+        self.change_hosts(np.array([place_of.get(row, -1) for row in rows], dtype=np.int64))
+        self.rows = np.array(rows, dtype=np.int64)
 
     def sample(self, at_s: float, every_s: float) -> None:
         """Add the present demand; the next sample follows after ``every_s``."""

@@ -13,6 +13,8 @@ class HostAction(StrEnum):
     REBOOT = "host.reboot"
     ENTER_MAINTENANCE = "host.enter-maintenance"
     EXIT_MAINTENANCE = "host.exit-maintenance"
+    ADD = "host.add"
+    REMOVE = "host.remove"
 
 
 class VmsOfHost(StrEnum):

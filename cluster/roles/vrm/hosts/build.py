@@ -11,6 +11,7 @@ from cluster.roles.vrm.hosts.awaited import AwaitedHosts
 from cluster.roles.vrm.hosts.cancellation import GroupCancellation
 from cluster.roles.vrm.hosts.checks import HostChecks
 from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.hosts.membership import HostMembership
 from cluster.roles.vrm.hosts.operations import HostOperations
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
 from cluster.roles.vrm.hosts.standby_hosts import StandbyHosts
@@ -45,10 +46,11 @@ def build(
         cancellation=cancellation,
     )
     awaited = AwaitedHosts(core)
+    admission = AdmissionControl(core.inventory, resync)
     checks = HostChecks(
         core,
         evacuation=evacuation,
-        admission=AdmissionControl(core.inventory, resync),
+        admission=admission,
         restarts=availability.restarts,
         awaited=awaited,
     )
@@ -69,6 +71,9 @@ def build(
         cancellation=cancellation,
         host_power=availability.host_power,
         reunion=migration.reunion,
+        membership=HostMembership(
+            core, power=availability.host_power.power, rules=placer.rules, admission=admission
+        ),
     )
     standby = StandbyHosts(
         core, placer=placer, operations=operations, resync=resync, awaited=awaited

@@ -14,15 +14,17 @@ from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
 from cluster.roles.vrm.hosts.cancellation import GroupCancellation, GroupCancelled
 from cluster.roles.vrm.hosts.checks import HostChecks
 from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.hosts.membership import HostMembership
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
 from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
 from fusion.errors import FusionError, Refused
+from fusion.hosts.changes import HostChange
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
 
-#: Mode of a reboot after the host's power was cut.
+#: Mode of a reboot after the host's power was cut, and of an addition once it is installed.
 ON_AGAIN = "on-again"
 
 #: Mode of an exit from maintenance after which the host's VMs return.
@@ -51,6 +53,7 @@ class HostOperations:
     cancellation: GroupCancellation
     host_power: HostPower
     reunion: Reunion
+    membership: HostMembership
 
     def __post_init__(self) -> None:
         self._under_way: dict[Host, Task] = {}
@@ -79,12 +82,10 @@ class HostOperations:
         VMs and ``vms`` is ``REFUSE``, or admission control needs a host that goes on standby.
         Raises ``InvalidInput`` if ``vms`` does not suit it.
         """
-        busy = self._under_way.get(host)
-        interrupts = action is HostAction.POWER_OFF and host.state is HostState.BOOTING
-        if busy is not None and not interrupts:
-            raise Refused(
-                f"host {host.name} is busy with task {busy.id} ({busy.kind}); wait for its end"
-            )
+        if host.removed:
+            raise Refused(f"host {host.name} was removed")
+        if not (action is HostAction.POWER_OFF and host.state is HostState.BOOTING):
+            self._check_idle(host.name)
         self.checks.check(host, action, vms, standby=standby)
         if standby:
             self.checks.check_spare(host)
@@ -101,6 +102,33 @@ class HostOperations:
         self._begin(host, action, task)
         return task
 
+    def add(self, wanted: HostChange, request_id: str) -> Task:
+        """Add a host, and begin to power it on. Raises ``FusionError`` with nothing changed."""
+        change = self.membership.addition(wanted)
+        self._check_idle(change.name)
+        with self.core.store.transaction():
+            host = self.core.inventory.change_hosts(change)
+            task = self.core.tasks.open(HostAction.ADD, host.name, host.name, request_id)
+        self._begin(host, HostAction.ADD, task)
+        return task
+
+    def remove(self, name: str, request_id: str) -> Task:
+        """Begin to remove a host that is in maintenance. Raises ``NotFound`` and ``Refused``."""
+        host = self.core.inventory.host(name)
+        self._check_idle(name)
+        self.membership.check_removal(host)
+        self.checks.check_vms(host, VmsOfHost.REFUSE)
+        task = self.core.tasks.open(HostAction.REMOVE, name, name, request_id)
+        self._begin(host, HostAction.REMOVE, task)
+        return task
+
+    def _check_idle(self, name: str) -> None:
+        for host, busy in self._under_way.items():
+            if host.name == name:
+                raise Refused(
+                    f"host {name} is busy with task {busy.id} ({busy.kind}); wait for its end"
+                )
+
     async def notice_loss(self, host: Host) -> None:
         """Ask power control about ``host`` if it counts as on, before it is switched on."""
         if HostEvent.POWERED_ON not in TRANSITIONS[host.state]:
@@ -108,7 +136,7 @@ class HostOperations:
 
     def _resume(self, task: Task) -> None:
         """Continue a task that a restart of the VRM interrupted."""
-        host, action = self.core.inventory.host(task.entity), HostAction(task.kind)
+        host, action = self.core.inventory.recorded_host(task.entity), HostAction(task.kind)
         if task.mode == VmsOfHost.SHUT_DOWN:
             for vm in self.core.inventory.vms_on(host):
                 if vm.awaits_resume:
@@ -171,6 +199,12 @@ class HostOperations:
                 case HostAction.ENTER_MAINTENANCE:
                     await self._enter_maintenance(host, vms, task)
                     result = "is in maintenance"
+                case HostAction.ADD:
+                    await self._install(host, task)
+                    result = f"was added to cluster {host.spec.cluster}"
+                case HostAction.REMOVE:
+                    await self._remove(host)
+                    result = f"was removed from cluster {host.spec.cluster}"
         except GroupCancelled as how_far:
             self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in use; {how_far}")
         except FusionError as error:
@@ -179,6 +213,22 @@ class HostOperations:
             self._end(host, task, status, str(error))
         else:
             self._end(host, task, TaskStatus.SUCCEEDED, f"host {host.name} {result}")
+
+    async def _install(self, host: Host, task: Task) -> None:
+        await self.membership.send_changes()
+        if task.mode != ON_AGAIN:
+            with self.core.store.transaction():
+                self.core.tasks.set_mode(task, ON_AGAIN)
+                self.core.inventory.host_states.set_switched_off(host, off=False)
+        await self._power_on(host)
+        self.core.hooks.switched_on(host.spec.cluster)
+
+    async def _remove(self, host: Host) -> None:
+        if not host.removed:
+            await self.host_power.power_off(host)
+            self.core.inventory.host_states.set_switched_off(host, off=True)
+            self.membership.forget(host)
+        await self.membership.send_changes()
 
     async def _power_on(self, host: Host) -> None:
         if host.switched_off:  # by a later request, and the VRM has restarted since

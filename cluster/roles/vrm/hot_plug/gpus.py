@@ -27,7 +27,10 @@ class GpuOrders:
     def __init__(self, inventory: Inventory, configuration: VmConfiguration) -> None:
         self._inventory = inventory
         self._configuration = configuration
-        self._with_gpus = [host for host in inventory.hosts if host.spec.gpus is not None]
+
+    @property
+    def _with_gpus(self) -> list[Host]:
+        return [host for host in self._inventory.present_hosts if host.spec.gpus is not None]
 
     def attach(self, vm: Vm, order: pb.AttachGpuOrder) -> Task:
         """Give ``vm`` a GPU. Raises ``InvalidInput``, and ``Refused`` if all are in use."""

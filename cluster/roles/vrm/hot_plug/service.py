@@ -53,7 +53,7 @@ class DevicesService(devices_pb2_grpc.DevicesServicer):
 
     @unary
     async def ListGpus(self, request: pb.ListGpusQuery) -> pb.ListGpusAnswer:
-        hosts = self._inventory.hosts
+        hosts = self._inventory.present_hosts
         if request.host:
             hosts = [self._inventory.host(request.host)]
         found = [gpus_of(self._inventory, host) for host in hosts]

@@ -40,26 +40,34 @@ class HostFigures:
     """One row per host, in the order of the inventory. States are the numbers of the protocol."""
 
     def __init__(self, specs: Sequence[HostSpec]) -> None:
+        self.state = np.zeros(0, dtype=np.int8)
+        self.last_report_s = np.zeros(0)
+        self.vms = np.zeros(0, dtype=np.int64)
+        self.vcpus = np.zeros(0, dtype=np.int64)
+        self.memory_reserved_bytes = np.zeros(0, dtype=np.int64)
+        self.memory_committed_bytes = np.zeros(0, dtype=np.int64)
+        self.cpu_committed_mhz = np.zeros(0)
+        self.cpu_reserved_mhz = np.zeros(0)
+        self.cpu_expected_mhz = np.zeros(0)
+        self.functions_used = np.zeros(0, dtype=np.int64)
+        self.gpus_used = np.zeros(0, dtype=np.int64)
+        self.set_hardware(specs)
+
+    def set_hardware(self, specs: Sequence[HostSpec]) -> None:
+        """Take the capacities of all hosts. New ones come last, and are off and empty."""
         count = len(specs)
         #: Processors for VMs: cores, or their threads.
         self.cores: Ints = np.array([spec.cpus for spec in specs], dtype=np.int64)
         self.memory_bytes: Ints = np.array([spec.vm_memory_bytes for spec in specs], dtype=np.int64)
         self.frames_bytes: Ints = np.array([spec.vm_frames_bytes for spec in specs], dtype=np.int64)
-        self.memory_reserved_bytes = np.zeros(count, dtype=np.int64)
         self.cpu_mhz: Floats = np.array([spec.vm_cpu_mhz for spec in specs], dtype=np.float64)
-        self.state = np.full(count, HOST_STATES[HostState.POWERED_OFF], dtype=np.int8)
-        self.vms = np.zeros(count, dtype=np.int64)
-        self.vcpus = np.zeros(count, dtype=np.int64)
         self.most_vcpus = most_vcpus(specs)
-        self.memory_committed_bytes = np.zeros(count, dtype=np.int64)
-        self.cpu_committed_mhz = np.zeros(count)
-        self.cpu_reserved_mhz = np.zeros(count)
-        self.cpu_expected_mhz = np.zeros(count)
         self.functions: Ints = np.array([functions_of(spec) for spec in specs], dtype=np.int64)
-        self.functions_used = np.zeros(count, dtype=np.int64)
         self.gpus: Ints = gpus_of(specs)
-        self.gpus_used = np.zeros(count, dtype=np.int64)
-        self.last_report_s = np.full(count, -1.0)
+        self.state = grown(self.state, count, HOST_STATES[HostState.POWERED_OFF])
+        self.last_report_s = grown(self.last_report_s, count, -1.0)
+        for column in ("vms", *_NEEDS):
+            setattr(self, column, grown(getattr(self, column), count))
 
     def commit(self, row: int, spec: VmSpec, times: int = 1) -> None:
         """Count a VM as held by ``row``; ``times=-1`` removes it."""

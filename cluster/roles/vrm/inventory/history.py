@@ -163,5 +163,5 @@ def host_form(inventory: Inventory, column: str) -> ColumnCodec:
     return ColumnCodec(
         [column],
         lambda host: (name_of(host),),
-        lambda name: inventory.host(name) if name else None,
+        lambda name: inventory.recorded_host(name) if name else None,
     )

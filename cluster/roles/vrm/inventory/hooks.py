@@ -61,6 +61,8 @@ class Hooks:
     serving: Event[[]] = field(default_factory=Event)
     #: A host is ready for VMs, and to be sent what it has missed.
     host_ready: Event[[Host]] = field(default_factory=Event)
+    #: A host was added or removed; within the transaction. Columns of hosts need a row for it.
+    hosts_changed: Event[[Host]] = field(default_factory=Event)
     #: A host was found dead; within the transaction, before its VMs are taken.
     host_dead: Event[[Host]] = field(default_factory=Event)
     #: VMs were added, or their specifications changed.

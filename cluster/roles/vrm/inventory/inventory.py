@@ -18,11 +18,14 @@ from cluster.roles.vrm.inventory.tables import InventoryTables
 from cluster.roles.vrm.inventory.usage import Usage
 from cluster.roles.vrm.inventory.vm_states import VmStates
 from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.rpc import convert
 from fusion.base.names import suggestion
 from fusion.errors import NotFound
+from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.spec import (
     ClusterSpec,
     Datacenter,
+    HostSpec,
 )
 from fusion.vms.states import vm_number
 
@@ -35,11 +38,17 @@ class Inventory:
     survive a crash is in the store when its method returns.
     """
 
-    def __init__(self, tables: InventoryTables, now: Callable[[], float]) -> None:
+    def __init__(
+        self, tables: InventoryTables, datacenter: Datacenter, now: Callable[[], float]
+    ) -> None:
         self.tables = tables
+        #: The datacenter as it was launched, with the present hosts.
+        self.datacenter = with_changes(datacenter, tables.read_host_changes())
         self.clusters = {cluster.name: cluster for cluster in tables.read_clusters()}
+        #: Hosts by their rows, also removed ones.
         self.hosts = tables.read_hosts()
-        self._host_of = {host.name: host for host in self.hosts}
+        self._recorded = {host.name: host for host in self.hosts}
+        self._index_hosts()
         self.host_figures = HostFigures([host.spec for host in self.hosts])
         self.vm_figures = VmFigures()
         self.usage = Usage(len(self.hosts))
@@ -93,13 +102,50 @@ class Inventory:
         """
         tables = InventoryTables(store)
         tables.fill_if_new(datacenter)
-        inventory = Inventory(tables, now)
+        inventory = Inventory(tables, datacenter, now)
         for host in inventory.hosts:
             inventory.host_states.restore(host)
-        vms = tables.read_vms(inventory._host_of)
+        vms = tables.read_vms(inventory._recorded)
         inventory.catalog.add(vms)
         inventory.assignments.restore(vms)
         return inventory
+
+    def _index_hosts(self) -> None:
+        removed = {change.name: change.removed for change in changes_of(self.datacenter)}
+        for host in self.hosts:
+            host.removed = removed.get(host.name, False)
+        #: Hosts that were not removed.
+        self.present_hosts = [host for host in self.hosts if not host.removed]
+        self._host_of = {host.name: host for host in self.present_hosts}
+
+    def change_hosts(self, change: HostChange) -> Host:
+        """Add a host, which is switched off, or remove one that is; within a transaction."""
+        self.tables.insert_host_change(change)
+        self.datacenter = with_changes(self.datacenter, [*changes_of(self.datacenter), change])
+        if not change.removed:
+            self._put_host(next(it for it in self.datacenter.hosts if it.name == change.name))
+        host = self._recorded[change.name]
+        self._index_hosts()
+        self.revisions.count(host)
+        self.revisions.named += 1
+        self.hooks.hosts_changed(host)
+        return host
+
+    def _put_host(self, spec: HostSpec) -> None:
+        message = convert.host_to_message(spec)
+        spec = convert.host_from_message(message)  # as after a restart
+        host = self._recorded.get(spec.name)
+        if host is None:
+            host = self._recorded[spec.name] = Host(len(self.hosts), spec, switched_off=True)
+            self.hosts.append(host)
+        host.spec, host.message = spec, message
+        self.tables.put_host(host)
+        self.host_figures.set_hardware([each.spec for each in self.hosts])
+        self.usage.reach_hosts(len(self.hosts))
+
+    def recorded_host(self, name: str) -> Host:
+        """Return the host that a record names, which may have been removed since."""
+        return self._recorded.get(name) or self.host(name)
 
     def host(self, name: str) -> Host:
         """Return the host ``name``. Raises ``NotFound``, suggesting the closest name."""
@@ -139,7 +185,7 @@ class Inventory:
         return self._vm_of.get(name)
 
     def hosts_of(self, cluster: str) -> list[Host]:
-        return [host for host in self.hosts if host.spec.cluster == cluster]
+        return [host for host in self.present_hosts if host.spec.cluster == cluster]
 
     def vms_on(self, host: Host) -> list[Vm]:
         """Return the VMs that ``host`` holds or may hold, by number."""

@@ -62,6 +62,7 @@ class Host:
     ended: int = 0
     previous: int = 0
     maintenance: bool = False  # an operator requested maintenance
+    removed: bool = False  # it keeps its row, without power, and records may refer to it
     revision: int = 0
     message: common_pb2.HostSpec = field(init=False)
 

@@ -29,6 +29,10 @@ class StorageReach:
             return
         host.missed = missed
         host.without_storage = len(missed) == len(self._arrays)
+        self.count_again()
+
+    def count_again(self) -> None:
+        """Derive the columns from the hosts, of which there may be more."""
         self._missing = {}
         for array in self._arrays:
             missing = np.array(

@@ -11,7 +11,9 @@ from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc import balancing, convert
 from cluster.rpc.clusters import cluster_from_message, cluster_to_message
+from cluster.rpc.host_changes import change_from_message, change_to_message
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.hosts.changes import HostChange, changes_of
 from fusion.spec import (
     Admission,
     AdmissionKind,
@@ -42,6 +44,7 @@ class InventoryTables:
         store = self.store
         if store.read("SELECT 1 FROM clusters LIMIT 1"):
             return
+        present = {host.name for host in datacenter.hosts}
         with store.transaction():
             store.write_many(
                 "INSERT INTO clusters VALUES (?, ?, ?)",
@@ -62,13 +65,15 @@ class InventoryTables:
                         position,
                         host.name,
                         convert.host_to_message(host).SerializeToString(),
-                        not host.start,
+                        not host.start or host.name not in present,
                         host.standby,
                         host.maintenance,
                     )
-                    for position, host in enumerate(datacenter.hosts)
+                    for position, host in enumerate(datacenter.all_hosts)
                 ],
             )
+            for change in changes_of(datacenter):
+                self.insert_host_change(change)
             store.write_many(
                 "INSERT INTO rules (cluster, name, rule) VALUES (?, ?, ?)",
                 [
@@ -88,6 +93,22 @@ class InventoryTables:
     def read_hosts(self) -> list[Host]:
         """Return all hosts, as powered off."""
         return [_host(position, row) for position, row in enumerate(self.store.read(_ALL_HOSTS))]
+
+    def read_host_changes(self) -> list[HostChange]:
+        rows = self.store.read("SELECT change FROM host_changes ORDER BY number")
+        return [change_from_message(common_pb2.HostChange.FromString(row)) for (row,) in rows]
+
+    def insert_host_change(self, change: HostChange) -> None:
+        message = change_to_message(change).SerializeToString()
+        self.store.write("INSERT INTO host_changes (change) VALUES (?)", (message,))
+
+    def put_host(self, host: Host) -> None:
+        """Store a host that is added, switched off; a former one of its name keeps its numbers."""
+        self.store.write(
+            "INSERT INTO hosts (position, name, spec, switched_off) VALUES (?, ?, ?, 1) "
+            "ON CONFLICT (name) DO UPDATE SET spec = excluded.spec",
+            (host.row, host.name, host.message.SerializeToString()),
+        )
 
     def read_vms(self, hosts: Mapping[str, Host]) -> list[Vm]:
         """Return all VMs; the state of those on ``hosts`` is unknown."""

@@ -103,6 +103,13 @@ class Usage:
         self.idle_vm(number)
         self._later(self._of_vms, partial(self._begin_ready, number))
 
+    def reach_hosts(self, count: int) -> None:
+        """Grow until there are rows for ``count`` hosts."""
+        hosts = self._hosts
+        hosts.cpu_demand_mhz = grown(hosts.cpu_demand_mhz, count)
+        hosts.cpu_used_mhz = grown(hosts.cpu_used_mhz, count)
+        hosts.memory_used_bytes = grown(hosts.memory_used_bytes, count)
+
     def reach_vm(self, number: int) -> None:
         """Grow until there is a row for ``number``."""
         vms = self._vms

@@ -80,7 +80,7 @@ def build(core: Core, datacenter: Datacenter, annotations: AnnotationStore) -> N
     parts = Parts(
         switch,
         topology=Topology(configuration, ports, switch.mirrors),
-        firewalls=Firewalls(configuration, [host.name for host in datacenter.hosts], parties),
+        firewalls=Firewalls(configuration, core.inventory, parties),
         overview=Overview(core, switch, counters),
         shown_ports=ShownPorts(
             core.inventory,

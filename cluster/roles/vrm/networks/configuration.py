@@ -8,8 +8,10 @@ from itertools import takewhile
 from typing import Any
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host
 from cluster.rpc import networks
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.hosts.changes import with_cards
 from fusion.networks.switching.config import NetworkConfig
 
 #: Kinds of objects, as in ``networks.KINDS``.
@@ -31,7 +33,7 @@ class NetworkConfiguration:
     """
 
     def __init__(self, core: Core, initial: NetworkConfig) -> None:
-        self._store = core.store
+        self._store, self._inventory = core.store, core.inventory
         changes: dict[str, dict[str, Any]] = {}
         revisions: dict[tuple[str, str], int] = {}
         rows = core.store.read(
@@ -52,6 +54,32 @@ class NetworkConfiguration:
         )
         #: The present configuration.
         self.config = replace(networks.with_changes(initial, changes), revision=revision)
+        self._connect_hosts()
+        core.hooks.hosts_changed.follow(self._change_hosts)
+
+    def _change_hosts(self, host: Host) -> None:
+        self._connect_hosts()
+        self.raise_revision()
+        if host.name in self.config.firewalls:
+            self.put(FIREWALL, {host.name: ()})
+
+    def _connect_hosts(self) -> None:
+        """Take the network cards of the present hosts, if any was added or removed."""
+        datacenter = self._inventory.datacenter
+        self._added_cards: list[pb.NetworkChanges.Card] = []
+        if datacenter.host_history is None or datacenter.network is None:
+            return
+        cards, added = (
+            datacenter.network.wiring.cards,
+            {h.name for h in datacenter.hosts if h.added},
+        )
+        self.config = with_cards(self.config, cards)
+        self._added_cards = [
+            pb.NetworkChanges.Card(host=each.host, nic=card.nic, to=card.to, vlans=card.vlans)
+            for each in cards
+            if each.host in added
+            for card in each.uplinks
+        ]
 
     @property
     def revision(self) -> int:
@@ -89,7 +117,9 @@ class NetworkConfiguration:
 
     def changes_since(self, revision: int, ports: Iterable[pb.Port]) -> pb.NetworkChanges:
         """Return the changes after ``revision``, with ``ports``."""
-        changes = pb.NetworkChanges(revision=self.revision, ports=ports)
+        changes = pb.NetworkChanges(
+            revision=self.revision, ports=ports, added_cards=self._added_cards
+        )
         missing = takewhile(lambda row: row[1] > revision, reversed(self._changed.items()))
         for (name, key), _ in reversed([*missing]):
             kind = networks.KINDS[name]

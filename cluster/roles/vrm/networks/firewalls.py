@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.networks.configuration import FIREWALL, NetworkConfiguration
 from cluster.roles.vrm.networks.refusals import refuse
 from fusion.errors import InvalidInput, NotFound
@@ -16,18 +17,22 @@ Rules = tuple[FirewallRule, ...]
 
 
 class Firewalls:
-    """Rules for the connections of ``hosts`` with each other and with ``others``.
+    """Rules for the connections of hosts with each other and with ``others``.
 
     Methods get names or patterns of hosts, and return the rules of all that have changed. They
     raise ``InvalidInput`` or ``NotFound`` before anything changes.
     """
 
     def __init__(
-        self, configuration: NetworkConfiguration, hosts: Sequence[str], others: Sequence[str]
+        self, configuration: NetworkConfiguration, inventory: Inventory, others: Sequence[str]
     ) -> None:
         self._configuration = configuration
-        self._hosts = hosts
+        self._inventory = inventory
         self._others = others
+
+    @property
+    def _hosts(self) -> list[str]:
+        return [host.name for host in self._inventory.present_hosts]
 
     def add(self, hosts: str, rule: FirewallRule, number: int = 0) -> dict[str, Rules]:
         """Add a rule with a ``number``, from 1; with 0, as the last one."""

@@ -56,22 +56,28 @@ class Placer:
 
     def __post_init__(self) -> None:
         self.rules = RuleStore(self.core)
-        specs = [host.spec for host in self.core.inventory.hosts]
-        clusters = list(self.core.inventory.clusters.values())
-        self._names = tuple(host.name for host in specs)
         self._clusters = tuple(self.core.inventory.clusters)
-        self._cluster = np.array(
-            [self._clusters.index(host.cluster) for host in specs], dtype=np.int64
-        )
-        self._spares = spares(specs, clusters)
-        self._bounds = Bounds(specs, clusters)
-        self._nodes = placing_nodes(host.numa for host in specs)
+        self._read_hosts()
+        self.core.hooks.hosts_changed.follow(lambda _: self._read_hosts())
         #: Masks of the hosts that reach the arrays of VMs, for one revision of ``_reach``.
         self._reaching: dict[tuple[int, tuple[str, ...]], Mask] = {}
         self._reached_revision = self.core.reach.revision
         self._turns = {name: asyncio.Lock() for name in self._clusters}
         self.placed_total = 0
         self.spent_s = 0.0
+
+    def _read_hosts(self) -> None:
+        """Derive the columns that change only with the hosts. A removed one is in no cluster."""
+        hosts, clusters = self.core.inventory.hosts, list(self.core.inventory.clusters.values())
+        specs = [host.spec for host in hosts]
+        self._names = tuple(host.name for host in specs)
+        self._cluster = np.array(
+            [-1 if host.removed else self._clusters.index(host.spec.cluster) for host in hosts],
+            dtype=np.int64,
+        )
+        self._spares = spares(specs, clusters)
+        self._bounds = Bounds(specs, clusters)
+        self._nodes = placing_nodes(host.numa for host in specs)
 
     @asynccontextmanager
     async def turn(self, vms: Iterable[Vm]) -> AsyncIterator[None]:
@@ -104,7 +110,10 @@ class Placer:
         revision = self.revision
         chosen = [await self._ask(group) for group in custom]
         if self.revision != revision:
-            custom = [group._replace(requests=self._requests_of(group.vms)) for group in custom]
+            custom, packaged = (
+                [group._replace(requests=self._requests_of(group.vms)) for group in groups]
+                for groups in (custom, packaged)
+            )
         hosts = self.snapshot(self.kept_back())  # they may have changed while policies decided
         placed = [
             *(
@@ -206,7 +215,7 @@ class Placer:
         if not but_spares:
             mask |= self._spares
         for name in avoided:
-            mask[self.core.inventory.host(name).row] = True
+            mask[self.core.inventory.recorded_host(name).row] = True
         return mask
 
     def snapshot(self, kept_back: Mask) -> HostsSnapshot:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves, RuledVms
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc import balancing
@@ -42,6 +42,7 @@ class RuleStore:
         self.launching: dict[Vm, None] = {}
         self.revision = 0
         self._apply()
+        self.core.hooks.hosts_changed.follow(lambda _: self._apply())
 
     def _apply(self) -> None:
         """Begin to use the present rules."""
@@ -73,7 +74,7 @@ class RuleStore:
                 f"name: cluster {cluster} has a rule {rule.name!r} already; choose another name, "
                 "or remove that rule first"
             )
-        members = self._members(cluster)
+        members = self.members(cluster)
         for fault in rule_violations(rule, members):
             raise InvalidInput(f"{fault.field}: {fault.sentence}")
         self._check_contradictions(cluster, rule, members)
@@ -100,7 +101,7 @@ class RuleStore:
         """
         found = self._find(cluster, name)
         rule = replace(self._rules[found], enabled=enabled)
-        self._check_contradictions(found[0], rule, self._members(found[0]))
+        self._check_contradictions(found[0], rule, self.members(found[0]))
         self._rules[found] = rule
         self.core.store.write(
             "UPDATE rules SET rule = ? WHERE cluster = ? AND name = ?",
@@ -109,10 +110,11 @@ class RuleStore:
         self._apply()
         return found[0], rule
 
-    def _members(self, cluster: str) -> Members:
+    def members(self, cluster: str, without: Host | None = None) -> Members:
         """Return the hosts and VMs to which rules of ``cluster`` can apply."""
-        hosts, vms = self.core.inventory.hosts, self.core.inventory.vms.values()
+        hosts, vms = self.core.inventory.present_hosts, self.core.inventory.vms.values()
         racks = self._racks(cluster)
+        racks.pop(name_of(without), None)
         cluster_of = {host.name: host.spec.cluster for host in hosts}
         return Members(
             cluster,

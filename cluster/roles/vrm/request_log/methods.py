@@ -41,7 +41,7 @@ CHANGES = frozenset(
             "DeleteVolumeSnapshot SetVolumeLabels",
             "Vrm": "CreateVm StartVm StopVm RebootVm PauseVm ResumeVm DeleteVm HibernateVm WakeVm "
             "ReconfigureVm SetVmCpu PowerHost EnterMaintenance LeaveMaintenance MigrateVm "
-            "CancelTask",
+            "CancelTask AddHost RemoveHost",
         }
     )
 )

@@ -270,4 +270,8 @@ CREATE TABLE resumed_vms (
 );
 CREATE TABLE resume_events (severity TEXT NOT NULL, message TEXT NOT NULL);
 """,
+    # Hosts that operators have added or removed, as messages. A removed host keeps its row.
+    """
+CREATE TABLE host_changes (number INTEGER PRIMARY KEY, change BLOB NOT NULL);
+""",
 )

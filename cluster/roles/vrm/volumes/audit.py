@@ -53,7 +53,7 @@ class VolumeAudit(VolumeAuditServicer):
         states = {vm: steady(self.core, vm) for vm in inventory.vms.values()}
         free, busy = self._free_volumes(), self._busy_volumes()
         swapping = self._changing_swap_files(states)
-        hosts = [host for host in inventory.hosts if host.state not in _OFF]
+        hosts = [host for host in inventory.present_hosts if host.state not in _OFF]
         copies, contents = await asyncio.gather(
             _ask({host.name: self.hosts.copies(host) for host in hosts}, answer),
             _ask({name: self.arrays.content(name) for name in self.array_names}, answer),

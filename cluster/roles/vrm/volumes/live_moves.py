@@ -123,7 +123,7 @@ class LiveMoves:
                 await self.hosts.cancel(self._host(order), vm, order)
 
     def _host(self, order: MoveOrder) -> Host:
-        return self.core.inventory.host(order.host)
+        return self.core.inventory.recorded_host(order.host)
 
     def _is_lost(self, vm: Vm, order: MoveOrder) -> bool:
         """Return whether the copy of ``vm`` that the order is about has ended."""

@@ -1,0 +1,153 @@
+"""Defaults and rules for a host that is added to a running datacenter."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from fusion.base import plausible
+from fusion.base.names import suggestion
+from fusion.errors import InvalidInput, NotFound, Refused
+from fusion.hosts.changes import HostChange, is_packed, new_host
+from fusion.hosts.chassis import RESERVED
+from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
+from fusion.hosts.numa.rules import MOST_NODES
+from fusion.policy.cpu_models import has_all_of
+from fusion.spec import Datacenter, HostSpec
+from fusion.units import format_size
+
+_VRM_NODES = re.compile(r"vrm-[12]", re.ASCII)
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,62}", re.ASCII)
+
+#: Largest counts, by field of a change, with its name in the datacenter file.
+_MOST = {
+    "sockets": ("sockets", MOST_SOCKETS),
+    "cores_per_socket": ("cores", MOST_CORES),
+    "threads_per_core": ("threads_per_core", 2),
+    "numa_nodes": ("numa_nodes", MOST_NODES),
+}
+
+
+def completed(datacenter: Datacenter, change: HostChange) -> HostChange:
+    """Return the addition ``change`` with its cluster, its rack and the host that it is like.
+
+    Raises ``InvalidInput``, ``NotFound`` and ``Refused``.
+    """
+    _check_name(datacenter, change.name)
+    for mistake in _mistakes_of_values(change):
+        raise InvalidInput(mistake)
+    like = _model(datacenter, change)
+    change = replace(
+        change,
+        like=like.name,
+        cluster=change.cluster or like.cluster,
+        rack=change.rack or like.rack,
+    )
+    host = new_host(datacenter, change)
+    for mistake in _mistakes_of_host(datacenter, host):
+        raise InvalidInput(mistake)
+    if is_packed(datacenter, host.name):
+        former = next(each for each in datacenter.all_hosts if each.name == host.name)
+        if new_host(datacenter, HostChange(host.name, False, host.name, *_place(former))) != host:
+            raise Refused(
+                f"a process of several hosts keeps the place of {host.name}, with its former "
+                "cluster, rack and hardware; add it as it was, or choose another name"
+            )
+    return change
+
+
+def _place(host: HostSpec) -> tuple[str, str]:
+    return host.cluster, host.rack
+
+
+def _check_name(datacenter: Datacenter, name: str) -> None:
+    if not _NAME.fullmatch(name):
+        raise InvalidInput(_no_name("name", name))
+    if any(host.name == name for host in datacenter.hosts):
+        raise Refused(f"there is a host {name} already; choose another name")
+    arrays = (*(array.name for array in datacenter.arrays), *datacenter.array_nodes)
+    is_node = datacenter.standby_vrm and _VRM_NODES.fullmatch(name)
+    if RESERVED.fullmatch(name) or is_node or name in arrays:
+        raise InvalidInput(
+            f"name: {name!r} is the name of another party of the datacenter; choose another name"
+        )
+
+
+def _no_name(place: str, name: str) -> str:
+    return (
+        f"{place}: {name[:80]!r} is not a name; use at most 63 letters, digits, - _ . and start "
+        "with a letter or digit"
+    )
+
+
+def _model(datacenter: Datacenter, change: HostChange) -> HostSpec:
+    """Return the host whose hardware is taken: the one that is named, else the one that had this
+    name, else the first of the cluster, in the same rack if there is one.
+    """
+    clusters = [cluster.name for cluster in datacenter.clusters]
+    if change.cluster and change.cluster not in clusters:
+        raise _no_such("cluster", change.cluster, clusters)
+    if change.like:
+        hosts = {host.name: host for host in datacenter.hosts}
+        if change.like not in hosts:
+            raise _no_such("host", change.like, hosts)
+        return hosts[change.like]
+    for former in datacenter.all_hosts:
+        if former.name == change.name and change.cluster in ("", former.cluster):
+            return former
+    if not change.cluster and len(clusters) > 1:
+        raise InvalidInput(f"cluster: name one of {', '.join(clusters)}")
+    members = [host for host in datacenter.hosts if change.cluster in ("", host.cluster)]
+    if not members:
+        raise InvalidInput(f"like: cluster {change.cluster} has no hosts; name one of another")
+    return next((host for host in members if host.rack == change.rack), members[0])
+
+
+def _no_such(noun: str, name: str, known: Iterable[str]) -> NotFound:
+    hint = suggestion(name, known, f"'fusion {noun} list' shows all")
+    return NotFound(f"there is no {noun} {name!r}; {hint}")
+
+
+def _mistakes_of_values(change: HostChange) -> Iterator[str]:
+    if change.rack and not _NAME.fullmatch(change.rack):
+        yield _no_name("rack", change.rack)
+    for field, (place, most) in _MOST.items():
+        count = getattr(change, field)
+        if count is not None and not 1 <= count <= most:
+            yield f"{place}: {count} is not a whole number from 1 to {most}"
+    for place, amount, bounds in (
+        ("mhz", change.core_mhz, plausible.CORE),
+        ("memory", change.memory_bytes, plausible.HOST_MEMORY),
+    ):
+        if amount is None:
+            continue
+        if not 0 < amount < math.inf:
+            yield f"{place}: {amount} is not a number above 0"
+        try:
+            bounds.check(amount)
+        except InvalidInput as mistake:
+            yield f"{place}: {mistake}"
+    if (change.memory_bytes or 0) > (most_bytes := plausible.HOST_MEMORY.usual[1]):
+        yield f"memory: a host has at most {format_size(int(most_bytes))}"
+    if change.boot_s is not None and not 0 <= change.boot_s < math.inf:
+        yield f"boot: {change.boot_s} is not a time"
+
+
+def _mistakes_of_host(datacenter: Datacenter, host: HostSpec) -> Iterator[str]:
+    if host.dom0.vcpus >= host.cpus:
+        yield f"cores: Dom0 has {host.dom0.vcpus} vCPUs, which leave VMs none of {host.cpus}"
+    if host.dom0.memory_bytes >= host.memory_bytes:
+        yield (
+            f"memory: Dom0 has {format_size(host.dom0.memory_bytes)}, which leave VMs nothing of "
+            f"{format_size(host.memory_bytes)}"
+        )
+    if host.cores % host.numa.nodes:
+        yield f"numa_nodes: {host.cores} cores cannot be divided evenly among {host.numa.nodes}"
+    baseline = next(each for each in datacenter.clusters if each.name == host.cluster).cpu_baseline
+    if baseline and host.cpu_generation and not has_all_of(host.cpu_generation, baseline):
+        yield (
+            f"cpu_generation: {host.cpu_generation} lacks instructions of {baseline}, the baseline "
+            f"of cluster {host.cluster}"
+        )
