@@ -48,18 +48,15 @@ def completed(datacenter: Datacenter, change: HostChange) -> HostChange:
     host = new_host(datacenter, change)
     for mistake in _mistakes_of_host(datacenter, host):
         raise InvalidInput(mistake)
-    if is_packed(datacenter, host.name):
-        former = next(each for each in datacenter.all_hosts if each.name == host.name)
-        if new_host(datacenter, HostChange(host.name, False, host.name, *_place(former))) != host:
+    former = next((each for each in datacenter.all_hosts if each.name == host.name), None)
+    if former is not None and is_packed(datacenter, host.name):
+        same = HostChange(host.name, like=host.name, cluster=former.cluster, rack=former.rack)
+        if new_host(datacenter, same) != host:
             raise Refused(
                 f"a process of several hosts keeps the place of {host.name}, with its former "
                 "cluster, rack and hardware; add it as it was, or choose another name"
             )
     return change
-
-
-def _place(host: HostSpec) -> tuple[str, str]:
-    return host.cluster, host.rack
 
 
 def _check_name(datacenter: Datacenter, name: str) -> None:

@@ -84,8 +84,9 @@ def with_cards(network: NetworkConfig, cards: Sequence[HostSwitch]) -> NetworkCo
 
 def is_packed(datacenter: Datacenter, host: str) -> bool:
     """Return whether ``host`` has a place in a process for several; added ones have their own."""
-    first = datacenter.first_hosts
-    return datacenter.hosts_per_actor > 1 and any(each.name == host for each in first)
+    if datacenter.hosts_per_actor == 1:
+        return False
+    return all(each.name != host for each in datacenter.all_hosts[len(datacenter.first_hosts) :])
 
 
 def new_host(datacenter: Datacenter, change: HostChange) -> HostSpec:

@@ -121,6 +121,9 @@ class Site(Wire):
     async def reset(self, host: str) -> int:
         return 1
 
+    async def change_hosts(self, changes: object) -> None:
+        raise NotImplementedError
+
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return None
 

@@ -179,6 +179,9 @@ class World:
         await self.off(host)
         return await self.on(host)
 
+    async def change_hosts(self, changes: object) -> None:
+        raise NotImplementedError
+
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return None  # in these tests only heartbeats date losses
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 
 from cluster.api.served.entrance import LoopEntrance, SiteEntrance
+from cluster.api.served.ports import free_port
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.frontends.libvirt.emulated.manager import Manager
 from cluster.live.libvirt.serving import ServedHosts, new_request_id
@@ -52,6 +54,10 @@ class SiteLibvirt:
             for name, agent in site.supply.agents.items()
             if name in site.fabric.services
         }
+        if ports := self.places.ports:
+            for host in site.supply.powered.keys() - ports.keys():  # added since
+                ports = {**ports, host: free_port(ports.values())}
+                self.places = replace(self.places, ports=ports)
         self._loop.call_soon_threadsafe(self._serve, agents)
 
     async def wait_until_open(self) -> None:

@@ -11,6 +11,10 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.experiment_registry import ExperimentRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.run_state import RunState
+from cluster.live.run.saved_datacenter import load_datacenter, update_datacenter
+from cluster.simulated.time.guard import off_guard
+from fusion.hosts.changes import changes_of, with_changes
+from fusion.spec import Datacenter
 
 if TYPE_CHECKING:
     from cluster.api.served.site import ServedSite
@@ -49,7 +53,13 @@ class ServedRecord(RunRecord):
         assert site.metrics is not None
         experiments = ExperimentRegistry(self.folder)
         site.metrics.experiment = lambda: next(iter(experiments.names(site.world.loop.now_s)), "")
+        def note_hosts(datacenter: Datacenter, _: str) -> None:
+            with off_guard(), suppress(OSError):
+                saved = load_datacenter(self.folder)  # the world has it without its plan of faults
+                update_datacenter(with_changes(saved, changes_of(datacenter)), self.folder)
+
         with simulation.turn():
+            site.world.supply.hosts_changed.follow(note_hosts)
             site.changed.follow(note_places)
             simulation.stepped.follow(lambda: self._keep_faults(site))
             note_places()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -18,7 +19,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.live.run.observer_record import observers_of
-from cluster.live.run.run_state import RunState
+from cluster.live.run.run_state import RunState, read
 from cluster.live.run.site_gateway import gateway_address
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
@@ -27,6 +28,7 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
 from fusion.base.time_status import TimeStatus
+from fusion.errors import FusionError
 
 if TYPE_CHECKING:
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
@@ -39,8 +41,16 @@ class RunDeployment(Deployment):
     """Reads the files of ``run``. Methods import what only they need, so commands start fast."""
 
     def __init__(self, run: RunState) -> None:
-        self._run = run
+        self._first = run
         self._folder = Path(run.folder)
+
+    @property
+    def _run(self) -> RunState:
+        """The run as it is recorded now, since hosts may have been added; else as it was."""
+        with suppress(OSError, FusionError):
+            if (present := read(self._first.file)).folder == self._first.folder:
+                return present
+        return self._first
 
     def spec(self) -> Datacenter:
         from cluster.live.run.saved_datacenter import load_datacenter

@@ -31,18 +31,20 @@ _DERIVED = "derived-"
 class RecordedLinks:
     """State of all uplinks and physical switches under the recorded faults.
 
-    ``load`` returns the datacenter, which is read when such a fault first occurs.
+    ``load`` returns the datacenter, which is read at each new fault of this sort.
     """
 
     def __init__(self, load: Callable[[], Datacenter], clock: Clock) -> None:
         self._load = load
         self._clock = clock
+        self._seen: set[Fault] = set()
 
     def state(self, in_force: Sequence[WrittenFault]) -> LinkState:
         """Return the state of the links under the active faults."""
         ours = [each for each in in_force if each.fault.kind.spec.sort is FaultSort.UPLINK]
         if not ours:
             return LinkState()
+        self._notice([each.fault for each in ours])
         network, now_s = self._datacenter.network, self._clock.now()
         faults = ((each.fault, now_s - each.fault.at_s) for each in ours)
         wiring = Wiring() if network is None else network.wiring
@@ -61,7 +63,15 @@ class RecordedLinks:
 
     def struck_hosts(self, fault: Fault) -> frozenset[str]:
         """Return the hosts that ``fault`` strikes."""
+        self._notice([fault])
         return struck_hosts(fault, self._uplinks)
+
+    def _notice(self, faults: Sequence[Fault]) -> None:
+        """Have the datacenter read again for a new fault, since its hosts may have changed."""
+        if not self._seen.issuperset(faults):
+            self._seen.update(faults)
+            for cached in ("_datacenter", "_uplinks"):
+                vars(self).pop(cached, None)
 
     @cached_property
     def _datacenter(self) -> Datacenter:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import signal
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Protocol
 
 import grpc
@@ -19,7 +20,7 @@ from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
-from fusion.errors import Refused
+from fusion.errors import NotFound, Refused
 
 #: Wall time until the launcher has detected a killed process, and until Ray has restarted one.
 GONE_S = 15.0
@@ -82,7 +83,11 @@ class LiveHostCrashes:
         await self._until_noticed(written)
         hosts = [host for host in written.fault.targets if host not in still]
         async with self._lookup.clock.timeout(BACK_S):
-            await asyncio.gather(*(self._power.on(host) for host in hosts))
+            await asyncio.gather(*map(self._switch_on, hosts))
+
+    async def _switch_on(self, host: str) -> None:
+        with suppress(NotFound):  # it was removed meanwhile
+            await self._power.on(host)
 
     async def health(self, written: WrittenFault) -> Health:
         hosts = written.fault.targets

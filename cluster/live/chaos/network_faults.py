@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property
 from pathlib import Path
 
 from cluster.live.chaos.process_faults import RecordedFaultHandler
@@ -40,6 +39,6 @@ class UplinkFaultHandler(RecordedFaultHandler):
     def _parties(self, fault: Fault) -> Sequence[str]:
         return sorted(struck_hosts(fault, self._uplinks))
 
-    @cached_property
+    @property
     def _uplinks(self) -> dict[str, Uplink]:
         return uplinks_of(load_datacenter(Path(self._lookup.run.folder)))

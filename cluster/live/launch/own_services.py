@@ -8,6 +8,7 @@ from cluster.live.actors.exporter import Exporter
 from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import PowerService, PowerSupply
+from cluster.live.launch.racks import Racks
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.time_service import TimeService
 from cluster.live.network.cables import Cables
@@ -40,9 +41,14 @@ class OwnServices:
         self._fault_watch: FaultWatch | None = None
         self._servers: list[LiveServer] = []  # gRPC ends servers without a reference
 
-    async def serve_power(self, supply: PowerSupply) -> None:
+    async def serve_power(self, supply: PowerSupply, racks: Racks) -> None:
         """Serve power control of all hosts, and the control of time."""
-        power: Registration = PowerService(supply).register
+
+        def of_power(server: grpc.aio.Server) -> None:
+            PowerService(supply).register(server)
+            add_services(server, racks)
+
+        power: Registration = of_power
         if self._layout.vrm.nodes:
             power = VrmGeneration.open(LiveStores(self._record.folder), BMC).checking(power)
 

@@ -100,7 +100,8 @@ class LauncherPlacement:
         self._record.update(**self._updated_addresses(settings))
 
     async def place_chassis(self, chassis: ChassisLayout) -> tuple[Node, ProcessSettings]:
-        node = await self._living_node_of(self._layout.chassis.index(chassis))
+        numbers = (k for k, each in enumerate(self._layout.chassis) if each.name == chassis.name)
+        node = await self._living_node_of(next(numbers, 0))  # an added host has no number
         setting = self._chassis_setting(chassis, node)
         if self._record.state.addresses[chassis.name] != setting.address:
             self._record.update(**self._updated_addresses([(chassis, setting)]))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Protocol
@@ -75,6 +75,7 @@ class PowerSupply:
         self._network = network
         self._incarnations = incarnations
         self._closed = False
+        self._removed: frozenset[str] = frozenset()
         self._losses = PowerLosses()
         #: Reasons why hosts could not be switched on, in order.
         self.failures: list[str] = []
@@ -84,6 +85,17 @@ class PowerSupply:
     def close(self) -> None:
         """Refuse all further requests."""
         self._closed = True
+
+    async def change_hosts(self, chassis: Sequence[ChassisLayout], present: Set[str]) -> None:
+        """Take the processes of all hosts; those that are not ``present`` stay without power."""
+        for one in chassis:
+            slot = self._slots.setdefault(one.hosts[0].name, _Slot(one))
+            slot.chassis = one
+        self._removed = frozenset(self._slots.keys() - present)
+        for host in sorted(self._removed):
+            slot = self._slots[host]
+            if host in slot.on or slot.changing.locked():  # the end of a fault has switched it on
+                await self.off(host)
 
     async def adopt(self, chassis: ChassisLayout, process: ChassisProcess) -> Callable[[], None]:
         """Take over a process that an earlier supply started; return the callback for its death."""
@@ -131,8 +143,13 @@ class PowerSupply:
     @property
     def without_power(self) -> list[str]:
         """Names of hosts that are off, and that are not being switched on."""
-        slots = self._slots.items()
+        slots = (each for each in self._slots.items() if each[0] not in self._removed)
         return [host for host, slot in slots if host not in slot.on and not slot.changing.locked()]
+
+    def check_present(self, host: str) -> None:
+        """Raise ``NotFound`` if ``host`` was removed."""
+        if host in self._removed:
+            raise NotFound(f"there is no host {host!r} to switch on or off")
 
     def _slot(self, host: str) -> _Slot:
         if self._closed:
@@ -155,6 +172,7 @@ class PowerSupply:
         return True
 
     async def _switch_on(self, slot: _Slot, host: str) -> int:
+        self.check_present(host)
         incarnation = self._incarnations.next(host)
         try:
             if slot.process is None:
@@ -235,6 +253,7 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
     @unary
     async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
         if request.by_operator:
+            self._supply.check_present(request.host)
             log.info(CUT_BY_OPERATOR, host=request.host)
         return await self._complete(self._supply.off(request.host))
 

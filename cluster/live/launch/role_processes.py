@@ -72,6 +72,10 @@ class RoleProcesses:
         self._actors: dict[str, LiveActor] = {}  # of those with stores
         self._served = {each.name: asyncio.Event() for each in self._pinned}
 
+    def change_hosts(self, datacenter: Datacenter) -> None:
+        """Start processes of hosts with the hosts of ``datacenter`` around them from now on."""
+        self._datacenter = datacenter
+
     async def keep_pinned(self, running: Mapping[str, LiveActor]) -> None:
         """Start the processes with stores, unless they are ``running``; run until cancelled.
 

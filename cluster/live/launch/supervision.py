@@ -8,6 +8,7 @@ from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.own_services import OwnServices
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import PowerSupply
+from cluster.live.launch.racks import Racks
 from cluster.live.launch.ray_connection import LiveActor, RayConnection
 from cluster.live.launch.role_processes import RoleProcesses
 from cluster.live.launch.run_record import RunRecord
@@ -47,6 +48,7 @@ class Supervision:
             Incarnations.open(LiveStores(record.folder)),
             record.clock.now,
         )
+        self._racks = Racks(datacenter, layout, record, self.supply, self._processes.change_hosts)
 
     async def adopt_hosts(self, running: Mapping[str, LiveActor]) -> None:
         """Take over the processes of hosts among those that are ``running``."""
@@ -59,7 +61,8 @@ class Supervision:
 
         Raises ``FusionError`` where the datacenter cannot go on.
         """
-        await self.services.serve_power(self.supply)
+        await self._racks.apply()  # a resumed datacenter may have removed hosts
+        await self.services.serve_power(self.supply, self._racks)
         await self.services.serve_arbiter(self._terms.witness if self._terms else None)
         await self._processes.keep_pinned(running)
 

@@ -23,6 +23,7 @@ from cluster.roles.resume import preparation
 from fusion.base.names import suggestion
 from fusion.base.time_status import check_new_speed
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.hosts.changes import as_launched
 from fusion.spec import Datacenter
 
 
@@ -132,7 +133,7 @@ def _read(folder: Path) -> ResumeOrigin:
 
 def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> None:
     """Raise ``Refused`` unless the file ``source`` describes the datacenter of ``origin``."""
-    launched = origin.datacenter
+    launched = as_launched(origin.datacenter)
     hosts = tuple(replace(host, resumed_incarnation=0) for host in launched.hosts)
     if written == replace(launched, hosts=hosts, speed=written.speed):
         return

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from cluster.live.run.ports import choose
 from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, PARTIES, VRM, VRM_NODES
 from fusion.errors import InvalidInput
+from fusion.hosts.changes import is_packed
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter, HostSpec
 
@@ -95,12 +96,12 @@ def lay_out(datacenter: Datacenter, reserved: Iterable[int] = ()) -> ProcessLayo
     Raises ``FusionError`` where a requested port is taken (see ``ports.choose``).
     """
     held = chassis_of(datacenter)
-    packed = datacenter.hosts_per_actor > 1
+    shared = {each.name for each in held if is_packed(datacenter, each.hosts[0].name)}
     names = [each.name for each in held]
     arrays = [array.name for array in datacenter.arrays]
     pairs = pairs_of(datacenter)
     nodes = [node for both in pairs.values() for node in both]
-    _check_names(datacenter.hosts, {*PARTIES, *arrays, *nodes, *(names if packed else ())})
+    _check_names(datacenter.hosts, {*PARTIES, *arrays, *nodes, *shared})
     pinned = [VRM, *arrays, *([GATEWAY] if datacenter.clients else [])]
     purposes = [VRM, _metrics_of(VRM), BMC, ARBITER]
     for name in (*pinned[1:], *names):
@@ -126,7 +127,11 @@ def lay_out(datacenter: Datacenter, reserved: Iterable[int] = ()) -> ProcessLayo
         launcher_metrics_port=ports[_metrics_of(LAUNCHER)],
         chassis=tuple(
             ChassisLayout(
-                each.name, each.hosts, ports[each.name], ports[_metrics_of(each.name)], packed
+                each.name,
+                each.hosts,
+                ports[each.name],
+                ports[_metrics_of(each.name)],
+                packed=each.name in shared,
             )
             for each in held
         ),

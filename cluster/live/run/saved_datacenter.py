@@ -23,6 +23,13 @@ def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
     draft.replace(file_of(folder))
 
 
+def update_datacenter(datacenter: Datacenter, folder: Path) -> None:
+    """Write ``datacenter`` with other hosts. The time of the file stays that of the launch."""
+    before = file_of(folder).stat()
+    save_datacenter(datacenter, folder)
+    os.utime(file_of(folder), ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
 def file_of(folder: Path) -> Path:
     """Return the file in the ``folder`` of a run."""
     return folder / DATACENTER_FILE

@@ -26,7 +26,7 @@ from cluster.runtime.parties import VRM
 from cluster.runtime.stores import Stores, opening
 from fusion.base.names import format_names
 from fusion.errors import FusionError, Refused
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, HostSpec
 
 #: Objects of each kind that the event names.
 NAMED = 10
@@ -105,8 +105,18 @@ def prepare_resume(
         ):
             raise  # the disk fails
         raise DamagedStore(str(error)) from error
-    hosts = (replace(host, resumed_incarnation=last[host.name] + 1) for host in datacenter.hosts)
-    return Resume(replace(datacenter, hosts=tuple(hosts)), at_s, message, revision, doubtful)
+    return Resume(_resumed(datacenter, last), at_s, message, revision, doubtful)
+
+
+def _resumed(datacenter: Datacenter, last: Mapping[str, int]) -> Datacenter:
+    """Return ``datacenter`` with hosts that are up at once after their ``last`` incarnations."""
+
+    def marked(hosts: tuple[HostSpec, ...]) -> tuple[HostSpec, ...]:
+        return tuple(replace(host, resumed_incarnation=last[host.name] + 1) for host in hosts)
+
+    history = datacenter.host_history
+    history = history and replace(history, all_hosts=marked(history.all_hosts))
+    return replace(datacenter, hosts=marked(datacenter.hosts), host_history=history)
 
 
 def check_single_site(datacenter: Datacenter) -> None:

@@ -102,6 +102,7 @@ def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
         last_report_s=figures.last_report_s[row],
         storage_less=bool(host.missed),
         standby=host.standby,
+        number=0 if inventory.datacenter.host_history is None else row + 1,
     )
 
 

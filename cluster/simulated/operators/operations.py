@@ -16,7 +16,12 @@ from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, v
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
-from cluster.simulated.operators import balancing_orders, snapshot_orders, vrm_pair_orders
+from cluster.simulated.operators import (
+    balancing_orders,
+    host_orders,
+    snapshot_orders,
+    vrm_pair_orders,
+)
 from cluster.simulated.operators.administration_orders import ADMINISTRATION, AdministrationOrders
 from cluster.simulated.operators.clone_orders import CloneOrders
 from cluster.simulated.operators.datastore_orders import GROWTH, DatastoreOrders
@@ -126,9 +131,11 @@ _RARE = dict.fromkeys(("delete", "empty-datastore", "evacuate", "pause", "unprot
 #: Sets of kinds by name, for ``--orders-for``.
 MIXES: Mapping[str, Mapping[str, int]] = {
     **_MIXES,
+    "hosts": KINDS | MIGRATIONS | host_orders.KINDS,
     EVERYTHING: {kind: 3 for kinds in _ALL_KINDS for kind in kinds}
     | ADMINISTRATION
     | _RARE
+    | dict.fromkeys(host_orders.KINDS, 1)
     | {"start": 24, "resume": 6, "wake": 6, "migrate": 9, "attach": 8, "create-volume": 6},
 }
 
@@ -187,6 +194,7 @@ class Operations:
         self._parts = {kind: part for part in parts for kind in part.KINDS}
         self._hosts = [host.name for host in datacenter.hosts]
         self._evacuated = self._hosts[: max(1, int(EVACUATED_SHARE * len(self._hosts)))]
+        self._host_orders = host_orders.HostOrders(network, self._hosts, self._evacuated)
         self._moves: list[str] = []  # tasks that move VMs, including those that have ended
         self.outcomes: Counter[tuple[str, str]] = Counter()
         self.last_order_s = 0.0
@@ -223,6 +231,8 @@ class Operations:
                     )
                 elif action.kind in (*vrm_pair_orders.KINDS, SWITCH_ARRAY):
                     await self._switch_over(action)
+                elif action.kind in host_orders.KINDS:
+                    await self._host_orders.perform(action, self._limit_s)
                 elif action.kind in ADMINISTRATION:
                     await self._administration.perform(action, subject, self._limit_s)
                 elif action.kind in self._parts:

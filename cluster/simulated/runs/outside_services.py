@@ -57,6 +57,7 @@ class _PowerService(PowerServicer, PowerLogServicer):
     @unary
     async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
         if request.by_operator:
+            self._supply.check_present(request.host)
             log.info(CUT_BY_OPERATOR, host=request.host)
         return await _reply(self._power.off, request)
 
@@ -70,7 +71,7 @@ class _PowerService(PowerServicer, PowerLogServicer):
 
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
-        return pb.PowerList(hosts=[host for host, on in self._supply.requested.items() if not on])
+        return pb.PowerList(hosts=self._supply.without_power)
 
 
 async def _reply(

@@ -16,7 +16,6 @@ from cluster.telemetry.metrics.experiments import ExperimentMetrics
 from cluster.telemetry.metrics.faults import FaultMetrics
 from fusion.base.time_status import TimeStatus
 from fusion.chaos.faults.spans import FaultSpan
-from fusion.hosts.chassis import chassis_of
 from fusion.hosts.states import HostState
 
 R = TypeVar("R")
@@ -51,10 +50,6 @@ class SiteTargets:
         self.datacenter = name = world.datacenter.name
         self._world = world
         self._interval_s = interval_s
-        self._hosts = {
-            chassis.name: [host.name for host in chassis.hosts]
-            for chassis in chassis_of(world.datacenter)
-        }
         self._made: dict[str, tuple[object, Sequence[Collector]]] = {}
         self._off: set[str] = set()
         self._active_vrm = world.vrm_pair.names[0] if world.vrm_pair is not None else VRM
@@ -114,7 +109,7 @@ class SiteTargets:
         if facts is not None:
             self._off = {it.name for it in facts.hosts() if it.state is HostState.POWERED_OFF}
         for chassis, agent in supply.agents.items():
-            hosts = self._hosts[chassis]
+            hosts = agent.view.hosts.names
             if self._off.issuperset(hosts):
                 continue
             served = self._collectors(chassis, agent, lambda it: it.collectors(self.datacenter))

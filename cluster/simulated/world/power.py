@@ -109,6 +109,11 @@ class SimulatedPowerSupply:
             if host not in self._present:  # the end of a fault has switched it on meanwhile
                 await self.off(host)
 
+    @property
+    def without_power(self) -> list[str]:
+        """Names of hosts that are off, and that are not being switched on."""
+        return [host for host, on in self.requested.items() if not on and host in self._present]
+
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` unless ``host`` exists, and was not removed."""
         if host not in self._present:

@@ -7,7 +7,8 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 |---|---|
 | 8 | emulated seconds, a double |
 | 4 | number of VMs |
-| 4 | 1: the VRM does not answer, and the columns are those of the frame before |
+| 1 | 1: the VRM does not answer, and the columns are those of the frame before |
+| 3 | number of hosts that have rows after those of the first frame, since they were added |
 | 1 for each host | ``host_look``: its ``HostDisplayState`` |
 | 1 for each host | load of its processors, 255 is full |
 | 2 for each VM | row of its host, or of the last one that it had; 65535: none yet |
@@ -19,11 +20,12 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 from __future__ import annotations
 
 import struct
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 from numpy.typing import NDArray
 
+from cluster.telemetry.state_history.states import HostDisplayState
 from fusion.arrays import grown
 
 #: Row of the host of a VM that has had none.
@@ -51,10 +53,19 @@ class Frame:
         states, load, demand = np.zeros((3, hosts), np.uint8)
         return Frame(0.0, states, load, np.zeros(0, np.uint16), none, none, demand)
 
-    def packed(self, before: Frame) -> bytes:
-        """Return this frame as its difference from ``before``, which has at most as many VMs."""
+    def with_hosts(self, count: int) -> Frame:
+        """Return this frame with rows for ``count`` hosts, of which the further ones are absent."""
+        return replace(
+            self,
+            host_look=grown(self.host_look, count, HostDisplayState.ABSENT),
+            host_load=grown(self.host_load, count),
+            host_demand=grown(self.host_demand, count),
+        )
+
+    def packed(self, before: Frame, added: int = 0) -> bytes:
+        """Return this frame as its difference from ``before``, which has at most as many rows."""
         vms = len(self.vm_look)
-        return _HEAD.pack(self.time_s, vms, self.gap) + b"".join(
+        return _HEAD.pack(self.time_s, vms, self.gap | added << 8) + b"".join(
             (now ^ grown(then, len(now))).tobytes()
             for now, then in zip(self._columns(), before._columns(), strict=True)
         )

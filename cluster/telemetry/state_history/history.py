@@ -61,10 +61,10 @@ class History:
         if len(frame.vm_load) > MANY:
             frame = replace(frame, vm_load=coarser(frame.vm_load))
         whole = not self._open
-        packed = frame.packed(self._before)
+        packed = self._packed(frame, self._before)
         if whole:
             self._first_s = frame.time_s
-        self._open.append(frame.packed(Frame.empty(self._hosts)) if whole else packed)
+        self._open.append(self._packed(frame, Frame.empty(self._hosts)) if whole else packed)
         self._before = frame
         by_state = np.bincount(frame.vm_look, minlength=len(VmDisplayState)).tolist()
         self.counts.append([round(frame.time_s, 3), *by_state, int(frame.gap)])
@@ -73,7 +73,10 @@ class History:
 
     def present(self) -> bytes:
         """Return the last frame as a whole."""
-        return self._before.packed(Frame.empty(self._hosts))
+        return self._packed(self._before, Frame.empty(self._hosts))
+
+    def _packed(self, frame: Frame, before: Frame) -> bytes:
+        return frame.packed(before, added=len(frame.host_look) - self._hosts)
 
     @property
     def first_s(self) -> float:

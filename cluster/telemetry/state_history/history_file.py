@@ -62,6 +62,7 @@ class HistoryFileWriter:
             self.problem = self.problem or problem
 
     def add(self, sample: StateSample) -> None:
+        self.about |= sample.hosts or {}
         self._tables.apply(sample.patch)
         self._history.add(sample.frame)
         self._flush(len(self._history.index()) - 1)

@@ -65,6 +65,8 @@ class StateSample:
 
     frame: Frame
     patch: Patch
+    #: Facts of ``about`` that are new, after a host was added.
+    hosts: dict[str, Any] | None = None
 
 
 class Recorder:
@@ -83,9 +85,11 @@ class Recorder:
         self._of_gateway = [each for each in made if isinstance(each, Clients)]
         self._sections = [each for each in made if each not in self._of_gateway]
         self._parties = Parties(channel, datacenter, parties) if parties else None
-        self._hosts = [host.name for host in datacenter.hosts]
-        self.sampler = FrameSampler(self._hosts, datacenter.heartbeat_interval_s)
-        self._last = Frame.empty(len(self._hosts))
+        self._places = _places(datacenter)
+        self._first_hosts = len(self._places)
+        self._present = list(self._places)  # in the last answer with names
+        self.sampler = FrameSampler(self._present, datacenter.heartbeat_interval_s)
+        self._last = Frame.empty(len(self._places))
         self._generation = 0
         self._began_s = -np.inf
         #: Time in which all hosts report to a VRM that has started again.
@@ -93,10 +97,12 @@ class Recorder:
 
     async def look(self, now_s: float) -> StateSample:
         """Take a sample. ``now_s`` is the time of its frame if the VRM does not answer."""
-        patch = Patch()
+        patch, places = Patch(), self._places
         try:
             request = vrm_pb2.GetStatesRequest(names=self.sampler.names)
             states = await self._vrm.GetStates(request, timeout=PATIENCE_S)
+            if states.host and states.host != self._present:
+                await self._read_hosts(list(states.host))
             frame, renamed = self.sampler.take(states)
             if renamed:
                 vms = self.sampler.vms
@@ -113,7 +119,20 @@ class Recorder:
         self._last = frame
         if self._parties:
             await self._parties.read(frame.time_s, patch)
-        return StateSample(frame, patch)
+        if self._places == places:
+            return StateSample(frame, patch)
+        added = len(self._places) - self._first_hosts
+        return StateSample(frame, patch, {**_host_facts(self._places), "added_hosts": added})
+
+    async def _read_hosts(self, present: list[str]) -> None:
+        """Read the racks and clusters of hosts that were added, and give them rows."""
+        new = sorted(set(present) - set(self._present), key=present.index)
+        if new:
+            query = vrm_pb2.ListHostsQuery(names=new)
+            specs = (it.spec for it in (await self._vrm.ListHosts(query, timeout=PATIENCE_S)).hosts)
+            self._places = self._places | {it.name: (it.rack, it.cluster) for it in specs}
+            self._last = self._last.with_hosts(len(self._places))
+        self._present = present
 
     async def _read_sections(self, states: vrm_pb2.States, patch: Patch) -> None:
         """Read the tables. One that cannot be read now hides neither the frame nor the others."""
@@ -149,9 +168,26 @@ def host_changes(frame: Frame, before: Frame) -> list[list[float]]:
     ]
 
 
+#: Rack and cluster of hosts, by their names.
+_Places = dict[str, tuple[str, str]]
+
+
+def _places(datacenter: Datacenter) -> _Places:
+    return {host.name: (host.rack, host.cluster) for host in datacenter.hosts}
+
+
+def _host_facts(places: _Places) -> dict[str, Any]:
+    racks = sorted({rack for rack, _ in places.values()})
+    return {
+        "racks": racks,
+        "rack": [racks.index(rack) for rack, _ in places.values()],
+        "hosts": list(places),
+        "cluster": [cluster for _, cluster in places.values()],
+    }
+
+
 def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
-    """Return what does not change while a datacenter runs, for the page."""
-    racks = sorted({host.rack for host in datacenter.hosts})
+    """Return the facts of a datacenter for the page. Only those of its hosts may change."""
     starts = datacenter.starts_at
     return {
         "datacenter": datacenter.name,
@@ -159,11 +195,8 @@ def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
         "starts": starts.hour * 3600 + starts.minute * 60 + starts.second,
         "interval": datacenter.heartbeat_interval_s,
         "speed": datacenter.speed,
-        "racks": racks,
-        "rack": [racks.index(host.rack) for host in datacenter.hosts],
-        "hosts": [host.name for host in datacenter.hosts],
+        **_host_facts(_places(datacenter)),
         "clusters": [cluster.name for cluster in datacenter.clusters],
-        "cluster": [host.cluster for host in datacenter.hosts],
         "other_site": datacenter.second_site.datacenter.name if datacenter.second_site else "",
         **service_facts(datacenter),
     }

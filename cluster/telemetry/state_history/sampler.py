@@ -38,7 +38,8 @@ class FrameSampler:
     """Takes frames. Each VM has a row of its own, also for some time after it was deleted."""
 
     def __init__(self, hosts: Sequence[str], interval_s: float) -> None:
-        self._hosts = list(hosts)
+        #: Name of each host, by its row. One that was removed keeps it.
+        self.hosts = list(hosts)
         self._patience_s = PATIENCE * interval_s
         self._names = 0  # revision that the VRM gave them
         self._order = np.zeros(0, np.int64)  # row of each host of the answer
@@ -67,7 +68,7 @@ class FrameSampler:
     def take(self, states: vrm_pb2.States) -> tuple[Frame, list[int]]:
         """Return the frame of ``states``, and the rows whose VMs are new or have new names."""
         renamed = self._learn_names(states) if states.names != self._names else []
-        hosts, count = len(self._hosts), len(self.vms)
+        hosts, count = len(self._order), len(self.vms)
         shown = HOST_DISPLAY_STATES[np.fromiter(states.host_state, np.int64, hosts)]
         reports_s = np.fromiter(states.last_report_s, np.float64, hosts)
         late = states.now_s - reports_s > self._patience_s
@@ -87,7 +88,7 @@ class FrameSampler:
         vm_shown[self._rows], vm_load[self._rows] = self._vms(states, shown)
         return Frame(
             states.now_s,
-            self._by_row(shown),
+            self._by_row(shown, HostDisplayState.ABSENT),
             self._by_row(as_load(share)),
             self._vm_host.copy(),
             vm_shown,
@@ -95,8 +96,8 @@ class FrameSampler:
             self._by_row(as_percent(wanted)),
         ), renamed
 
-    def _by_row(self, column: NDArray[np.uint8]) -> NDArray[np.uint8]:
-        ordered = np.empty_like(column)
+    def _by_row(self, column: NDArray[np.uint8], absent: int = 0) -> NDArray[np.uint8]:
+        ordered = np.full(len(self.hosts), absent, np.uint8)
         ordered[self._order] = column
         return ordered
 
@@ -138,7 +139,8 @@ class FrameSampler:
 
     def _learn_names(self, states: vrm_pb2.States) -> list[int]:
         self._names = states.names
-        row_of = {name: row for row, name in enumerate(self._hosts)}
+        self.hosts = list(dict.fromkeys([*self.hosts, *states.host]))
+        row_of = {name: row for row, name in enumerate(self.hosts)}
         self._order = np.array([row_of[name] for name in states.host], np.int64)
         self._cpu_mhz = np.maximum(np.fromiter(states.vm_cpu_mhz, np.float64), 1.0)
         here, renamed = set(states.vm_number), list[int]()

@@ -40,6 +40,7 @@ class HostDisplayState(IntEnum):
     STANDBY = 6  # switched off by power management
     ISOLATED = 7  # it lives, and does not reach the VRM
     STORAGE_LESS = 8  # it does not reach an array that it should
+    ABSENT = 9  # removed, or not added yet
 
 
 #: Display states of hosts whose reports arrive, so that their loads are known.

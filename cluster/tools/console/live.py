@@ -90,11 +90,15 @@ class LiveState:
         sample = await self._recorder.look(now_s)
         if self._beside:
             await self._beside(sample.patch)
-        has_news = bool(sample.patch)
+        has_news = bool(sample.patch or sample.hosts)
         for name, read in self._facts.items():
             if read and (facts := read()) != self._tables.facts.get(name):
                 sample.patch.facts[name] = facts
         self._whole = b""
+        if sample.hosts:
+            self._about |= sample.hosts
+            self._row_of = {name: row for row, name in enumerate(self._about["hosts"])}
+            self.pages.send(json_record(WHOLE, self.document) + self._present())
         self._tables.apply(sample.patch)
         if stands_still and not has_news:  # a long pause must not fill the history
             self.pages.send(json_record(CHANGES, sample.patch.document()))
@@ -146,6 +150,8 @@ class LiveState:
         After a restart, all pages ask for it within a second.
         """
         if not self._whole:
-            present = record(FRAME, self.history.present())
-            self._whole = packed(json_record(WHOLE, self.document) + present)
+            self._whole = packed(json_record(WHOLE, self.document) + self._present())
         return self._whole
+
+    def _present(self) -> bytes:
+        return record(FRAME, self.history.present())

@@ -67,6 +67,9 @@ def host_offers(state: HostState, *, standby: bool) -> Iterator[str]:
     for name, event in HOST_EVENTS.items():
         if event in HOST_STEPS[state] or (standby and name == "host.power-off"):
             yield name
+    yield "host.add"
+    if state is HostState.MAINTENANCE:
+        yield "host.remove"
 
 
 async def look_at_vm(connection: Connection, name: str) -> Json:

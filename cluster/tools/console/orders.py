@@ -159,6 +159,12 @@ ORDERS: Mapping[str, Order] = {
     "host.exit-maintenance": Order(
         Right.MANAGE_HOSTS, hosts.exit_maintenance, {"host": NAME, "bring_back": SWITCH}
     ),
+    "host.add": Order(
+        Right.MANAGE_HOSTS,
+        lambda page, host, name: hosts.add(page, name, like=host),
+        {"host": NAME, "name": NAME},
+    ),
+    "host.remove": Order(Right.MANAGE_HOSTS, hosts.remove, {"host": NAME}),
     "drs.run": Order(
         Right.MANAGE_HOSTS,
         balancing.run,

@@ -29,6 +29,7 @@ from cluster.tools.live_replay.nodes import latest_node
 from cluster.tools.live_replay.requests import Translation
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
+from fusion.hosts.changes import as_launched
 from fusion.policy.recorded_hosts import ChosenHost
 from fusion.spec import Datacenter
 from fusion.units import format_count
@@ -130,7 +131,7 @@ def repetition(
     if numbers and (lost := max(numbers) - min(numbers) + 1 - len(numbers)):
         missing.insert(0, f"{format_count(lost, 'request')} could not be logged")
     return LiveRecord(
-        RunRequest(replace(datacenter, faults=None), for_s=until_s, changes=changes),
+        RunRequest(replace(as_launched(datacenter), faults=None), for_s=until_s, changes=changes),
         vrm.places,
         vrm.last_tasks,
         translation.failed(vrm.statuses),

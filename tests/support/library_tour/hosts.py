@@ -11,7 +11,13 @@ from tests.support.alarm_receivers import web_server
 
 
 def tour(dc: Datacenter) -> list[object]:
-    return [*_hosts(dc), *_health(dc), *_alarms(dc), *_balancing(dc), *_lacking(dc)]
+    return [*_hosts(dc), *_health(dc), *_alarms(dc), *_balancing(dc), *_more(dc), *_lacking(dc)]
+
+
+def _more(dc: Datacenter) -> list[object]:
+    host = dc.hosts.add("cna-4", like="cna-1", cores=6)
+    seen: list[object] = [host.state, host.details().cores_per_socket]
+    return [*seen, host.enter_maintenance().status, host.remove().status, host in dc.hosts]
 
 
 def _hosts(dc: Datacenter) -> list[object]:

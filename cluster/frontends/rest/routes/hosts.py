@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from ipaddress import ip_address
+
 import grpc
 
 from cluster.frontends.accounts.rights import Right
-from cluster.frontends.http.errors import invalid, unsupported
+from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.annotations import (
+    Labels,
     annotate,
     annotations_below,
     described,
     refuse_changes,
 )
 from cluster.frontends.rest.call import Call, Json
-from cluster.frontends.rest.host_addresses import host_addresses
+from cluster.frontends.rest.host_addresses import host_addresses, is_assigned
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.network_queries import find_switch
 from cluster.frontends.rest.routing import SITE, Routes
@@ -22,16 +26,21 @@ from cluster.frontends.rest.views.clusters import cpu_resource, memory_resource
 from cluster.frontends.rest.views.hosts import STATUS, host_counts, host_view
 from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.vms.rules import label_violations
 
 routes = Routes()
 
 HOST = f"{SITE}/hosts/{{host}}"
 
+#: Texts of a new host that are kept and shown, and have no effect.
+_GIVEN = ("description", "ip", "bmcIp", "bmcUserName")
+
 
 @routes.get(f"{SITE}/hosts")
 async def list_hosts(call: Call) -> Json:
     found = await _in_scope(call)
-    addresses = await host_addresses(call)
+    texts = await annotations_below(call, "hosts")
+    addresses = await _addresses(call, found, texts)
     ip, status = call.query.text("ip"), call.query.text("status")
     for name in filter(None, map(call.query.text, ("name", "hostRealName"))):
         found = [host for host in found if name.lower() in host.spec.name.lower()]
@@ -44,7 +53,6 @@ async def list_hosts(call: Call) -> Json:
         found = [host for host in found if STATUS.get(host.state) == status.lower()]
     if call.query.integer("resourceGroupFlag") not in (None, 1):
         raise invalid("resourceGroupFlag: expected 1 (in no group), as all hosts are")
-    texts = await annotations_below(call, "hosts")
     return call.page(
         "hosts",
         found,
@@ -65,7 +73,7 @@ async def get_host(call: Call) -> Json:
 
 
 async def _view(call: Call, host: vrm_pb2.Host) -> Json:
-    name, addresses = host.spec.name, await host_addresses(call)
+    name, addresses = host.spec.name, await host_addresses(call, [host])
     texts = await annotations_below(call, "hosts")
     return described(host_view(call.urns, host, addresses[name]), texts.get(name))
 
@@ -138,12 +146,49 @@ async def modify_host(call: Call) -> Json:
 
 
 @routes.post(f"{SITE}/hosts", Right.MANAGE_HOSTS)
-@routes.delete(HOST, Right.MANAGE_HOSTS)
-async def change_hosts(call: Call) -> Json:
-    raise unsupported(
-        "the hosts of the emulator are those of its datacenter file; to add one, give it there "
-        "'start: false', and switch it on later"
+async def add_host(call: Call) -> Json:
+    """Add a host with the hardware of another in its cluster. Passwords are not kept."""
+    name, cluster = call.body.text("name"), call.body.text("clusterUrn")
+    if not name:
+        raise invalid("name: the new host needs one")
+    texts = {key: text for key in _GIVEN if (text := call.body.text(key))}
+    for violation in label_violations([*texts.items()]):
+        raise invalid(violation.sentence)
+    if "ip" in texts:
+        await _check_address(call, texts["ip"])
+    host = common_pb2.HostChange(
+        name=name, cluster=call.urns.identity(cluster, "clusters") if cluster else ""
     )
+    order = vrm_pb2.AddHostOrder(request_id=call.request_id(), host=host)
+    task = await call.ask(call.vrm.AddHost, order)
+    await annotate(call, ("hosts", name), texts)
+    return call.started(task, "hosts", name)
+
+
+@routes.delete(HOST, Right.MANAGE_HOSTS)
+async def remove_host(call: Call) -> Json:
+    """Remove a host that is in maintenance mode, which ``isForce`` does not replace."""
+    call.query.boolean("isForce")
+    order = vrm_pb2.RemoveHostOrder(request_id=call.request_id(), host=call.path["host"])
+    return call.started(await call.ask(call.vrm.RemoveHost, order))
+
+
+async def _addresses(
+    call: Call, hosts: list[vrm_pb2.Host], texts: Mapping[str, Labels]
+) -> dict[str, str]:
+    """Return the addresses of ``hosts``: those that clients gave them, or else their own."""
+    given = {name: labels["ip"] for name, labels in texts.items() if "ip" in labels}
+    return await host_addresses(call, hosts) | given
+
+
+async def _check_address(call: Call, written: str) -> None:
+    try:
+        address = ip_address(written)
+    except ValueError:
+        raise invalid(f"ip: {written!r} is no IP address") from None
+    texts = await annotations_below(call, "hosts")
+    if is_assigned(address) or any(labels.get("ip") == written for labels in texts.values()):
+        raise invalid(f"ip: {written} is taken, or kept for other hosts; give another, or none")
 
 
 async def host_of(call: Call) -> vrm_pb2.Host:

@@ -58,6 +58,7 @@ class ComputeParts:
         self.liveness = Liveness(core, detector=detector)
         self.agents = agents.build(core, datacenter, network, lost=self.liveness.disconnect)
         self.annotations = AnnotationStore(core.store)
+        core.hooks.hosts_changed.follow(self.annotations.forget_removed)
         self.networks = networks.build(core, datacenter, self.annotations)
         networks.serve(core, datacenter, network, self.networks)
         services.build(core, datacenter)

@@ -108,7 +108,7 @@ class HostOperations:
         self._check_idle(change.name)
         with self.core.store.transaction():
             host = self.core.inventory.change_hosts(change)
-            task = self.core.tasks.open(HostAction.ADD, host.name, host.name, request_id)
+            task = self._open(HostAction.ADD, host, request_id)
         self._begin(host, HostAction.ADD, task)
         return task
 
@@ -118,9 +118,14 @@ class HostOperations:
         self._check_idle(name)
         self.membership.check_removal(host)
         self.checks.check_vms(host, VmsOfHost.REFUSE)
-        task = self.core.tasks.open(HostAction.REMOVE, name, name, request_id)
+        with self.core.store.transaction():
+            task = self._open(HostAction.REMOVE, host, request_id)
+            self.core.inventory.host_states.set_switched_off(host, off=True)
         self._begin(host, HostAction.REMOVE, task)
         return task
+
+    def _open(self, action: HostAction, host: Host, request_id: str) -> Task:
+        return self.core.tasks.open(action, host.name, host.name, request_id, mode=VmsOfHost.REFUSE)
 
     def _check_idle(self, name: str) -> None:
         for host, busy in self._under_way.items():
@@ -225,8 +230,11 @@ class HostOperations:
 
     async def _remove(self, host: Host) -> None:
         if not host.removed:
-            await self.host_power.power_off(host)
-            self.core.inventory.host_states.set_switched_off(host, off=True)
+            try:
+                await self.host_power.power_off(host)
+            except FusionError:
+                self.core.inventory.host_states.set_switched_off(host, off=_is_off(host))
+                raise
             self.membership.forget(host)
         await self.membership.send_changes()
 

@@ -145,7 +145,13 @@ class HostSpecs:
         self._turns = _Turns[str]()
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
+        if states.host and states.host != list(self._specs):  # all are read again
+            for name in self._specs.keys() - set(states.host):
+                self._memory.put(name, {"name": name, "used": 0}, states.now_s, patch)
+            self._specs = {}
         names, vms = list(self._specs), list(states.vms)
+        if len(names) != len(vms):  # the names came with a sample in which no table was read
+            names, self._specs = [], {}
         changed = []
         if names and vms != self._vms:
             counts = zip(names, vms, self._vms, strict=True)

@@ -204,4 +204,13 @@ function Empty({ head, back, send, set, found }, name) {
 }
 
 /** @type {{ [form: string]: (form: Form, name: string) => Child }} */
-const FORMS = { move: Move, protect: Protect, snapshot: Snapshot, empty: Empty, question: Question };
+/** @param {Form} form */
+function Add({ head, back, send, set, found }) {
+  const name = (draft.name ?? "").trim();
+  return [head, h("p", `The new host gets the hardware, cluster and rack of ${found.name}.`),
+    h("label.field", "Name",
+      h("input", { value: draft.name ?? "", maxlength: 63, oninput: (/** @type {any} */ event) => set({ name: event.target.value }) })),
+    h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add it"))];
+}
+
+const FORMS = { add: Add, move: Move, protect: Protect, snapshot: Snapshot, empty: Empty, question: Question };

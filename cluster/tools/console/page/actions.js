@@ -32,6 +32,8 @@ export const ACTIONS = {
   "host.enter-maintenance": { name: "Enter maintenance", more: "migrates its VMs, and keeps the host free", form: "empty" },
   "host.reboot": { name: "Reboot", form: "empty", harm: true },
   "host.power-off": { name: "Power off", form: "empty", harm: true },
+  "host.add": { name: "Add a host", more: "with the hardware, cluster and rack of this one", form: "add" },
+  "host.remove": { name: "Remove", form: "question", harm: true, ask: "It is powered off, and leaves the datacenter." },
 };
 
 /** What happens to the VMs of a host that is emptied. @type {[vms: string, text: string, more: string][]} */

@@ -21,8 +21,8 @@ export const STATES = ["runs", "silent", "waits", "boots", "moves", "off", "gone
   "stays off", "frozen", "at other site"];
 export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE] = STATES.keys();
 export const HOST_STATES = ["in use", "silent", "failed", "boots", "off", "in maintenance", "on standby", "cut off",
-  "without storage"];
-export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS] = HOST_STATES.keys();
+  "without storage", "absent"];
+export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS, ABSENT] = HOST_STATES.keys();
 
 /** VMs that work, also those that move or have a standby. @param {ArrayLike<number>} count */
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
@@ -44,28 +44,38 @@ const ENDS = ["ended", "cleared", "running"];
 
 /** Reads frames that are stored as differences, one after another. */
 export class Reader {
-  /** @param {number} hosts */
-  constructor(hosts) {
+  /** @param {number} hosts @param {number} added those of them that the first frame lacks */
+  constructor(hosts, added = 0) {
     this.hosts = hosts;
+    this.first = hosts - added;
     /** @type {Columns | null} */
     this.before = null;
   }
 
   /** @param {Uint8Array} bytes @returns {[Frame, number]} the frame at `at`, and where the next one begins */
   read(bytes, at = 0) {
-    const view = new DataView(bytes.buffer, bytes.byteOffset + at), hosts = this.hosts, vms = view.getUint32(8, true);
+    const view = new DataView(bytes.buffer, bytes.byteOffset + at), vms = view.getUint32(8, true),
+      hosts = this.first + (view.getUint32(12, true) >>> 8);
     const end = at + HEAD + 3 * hosts + 4 * vms, own = bytes.slice(at + HEAD, end);
     const columns = [[0, hosts], [hosts, hosts], [2 * hosts, 2 * vms], [2 * hosts + 2 * vms, vms], [2 * hosts + 3 * vms, vms],
       [2 * hosts + 4 * vms, hosts]];
     if (this.before) combine(own, columns, this.before);
     const { buffer } = own, bytesOf = (/** @type {number} */ i) => new Uint8Array(buffer, columns[i][0], columns[i][1]), frame = {
-      time: view.getFloat64(0, true), gap: view.getUint32(12, true) === 1, hostState: bytesOf(0), hostLoad: bytesOf(1),
+      time: view.getFloat64(0, true), gap: view.getUint8(12) === 1, hostState: this.ofAll(bytesOf(0), ABSENT), hostLoad: this.ofAll(bytesOf(1), 0),
       vmHost: new Uint16Array(buffer, 2 * hosts, vms), vmState: bytesOf(3), vmLoad: bytesOf(4),
-      hostDemand: bytesOf(5), count: new Uint32Array(STATES.length),
+      hostDemand: this.ofAll(bytesOf(5), 0), count: new Uint32Array(STATES.length),
     };
     for (let vm = 0; vm < vms; vm++) frame.count[frame.vmState[vm]]++;
     this.before = { bytes: own, columns };
     return [frame, end];
+  }
+
+  /** Returns a column with a row for each host that is known. @param {Uint8Array} column @param {number} absent */
+  ofAll(column, absent) {
+    if (column.length >= this.hosts) return column.subarray(0, this.hosts);
+    const all = new Uint8Array(this.hosts).fill(absent);
+    all.set(column);
+    return all;
   }
 
   /** Reads a chunk, which begins with a whole frame. @param {Uint8Array} bytes */
@@ -127,7 +137,7 @@ export class Run {
     this.room = 1;
     /** Whether there was a VM without a host, so that its place stays. */
     this.homeless = false;
-    this.reader = new Reader(whole.about.hosts.length);
+    this.reader = new Reader(whole.about.hosts.length, whole.about.added_hosts);
     this.change(whole);
   }
 
@@ -203,7 +213,7 @@ export class Run {
   /** @param {Chunk[]} chunks */
   async fetch(chunks) {
     const parts = await Promise.all(chunks.map(([number]) => this.source.chunk(number)));
-    const reader = new Reader(this.about.hosts.length), frames = parts.flatMap((bytes) => (bytes ? reader.all(bytes) : []));
+    const reader = new Reader(this.about.hosts.length, this.about.added_hosts), frames = parts.flatMap((bytes) => (bytes ? reader.all(bytes) : []));
     frames.forEach((frame) => this.grow(frame));
     return frames;
   }

@@ -21,6 +21,8 @@ const WORDS = {
   "host.uplink": { what: "host", one: "lost an uplink", many: "lost uplinks", good: "has all uplinks again", level: "warn" },
   "host.power-off": { what: "host", one: "was powered off", many: "were powered off", bad: "could not be powered off" },
   "host.power-on": { what: "host", one: "was powered on", many: "were powered on", bad: "could not be powered on" },
+  "host.add": { what: "host", one: "was added", many: "were added", bad: "was added, and did not come on" },
+  "host.remove": { what: "host", one: "was removed", many: "were removed", bad: "could not be removed" },
   "host.enter-maintenance": { what: "host", one: "entered maintenance", many: "entered maintenance", bad: "could not enter maintenance" },
   "host.exit-maintenance": { what: "host", one: "exited maintenance", many: "exited maintenance", bad: "could not exit maintenance" },
   "vm.failover.placed": { what: "VM", one: "got a new host", many: "got new hosts" },

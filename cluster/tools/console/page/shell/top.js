@@ -1,7 +1,7 @@
 /** @import { Page } from "../types.js" */
 import { number, plural } from "../format.js";
 import { answers, servicesAt } from "../panels/services.js";
-import { ELSEWHERE, isDown, struck, working } from "../run.js";
+import { ABSENT, ELSEWHERE, isDown, struck, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
 import { h } from "../ui.js";
 import { Find } from "./find.js";
@@ -9,7 +9,7 @@ import { Pace } from "./pace.js";
 
 /** @param {Page} page */
 export function Top(page) {
-  const { run, frame, go } = page, { about } = run, all = about.hosts.length;
+  const { run, frame, go } = page, { about } = run, all = frame.hostState.filter((look) => look !== ABSENT).length;
   const hosts = frame.hostState.reduce((n, look) => n + Number(isDown(look)), 0), running = working(frame.count), missing = struck(frame.count),
     starting = run.about.launch_end == null || page.time < run.about.launch_end, services = servicesAt(run, page.time), other = isLight() ? "dark" : "light";
   const away = frame.count[ELSEWHERE] > 0 ? `${number(frame.count[ELSEWHERE])} at ${about.other_site || "the other site"}` : "";

@@ -6,7 +6,7 @@
 import { bytes, clock, percent } from "../format.js";
 import { addressesOf, hostSpec, memoryUsed, vmSpec } from "../inventory.js";
 import { Host, Vm } from "../panels/host.js";
-import { byHost, GONE, HOST_STATES, isDown, reports, STATES } from "../run.js";
+import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATES } from "../run.js";
 import { Table } from "../table.js";
 import { h } from "../ui.js";
 
@@ -56,7 +56,7 @@ function hosts({ run, frame, time, state, go }) {
   };
   const configured = [figures("used", "Memory used", used, percent), figures("cores", "Cores", (row) => spec(row)?.cores, String, true),
     figures("memory", "Memory", (row) => spec(row)?.memory, bytes, true)];
-  return { what: "host", rows: [...about.hosts.keys()], usual: "name",
+  return { what: "host", rows: [...about.hosts.keys()].filter((row) => frame.hostState[row] !== ABSENT), usual: "name",
     columns: [
       { id: "name", title: "Name", value: (row) => about.hosts[row] },
       { id: "state", title: "State", value: look, cell: (row) => h("span", { class: isDown(frame.hostState[row]) && "bad" }, look(row)) },

@@ -1,0 +1,108 @@
+"""Hosts that are installed and removed while a datacenter runs, with their ports."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import replace
+
+from cluster.live.launch.power_supply import PowerSupply
+from cluster.live.launch.run_record import RunRecord
+from cluster.live.run import ports
+from cluster.live.run.layout import ChassisLayout, ProcessLayout
+from cluster.live.run.port_registry import choosing_ports
+from cluster.live.run.ports import LOOPBACK
+from cluster.live.run.saved_datacenter import update_datacenter
+from cluster.rpc.errors import unary
+from cluster.rpc.host_changes import change_from_message
+from cluster.rpc.v1 import power_pb2 as pb
+from cluster.rpc.v1 import power_pb2_grpc
+from fusion.errors import FusionError, Refused
+from fusion.hosts.changes import changes_of, with_changes
+from fusion.hosts.chassis import Chassis, chassis_of
+from fusion.spec import Datacenter
+
+
+class Racks(power_pb2_grpc.RacksServicer):
+    """Follows the changes of the VRM. ``changed`` is called with the datacenter after them.
+
+    A removed host keeps its ports, so that no stranger answers those who still call it.
+    """
+
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        layout: ProcessLayout,
+        record: RunRecord,
+        supply: PowerSupply,
+        changed: Callable[[Datacenter], None],
+    ) -> None:
+        self._datacenter = datacenter
+        self._chassis = {each.name: each for each in layout.chassis}
+        self._record = record
+        self._supply = supply
+        self._changed = changed
+        self._changing = asyncio.Lock()
+
+    @unary
+    async def ChangeHosts(self, request: pb.ChangeHostsRequest) -> pb.ChangeHostsReply:
+        self._check_possible()
+        async with self._changing:
+            if len(request.changes) > len(changes_of(self._datacenter)):
+                changes = [change_from_message(each) for each in request.changes]
+                await self._install(with_changes(self._datacenter, changes))
+            await self.apply()
+        return pb.ChangeHostsReply()
+
+    async def apply(self) -> None:
+        """Give power control the present hosts."""
+        present = {host.name for host in self._datacenter.hosts}
+        await self._supply.change_hosts([*self._chassis.values()], present)
+
+    def _check_possible(self) -> None:
+        state = self._record.state
+        if state.cabling is not None:
+            why = "has a network namespace for each host, made at its launch"
+        elif state.tls or state.supervisor:
+            why = "runs on an existing Ray cluster, which may have several machines"
+        else:
+            return
+        raise Refused(
+            f"datacenter {state.datacenter} {why}, so its hosts cannot change; launch it with "
+            "spare hosts that have 'start: false', and power them on later"
+        )
+
+    async def _install(self, datacenter: Datacenter) -> None:
+        for chassis in chassis_of(datacenter):
+            known = self._chassis.get(chassis.name) or await self._lay_out(chassis)
+            self._chassis[chassis.name] = replace(known, hosts=chassis.hosts)
+        try:
+            update_datacenter(datacenter, self._record.folder)
+        except OSError as error:
+            raise FusionError(f"the datacenter cannot be saved ({error.strerror})") from error
+        self._datacenter = datacenter
+        self._changed(datacenter)
+
+    async def _lay_out(self, chassis: Chassis) -> ChassisLayout:
+        """Give the process of a new host its ports, and record them."""
+        name, libvirt = chassis.name, self._record.state.libvirt
+        has_tcp = libvirt is not None and bool(libvirt.ports)
+        port, metrics_port, *tcp = await asyncio.to_thread(_reserve, 3 if has_tcp else 2)
+        state = self._record.state
+        if state.libvirt is not None and tcp:
+            libvirt = replace(state.libvirt, ports={**state.libvirt.ports, name: tcp[0]})
+        self._record.update(
+            addresses={**state.addresses, name: f"{LOOPBACK}:{port}"},
+            metrics_urls={**state.metrics_urls, name: f"http://{LOOPBACK}:{metrics_port}/metrics"},
+            libvirt=libvirt,
+        )
+        return ChassisLayout(name, chassis.hosts, port, metrics_port, packed=False)
+
+
+def _reserve(count: int) -> list[int]:
+    """Return free ports, which stay reserved until this process ends."""
+    with choosing_ports() as registry:
+        chosen = ports.choose([str(each) for each in range(count)], None, registry.reserved())
+        found = [*chosen.values()]
+        registry.reserve(found)
+    return found
