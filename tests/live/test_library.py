@@ -119,3 +119,27 @@ def test_the_plugin_runs_a_test_in_real_processes(tmp_path):
     assert ", live, seed 5" in output
     assert "fusion replay" in output
     assert running() == []
+
+
+def test_an_added_host_takes_a_vm_crashes_and_is_resumed_and_replayed(tmp_path):
+    with Datacenter.launch(SMALL) as dc:
+        host, vm = dc.hosts.add("new", memory="96GiB"), dc.vms["web-1"]
+        assert host.metrics_url == find("tour").metrics_urls["new"]
+        vm.migrate(to=host)
+        with dc.fault("host_crash", host):
+            dc.wait_until(lambda: vm.state == "running" and vm.host != "new")
+        dc.wait_until(lambda: host.state == "normal")
+        vm.migrate(to=host)
+        dc.hosts["cna-1"].enter_maintenance()
+        assert fusion("host", "remove", "cna-1").returncode == 0
+        assert "cna-1" in fusion("host", "crash", "cna-1").stderr
+        assert fusion("collect", "--out", str(tmp_path / "collected")).returncode == 0
+        dc.write_run(tmp_path / "run")
+        state = dc.save_state(tmp_path / "state")
+    assert fusion("replay", str(tmp_path / "run"), "--out", str(tmp_path / "again")).returncode == 0
+    assert "host new was added" in (tmp_path / "again" / "events.csv").read_text()
+    assert "host cna-1 was removed" in (tmp_path / "again" / "events.csv").read_text()
+    with Datacenter.launch(state) as dc:
+        assert [host.name for host in dc.hosts] == ["cna-2", "cna-3", "new"]
+        assert (dc.vms["web-1"].state, dc.vms["web-1"].host) == ("running", "new")
+        assert dc.hosts.add("cna-1").state == "normal"

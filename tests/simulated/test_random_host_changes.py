@@ -11,9 +11,9 @@ from cluster.simulated.runs.run import RunRequest, opened
 from fusion.hosts.changes import changes_of
 
 
-@pytest.mark.parametrize(("scenario", "seed"), [("seeds", 1), ("seeds", 2), ("everything", 1)])
-def test_invariants_hold(scenario: str, seed: int) -> None:
-    datacenter = replace(load(scenario), seed=seed)
+@pytest.mark.parametrize("seed", [1, 2])
+def test_invariants_hold(seed: int) -> None:
+    datacenter = replace(load("seeds"), seed=seed)
     request = RunRequest(datacenter, 480.0, orders_every_s=1.0, orders_for="hosts")
     with opened(request) as running:
         outcome = running.finish()

@@ -6,8 +6,9 @@ from functools import partial
 from typing import Literal, overload
 
 from cluster.api.connection import Connection, only
-from cluster.api.handles.handle import Collection, Driven, Handle, name_of
+from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.host_resources import BlackBoxes, HostCpu, HostGpus, HostMemory, HostNuma
+from cluster.api.handles.names import optional_name, plain_name
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.handles.tasks import Task, submitted
 from cluster.api.operations import host_resources
@@ -304,13 +305,13 @@ class Hosts(Collection[Host]):
         What is not given is as in the host ``like``, by default the first of its cluster and rack.
         ``cores`` are those of a socket. ``cluster`` is needed only if there are several.
         """
-        from cluster.api.handles.clusters import Cluster  # it imports this module
-
         order = partial(
             operations.add,
             name=name,
-            cluster="" if cluster is None else name_of(cluster, Cluster, "cluster"),
-            like="" if like is None else name_of(like, Host, "like"),
+            cluster=""
+            if cluster is None
+            else plain_name(self._driver, cluster, (Handle,), "cluster"),
+            like=optional_name(self._driver, like, Host, "like"),
             rack=rack,
             sockets=sockets,
             cores=cores,

@@ -81,6 +81,8 @@ COMMANDS: Mapping[str, Command] = {
         clones.deploy_template, "template name", _CLONES, makes=PartyRole.VM
     ),
     "template delete": Command(clones.delete_template, "template"),
+    "host add": Command(hosts.add, "name", makes=PartyRole.HOST),
+    "host remove": Command(hosts.remove, "HOST"),
     "host on": Command(hosts.power_on, "HOST"),
     "host off": Command(hosts.power_off, "HOST", fixed={"reboot": False}),
     "host reboot": Command(hosts.power_off, "HOST", fixed={"reboot": True}),

@@ -67,7 +67,6 @@ def host_offers(state: HostState, *, standby: bool) -> Iterator[str]:
     for name, event in HOST_EVENTS.items():
         if event in HOST_STEPS[state] or (standby and name == "host.power-off"):
             yield name
-    yield "host.add"
     if state is HostState.MAINTENANCE:
         yield "host.remove"
 
@@ -117,5 +116,5 @@ async def look_at_host(connection: Connection, name: str) -> Json:
         "name": name,
         "state": "on standby" if host.standby else state,
         "vms": host.vms,
-        "offers": list(host_offers(state, standby=host.standby)),
+        "offers": [*host_offers(state, standby=host.standby), "host.add"],
     }

@@ -43,7 +43,7 @@ def test_an_added_host_takes_a_vm_crashes_and_is_resumed_and_replayed(
         assert (host.state, host.details().installed_memory_bytes) == ("normal", 96 * GIB)
         vm.migrate(to=host)
         dc.run(10)
-        assert dc.networks.trace("web-1", "web-2").delivered
+        assert dc.net.trace("web-1", "web-2", port=80).reached
         with dc.fault("host_crash", "ne*"):
             dc.wait_until(lambda: vm.state == "running" and vm.host != "new")
         dc.wait_until(lambda: host.state == "normal")

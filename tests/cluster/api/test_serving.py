@@ -79,14 +79,14 @@ class Tool:
             self._headers = {"X-Auth-Token": answer.headers["X-Auth-Token"]}
         self.site = self.ask("/service/sites")["sites"][0]["uri"]
 
-    def _open(self, path, body):
+    def _open(self, path, body, method=None):
         data = None if body is None else json.dumps(body).encode()
         headers = {**self._headers, "Content-Type": "application/json"}
-        request = urllib.request.Request(self._url + path, data, headers)
+        request = urllib.request.Request(self._url + path, data, headers, method=method)
         return urllib.request.urlopen(request, timeout=30, context=self._trust)
 
-    def ask(self, path, body=None):
-        with self._open(path, body) as answer:
+    def ask(self, path, body=None, method=None):
+        with self._open(path, body, method) as answer:
             return json.load(answer)
 
     def vms(self):
@@ -401,3 +401,29 @@ def test_a_state_replaces_no_other_folder(dc, tmp_path):
         with pytest.raises(InvalidInput):
             dc.save_state(wrong)
     assert dc.save_state(tmp_path / "state") == dc.save_state(tmp_path / "state")
+
+
+def test_a_tool_adds_a_host_that_gets_its_ports_and_removes_it(dc, told):
+    tool = Tool(dc.serve_rest())
+    dc.serve_commands()
+    dc.serve_libvirt(tcp=True)
+    cluster = tool.ask(f"{tool.site}/clusters")["clusters"][0]["urn"]
+    for wrong in ({}, {"name": "cna-1"}, {"name": "new", "ip": "127.1.0.2"}):
+        with pytest.raises(urllib.error.HTTPError):
+            tool.ask(f"{tool.site}/hosts", {"clusterUrn": cluster, **wrong})
+    added = tool.ask(f"{tool.site}/hosts", {"name": "new", "clusterUrn": cluster, "ip": "10.0.0.9"})
+    becomes(lambda: tool.ask(added["taskUri"])["status"], "success")
+    assert [tool.ask(added["uri"])[key] for key in ("ip", "status")] == ["10.0.0.9", "normal"]
+    becomes(lambda: listens(dc.serve_grpc().addresses["new"]), True)
+    becomes(lambda: listens(told("host show new --libvirt")["tcp_uri"]), True)
+    assert 'host="new"' in page(dc.serve_metrics().urls["new"])
+    told("host add newer --like new --memory 80GiB")
+    for name in ("new", "cna-1"):
+        with pytest.raises(urllib.error.HTTPError):
+            tool.ask(f"{tool.site}/hosts/{name}?isForce=true", method="DELETE")
+        dc.hosts[name].enter_maintenance()
+    removed = tool.ask(added["uri"], method="DELETE")
+    becomes(lambda: tool.ask(removed["taskUri"])["status"], "success")
+    told("host remove cna-1")
+    addresses = {host["name"]: host["ip"] for host in tool.ask(f"{tool.site}/hosts")["hosts"]}
+    assert addresses == {"cna-2": "127.1.0.2", "cna-3": "127.1.0.3", "newer": "127.1.0.5"}

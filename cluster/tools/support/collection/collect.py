@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -69,7 +69,7 @@ def collect(
         arrays = [array["name"] for array in datacenter.get("arrays", ())] or records.arrays
         note_absent_files(run, arrays, records.roles, folder)
 
-        answers = _ask(run, arrays, folder)
+        answers = _ask(run, arrays, _removed_hosts(datacenter), folder)
 
         hosts = [host["name"] for host in datacenter.get("hosts", ())]
         with folder.attempt(f"{BLACK_BOXES}/"):
@@ -98,11 +98,18 @@ def _read_history(
     return entries
 
 
-def _ask(run: Run, arrays: Sequence[str], folder: Folder) -> Answers:
+def _removed_hosts(datacenter: dict[str, Any]) -> set[str]:
+    changes = (datacenter.get("host_history") or {}).get("changes", ())
+    is_removed = {change["name"]: change["removed"] for change in changes}
+    return {name for name in is_removed if is_removed[name]}
+
+
+def _ask(run: Run, arrays: Sequence[str], removed: set[str], folder: Folder) -> Answers:
     what = "answers of the parties"
     if run.state is not None and run.running:
         with folder.attempt(what):
-            return ask_parties(run.state, arrays, folder)
+            present = {it: at for it, at in run.state.addresses.items() if it not in removed}
+            return ask_parties(replace(run.state, addresses=present), arrays, folder)
     elif run.damage:
         folder.miss(what, f"their addresses are not known: {run.damage}")
     else:  # their ports may belong to another datacenter by now

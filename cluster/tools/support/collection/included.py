@@ -93,6 +93,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "black_boxes": "number host",
         "resumed_vms": "vm_number paused started",
         "resume_events": "severity message",
+        "host_changes": "number change:HostChange",
     },
     "requests": {"requests": _REQUESTS},
     "array": {
@@ -142,6 +143,7 @@ DATACENTER_FIELDS = _words(
     name clusters hosts vms seed speed tick_s heartbeat_interval_s heartbeat_misses hosts_per_actor
     first_port faults detector arrays lease_s renewal_s clients sample starts_at network traffic
     services failure_rates notes study alarms standby_vrm second_site site_groups guest_clusters
+    host_history
     """
 )
 
