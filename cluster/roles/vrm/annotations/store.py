@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.v1 import annotations_pb2 as pb
 from fusion.errors import InvalidInput, Refused
@@ -33,10 +32,9 @@ class AnnotationStore:
         labels = found.labels if found is not None else ()
         return next((one.value for one in labels if one.name == label), "")
 
-    def forget_removed(self, host: Host) -> None:
-        """Delete the labels of ``host`` if it was removed."""
-        if host.removed:
-            self.save(pb.Annotation(object=f"hosts:{host.name}"))
+    def forget(self, name: str) -> None:
+        """Delete the labels of the object ``name``."""
+        self.save(pb.Annotation(object=name))
 
     def save(self, annotation: pb.Annotation) -> None:
         """Replace the labels of an object. Raises ``FusionError`` with nothing changed."""

@@ -58,7 +58,7 @@ class ComputeParts:
         self.liveness = Liveness(core, detector=detector)
         self.agents = agents.build(core, datacenter, network, lost=self.liveness.disconnect)
         self.annotations = AnnotationStore(core.store)
-        core.hooks.hosts_changed.follow(self.annotations.forget_removed)
+        core.hooks.hosts_changed.follow(self._forget_labels)
         self.networks = networks.build(core, datacenter, self.annotations)
         networks.serve(core, datacenter, network, self.networks)
         services.build(core, datacenter)
@@ -97,3 +97,7 @@ class ComputeParts:
             network=network,
             lost=self.liveness.disconnect,
         )
+
+    def _forget_labels(self, host: Host) -> None:
+        if host.removed:
+            self.annotations.forget(f"hosts:{host.name}")
