@@ -23,6 +23,7 @@ from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.figures import to_message
 from cluster.rpc.v1 import agent_pb2, registry_pb2, registry_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.role import Endpoint
+from fusion.errors import Refused
 from fusion.policy.placement import NORMAL, POLICIES, HostsSnapshot, PlacementRequest, place_all
 from fusion.spec import (
     GIB,
@@ -122,7 +123,7 @@ class Site(Wire):
         return 1
 
     async def change_hosts(self, changes: object) -> None:
-        raise NotImplementedError
+        raise Refused("the hosts of this harness are fixed")
 
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return None

@@ -21,7 +21,7 @@ from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
 from fusion.base import seeds
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
 from fusion.spec import (
     GIB,
     NO_DOM0,
@@ -180,7 +180,7 @@ class World:
         return await self.on(host)
 
     async def change_hosts(self, changes: object) -> None:
-        raise NotImplementedError
+        raise Refused("the hosts of this harness are fixed")
 
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return None  # in these tests only heartbeats date losses

@@ -32,7 +32,8 @@ class SentRequest:
     @property
     def target(self) -> str:
         """Name of the VM, host or other object that the request is about; empty if it has none."""
-        return next((found for key in _TARGETS if (found := getattr(self.message, key, ""))), "")
+        found = next((it for key in _TARGETS if (it := getattr(self.message, key, ""))), "")
+        return str(getattr(found, "name", found))  # a new host is a message
 
     def __str__(self) -> str:
         return f"{self.name} {self.target}".rstrip()
