@@ -81,6 +81,8 @@ class RemoteDriver(Driver):
             with closing(self._thread):
                 self._thread.run(self._held.aclose())
         finally:
+            # gRPC keeps a thread of its own as long as a channel exists, even a closed one.
+            del self._connection, self._others
             self._end()
 
     def write_run(self, folder: Path) -> None:
