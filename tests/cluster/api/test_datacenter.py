@@ -178,7 +178,7 @@ def test_an_exception_in_the_world_is_raised_by_the_call_that_advances_time():
 def test_a_violation_at_the_end_is_raised_by_the_end_of_the_block(monkeypatch):
     dc = Datacenter.simulate(FILE)
     found = Violation("planted", 1.0, (), "a VM is lost")
-    monkeypatch.setattr(Watch, "finish", lambda *_: dc._driver._violations.append(found))
+    monkeypatch.setattr(Watch, "finish", lambda *_, **__: dc._driver._violations.append(found))
     with pytest.raises(SimulationFailed, match="a VM is lost"), dc:
         pass
     assert dc.closed

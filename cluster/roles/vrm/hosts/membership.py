@@ -62,7 +62,7 @@ class HostMembership:
                 f"{cluster.name} on; lower that number first"
             )
         if pinned := [vm.name for vm in inventory.vms.values() if vm.spec.pinned_to == name]:
-            raise Refused(f"VMs are pinned to host {name} ({some_of(pinned)}); unpin them first")
+            raise Refused(f"VMs are pinned to host {name} ({some_of(pinned)}); delete them first")
         self._check_rules(host)
         if not self.admission.resync.over:
             raise Refused(

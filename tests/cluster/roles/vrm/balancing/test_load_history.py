@@ -10,6 +10,7 @@ import pytest
 
 from cluster.roles.vrm.balancing.load_history import LoadHistory
 from cluster.rpc.enumerations import VM_STATES
+from cluster.runtime.hooks import Event
 from fusion.policy.balancing.load_samples import KEPT_OF_VMS
 from fusion.vms.states import VmState
 
@@ -18,7 +19,10 @@ RUNNING, STOPPED = VM_STATES[VmState.RUNNING], VM_STATES[VmState.STOPPED]
 
 def inventory(vms: int = 4) -> Any:
     """Return an inventory of two hosts of 1,000 MHz, and VMs that run."""
+    hosts = [SimpleNamespace(row=row) for row in range(2)]
     return SimpleNamespace(
+        hosts_of={"both": hosts, "second": hosts[1:]}.get,
+        hooks=SimpleNamespace(hosts_changed=Event()),
         usage=SimpleNamespace(
             hosts=SimpleNamespace(cpu_demand_mhz=np.array([100.0, 200.0])),
             vms=SimpleNamespace(cpu_demand_mhz=np.zeros(vms)),
@@ -32,7 +36,7 @@ class Sampled(LoadHistory):
     """History that gets a sample every minute."""
 
     def __init__(self, facts: Any) -> None:
-        super().__init__(facts, np.arange(2))
+        super().__init__(facts, "both")
         self.now_s = 0.0
 
     def add(self, samples: int = 1, every_s: float = 60.0) -> None:
@@ -112,6 +116,6 @@ def test_a_day_is_kept(every_s: float) -> None:
 
 
 def test_a_history_has_the_hosts_of_one_cluster() -> None:
-    history = LoadHistory(inventory(), np.array([1]))
+    history = LoadHistory(inventory(), "second")
     history.sample(1.0, 1.0)
     assert history.hosts().tolist() == [[0.2]]
