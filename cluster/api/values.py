@@ -55,6 +55,8 @@ def text(value: object, place: str) -> str:
     """Return a text that is not empty."""
     if not isinstance(value, str) or not value:
         raise InvalidInput(f"{place}: {value!r} is not a name; write a text")
+    if value.encode(errors="replace").decode() != value:
+        raise InvalidInput(f"{place}: {value!r} is not valid Unicode")
     return value
 
 

@@ -82,6 +82,7 @@ def test_the_digest_depends_on_the_seed_alone():
         ({**FILE, "host": []}, {}, "did you mean hosts"),
         (FILE, {"seed": -1}, "seed: -1 is not a whole number"),
         (FILE, {"seed": True}, "seed: True is not a whole number"),
+        (FILE, {"name": "\ud800"}, "not valid Unicode"),
         (FILE, {"name": "a/b"}, "datacenter: "),
         (FILE, {"policy": "missing.py:Mine"}, "missing.py"),
     ],
