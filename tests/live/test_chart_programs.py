@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 import tempfile
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from subprocess import Popen
 from urllib.request import urlopen
@@ -86,8 +87,12 @@ def wait_until_ready(pods: LocalPods, process: Popen[bytes]) -> None:
 
 
 def run_of(folder: Path) -> RunState:
-    (file,) = folder.glob("volumes/state/*/run.json")
-    return read(file)
+    def found() -> RunState | None:
+        with suppress(FileNotFoundError):  # between two launches
+            return next(map(read, folder.glob("volumes/state/*/run.json")), None)
+        return None
+
+    return eventually("the state of a run", found, LAUNCH_S)
 
 
 def up(pods: LocalPods, folder: Path) -> RunState:
