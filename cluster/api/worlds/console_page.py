@@ -11,7 +11,6 @@ from urllib.request import ProxyHandler, Request, build_opener
 
 from cluster.api.errors import Unreachable
 from cluster.live.run.run_state import RunState
-from cluster.telemetry.state_history.history_file import FORMAT, FRAMES, TABLES, summary
 from fusion.errors import Refused
 
 #: Wall-clock time for the answer.
@@ -42,6 +41,9 @@ def write_history(run: RunState, folder: Path) -> None:
 
     Raises as ``saved_page`` does, or ``OSError``.
     """
+    # It imports numpy, which would slow the start of commands.
+    from cluster.telemetry.state_history.history_file import FORMAT, FRAMES, TABLES, summary
+
     _, _, rest = saved_page(run).partition(b'<script type="application/json" id="data">')
     data = json.loads(rest.partition(b"</script>")[0])
     document = json.loads(zlib.decompress(base64.b64decode(data["pictures"][0]), -15))
