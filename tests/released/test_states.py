@@ -69,7 +69,7 @@ def test_a_saved_state_runs(folder: Path) -> None:
 
 def test_stores_from_before_the_first_saved_state_are_resumed() -> None:
     """Runs of those versions have no record of resumes, and two stores without a version."""
-    state = WorldState.read(min(STATES.glob("0.2.0-*")))
+    state = WorldState.read(STATES / "0.2.0-6e26b4d7")  # the first one
     undone = {
         "vrm": "ALTER TABLE vms DROP COLUMN paused; DROP TABLE resumed_vms; "
         "DROP TABLE resume_events; PRAGMA user_version = 32",

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from cluster.simulated.runs import provenance
+from cluster.tools.observe.recorded_runs import read_recorded_run
 from cluster.tools.observe.replay import key_of
 from cluster.tools.observe.workspace import KEPT, Workspace
 
@@ -36,10 +37,10 @@ def test_the_name_of_a_replay_follows_the_record_and_the_code(
 ) -> None:
     monkeypatch.setattr(provenance, "code_hash", lambda: "one")
     copy = Path(shutil.copytree(RECORD, tmp_path / "copy"))
-    keys = [key_of(RECORD)]
-    assert key_of(copy) == keys[0]
+    run, keys = read_recorded_run(copy), [key_of(read_recorded_run(RECORD))]
+    assert key_of(run) == keys[0]
     for file in (copy / "manifest.json", *copy.glob("inputs/*/*.py")):
         file.write_text(file.read_text() + "\n")
-        keys.append(key_of(copy))
+        keys.append(key_of(run))
     monkeypatch.setattr(provenance, "code_hash", lambda: "another")
-    assert len({*keys, key_of(copy)}) == 4
+    assert len({*keys, key_of(run)}) == 4
