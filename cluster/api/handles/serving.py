@@ -124,10 +124,8 @@ class WithServing(Driven):
         values.switch(tcp, "tcp")
         if (run := self._run_state()) is None:
             embedded = embedded_of(self._driver)
-            places, hosts = (
-                embedded.serve_libvirt(tcp=tcp),
-                list(embedded.first.world.supply.powered),
-            )
+            places = embedded.serve_libvirt(tcp=tcp)
+            hosts = [host.name for host in embedded.first.world.datacenter.hosts]
         elif run.libvirt is None or (tcp and not run.libvirt.ports):
             option = "--libvirt-tcp" if tcp else "--libvirt"
             raise _not_served(run, "libvirt" + " over TCP" * tcp, option, "serve_libvirt()")
