@@ -53,6 +53,7 @@ class ServedRecord(RunRecord):
         assert site.metrics is not None
         experiments = ExperimentRegistry(self.folder)
         site.metrics.experiment = lambda: next(iter(experiments.names(site.world.loop.now_s)), "")
+
         def note_hosts(datacenter: Datacenter, _: str) -> None:
             with off_guard(), suppress(OSError):
                 saved = load_datacenter(self.folder)  # the world has it without its plan of faults
