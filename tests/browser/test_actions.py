@@ -105,6 +105,21 @@ def test_actions_of_a_host(operator: Operator) -> None:
         assert operator.does("host:cna-05", *clicks.split("/")).endswith("Done"), clicks
 
 
+def test_a_host_is_added_and_removed(operator: Operator) -> None:
+    page = operator.page
+    operator.opens("host:cna-05")
+    page.click("Add a host…", ".menu button, .menu button b")
+    page.click_on(".menu input")
+    page.press("spare")
+    page.click("Add it", ".menu button")
+    for _ in range(PATIENCE_S):
+        operator.passes(1)
+        if page.text(".order:last-child").endswith("Done"):
+            break
+    for clicks in ("Enter maintenance…/Enter maintenance", "Remove…/Remove"):
+        assert operator.does("host:spare", *clicks.split("/")).endswith("Done"), clicks
+
+
 def test_somebody_takes_care_of_an_alarm(operator: Operator) -> None:
     operator.site.fail(FaultKind.UPLINK_DOWN, "cna-06.eth0")
     operator.passes(5)
