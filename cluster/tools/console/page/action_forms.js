@@ -203,7 +203,6 @@ function Empty({ head, back, send, set, found }, name) {
       h("button.button", { class: ACTIONS[name].harm ? "harm" : "main", onclick: send({ vms }) }, ACTIONS[name].name))];
 }
 
-/** @type {{ [form: string]: (form: Form, name: string) => Child }} */
 /** @param {Form} form */
 function Add({ head, back, send, set, found }) {
   const name = (draft.name ?? "").trim();
@@ -213,4 +212,5 @@ function Add({ head, back, send, set, found }) {
     h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add it"))];
 }
 
+/** @type {{ [form: string]: (form: Form, name: string) => Child }} */
 const FORMS = { add: Add, move: Move, protect: Protect, snapshot: Snapshot, empty: Empty, question: Question };
