@@ -20,6 +20,7 @@ from fusion.errors import FusionError
 
 #: Time limits for the start of an actor, and for the end of all of them.
 _START_S, _LEAVE_S = 60.0, 5.0
+_SILENT = "it does not answer any more"
 
 #: Error in Ray's messages about actors whose modules or classes are missing.
 _NOT_IMPORTED = re.compile(r"(?:ImportError|ModuleNotFoundError|AttributeError): (.+)")
@@ -96,7 +97,7 @@ class Driver:
         except ExceptionGroup as errors:
             # Ray's own errors have no cause: its texts are about identifiers.
             cause = getattr(errors.exceptions[0], "cause", None)
-            self._pipe.send(Gone(node.id, str(cause or "it does not answer any more")))
+            self._pipe.send(Gone(node.id, str(cause or _SILENT)))
 
     async def _send(self, node: Node, actor: LiveActor) -> None:
         while True:
@@ -116,7 +117,8 @@ def _reason(problem: FusionError) -> str:
     missing = _NOT_IMPORTED.search(str(problem.__cause__))
     if missing:
         return f"it has no emulator, or an older one ({missing[1]})"
-    return error_summary(problem.__cause__)
+    summary = error_summary(problem.__cause__)
+    return _SILENT if "died unexpectedly" in summary else summary  # the node was lost meanwhile
 
 
 def _named(nodes: list[Node]) -> tuple[NodeInfo, ...]:
