@@ -50,7 +50,7 @@ _READS_SHOWN = 12
 
 
 class World(StrEnum):
-    """Where a datacenter runs."""
+    """The world in which a datacenter runs."""
 
     #: In one process and in virtual time.
     SIMULATED = "simulated"
@@ -157,7 +157,7 @@ class Datacenter(
 
     @property
     def world(self) -> World:
-        """Where it runs."""
+        """The world in which it runs."""
         driver = self._driver
         if not isinstance(driver, RemoteDriver):
             return World.SIMULATED

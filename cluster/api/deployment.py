@@ -1,4 +1,4 @@
-"""What an operator has of a datacenter besides the answers of its VRM."""
+"""Facts of a datacenter that an operator has besides the answers of its VRM."""
 
 from __future__ import annotations
 

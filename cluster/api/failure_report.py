@@ -1,14 +1,11 @@
-"""What the pytest plugin adds to the output of a test that has failed."""
+"""Section that the pytest plugin adds to the output of a failed test."""
 
 from __future__ import annotations
 
 import shlex
 from pathlib import Path
 
-from cluster.api.connection import Connection
 from cluster.api.datacenter import Datacenter
-from cluster.api.operations.events import event_row
-from cluster.api.operations.rows import Row
 from fusion.errors import FusionError
 
 _EVENTS = 20
@@ -20,10 +17,8 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
     lines = [f"{datacenter.name}, {datacenter.world}, seed {seed} (--datacenter-seed {seed})"]
     try:
         lines.append(f"last events before {datacenter.now:.1f} s:")
-        events = datacenter._driver.read(_last_events)
-        lines += [
-            f"{row['time_s']:10.1f} s  {row['severity']:8} {row['message']}" for row in events
-        ]
+        events = datacenter.events.last(_EVENTS)
+        lines += [f"{each.time_s:10.1f} s  {each.severity:8} {each.message}" for each in events]
     except FusionError as error:
         lines.append(f"  not known: {error}")
     try:
@@ -35,7 +30,3 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
             f"fusion {command} {shlex.quote(str(folder))}" for command in ("console", "replay")
         ]
     return "\n".join(lines)
-
-
-async def _last_events(connection: Connection) -> list[Row]:
-    return [event_row(event) async for event in connection.events(_EVENTS, follow=False)]

@@ -14,6 +14,7 @@ from cluster.api.connection import Connection
 from cluster.api.errors import SimulationFailed, Unreachable
 from cluster.api.handles.forecasts import Forecast
 from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.names import check_own
 from cluster.api.operations import faults
 from cluster.api.operations.rows import Row
 from cluster.api.values import Duration
@@ -215,8 +216,7 @@ def _wanted(
 def _patterns(driver: Driver, given: object, place: str) -> list[str]:
     """Return a pattern for each name and handle in ``given``."""
     if isinstance(given, Handle):
-        if given._driver is not driver:
-            raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
+        check_own(driver, given, place)
         if given._key != given.name:  # after its deletion, another one may have its name
             with suppress(Unreachable):
                 return [escape(given._row().get("name") or given.name)]

@@ -12,7 +12,7 @@ from cluster.api.handles.records import Fields, Json, Records
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver
 from fusion.base.names import closest
-from fusion.errors import InvalidInput, NotFound
+from fusion.errors import NotFound
 
 __all__ = ["Collection", "Handle"]
 
@@ -115,12 +115,3 @@ class Collection(Driven, Generic[H]):
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} of {self._driver.name}>"
-
-
-def name_of(given: object, kind: type[Handle], place: str) -> str:
-    """Return the identity of a handle of ``kind``, or a name. Raises ``InvalidInput``."""
-    if isinstance(given, kind):
-        return given._key
-    if isinstance(given, Handle):
-        raise InvalidInput(f"{place}: {given!r} is no {kind.__name__}")
-    return values.text(given, place)

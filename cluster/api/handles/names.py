@@ -3,17 +3,26 @@
 from __future__ import annotations
 
 from cluster.api import values
-from cluster.api.handles.handle import Handle, name_of
+from cluster.api.handles.handle import Handle
 from cluster.api.operations.arguments import several
 from cluster.api.worlds.driver import Driver
 from fusion.errors import InvalidInput
 
 
+def check_own(driver: Driver, given: Handle, place: str) -> None:
+    """Raise ``InvalidInput`` for a handle of another datacenter."""
+    if given._driver is not driver:
+        raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
+
+
 def name_in(driver: Driver, given: object, kind: type[Handle], place: str) -> str:
     """Return a name, or the identity of a handle of this datacenter. Raises ``InvalidInput``."""
-    if isinstance(given, Handle) and given._driver is not driver:
-        raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
-    return name_of(given, kind, place)
+    if not isinstance(given, Handle):
+        return values.text(given, place)
+    check_own(driver, given, place)
+    if not isinstance(given, kind):
+        raise InvalidInput(f"{place}: {given!r} is no {kind.__name__}")
+    return given._key
 
 
 def optional_name(driver: Driver, given: object, kind: type[Handle], place: str) -> str:
@@ -27,8 +36,7 @@ def plain_name(driver: Driver, given: object, kinds: tuple[type[Handle], ...], p
         return values.text(given, place)
     if not isinstance(given, kinds):
         raise InvalidInput(f"{place}: {given!r} is no {kinds[0].__name__}")
-    if given._driver is not driver:
-        raise InvalidInput(f"{place}: {given!r} belongs to another datacenter")
+    check_own(driver, given, place)
     given._row()  # it may be deleted, and another one may have its name
     return given.name
 

@@ -10,6 +10,7 @@ from cluster.api.handles.hosts import HostSummary, LibvirtAddresses, VmSummary
 from cluster.api.handles.records import Record, Records
 from cluster.api.handles.services import ServiceSummary
 from cluster.api.handles.site_records import SiteGroupSummary
+from cluster.api.handles.time import TimeFields
 from cluster.api.operations.status import read_summary, status_row
 
 __all__ = ["Health", "HealthLevel", "HealthProblem", "Status", "TimeSummary", "VrmProcess"]
@@ -49,23 +50,8 @@ class VrmProcess(Record):
     generation: int
 
 
-class TimeSummary(Record):
+class TimeSummary(Record, TimeFields):
     """State of emulated time. The last figures are the wall time for which it has waited."""
-
-    now_s: float
-    speed: float
-    reached_speed: float
-    paused: bool
-    behind: bool
-    #: The slowest process, while time waits for it.
-    waits_for: str | None
-    waits_for_disk: bool
-    follows_wall_clock: bool
-    paused_s: float
-    disk_s: float
-    starting_s: float
-    behind_s: float
-    stalled_s: float
 
 
 class Status(Record):

@@ -23,13 +23,9 @@ if TYPE_CHECKING:
 __all__ = ["Time"]
 
 
-class Time(Driven, Fields):
-    """The time that passes by itself. In a simulation it does so once a port is open.
+class TimeFields(Fields):
+    """Attributes of ``Time`` and of its summary in the status."""
 
-    ``run``, ``wait_until`` and orders let the time of a simulation pass also in a pause.
-    """
-
-    datacenter: str
     #: Emulated seconds since the launch.
     now_s: float
     #: Emulated seconds per second at most, and as reached in the last ten seconds.
@@ -49,6 +45,15 @@ class Time(Driven, Fields):
     starting_s: float
     behind_s: float
     stalled_s: float
+
+
+class Time(Driven, TimeFields):
+    """The time that passes by itself. In a simulation it does so once a port is open.
+
+    ``run``, ``wait_until`` and orders let the time of a simulation pass also in a pause.
+    """
+
+    datacenter: str
 
     def pause(self) -> None:
         """Stop it. Questions are still answered."""
