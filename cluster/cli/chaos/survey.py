@@ -48,6 +48,10 @@ def survey(
             metavar="DIR", help="Folder for a page, survey.json, and the weak spots as experiments."
         ),
     ] = None,
+    exact: Annotated[
+        bool,
+        typer.Option("--exact", help="Send every message in all runs, not only for weak spots."),
+    ] = False,
     jobs: Jobs = None,
     ray_address: RayAddress = None,
     datasets: Datasets = None,
@@ -72,9 +76,10 @@ def survey(
         check_folder(report / CHANGED, "--report")
     options = {"--within": within, "--compare": compare}
     given = [word for option in options.items() if option[1] for word in option]
+    given += ["--exact"] * exact
     with file_of_now(now, report) if now else nullcontext(source) as first:
         sources = [first, compare] if compare else [first]
-        designs = [Design.of(each, datasets) for each in sources]
+        designs = [Design.of(each, datasets, exact=exact) for each in sources]
         began_s = time.monotonic()
         with ray_nodes(ray_address, jobs) as nodes:
             limit_s -= time.monotonic() - began_s

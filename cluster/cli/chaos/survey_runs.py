@@ -20,6 +20,7 @@ from cluster.files.output_files import title_of
 from cluster.simulated.runs.campaign import Nodes
 from cluster.tools.survey import files
 from cluster.tools.survey.answers import check_answers
+from cluster.tools.survey.confirmation import confirmed_weak_spots
 from cluster.tools.survey.result import Surveyed, SurveyResult, Verdict, nothing_tried, surveyed
 from cluster.tools.survey.services import Basis, basis_of, services_of
 from cluster.tools.survey.survey import Survey
@@ -31,8 +32,11 @@ from fusion.errors import InvalidInput, Refused
 from fusion.spec import Datacenter
 
 #: Shares of the time that are left after single failures, for the forecast, and after pairs, also
-#: for making findings smaller.
-_FORECAST_SHARE, _LAST_SHARE = 0.05, 0.15
+#: for making findings smaller and confirming them.
+_FORECAST_SHARE, _LAST_SHARE = 0.05, 0.25
+
+#: Share of the time after pairs that the weak spots may take.
+_SPOTS_SHARE = 0.7
 
 #: Time after the limit in which runs end in good order.
 _GRACE_S = 2.0
@@ -40,19 +44,22 @@ _GRACE_S = 2.0
 
 @dataclass(frozen=True, slots=True)
 class Design:
-    """A datacenter with services, and the file or scenario that describes it."""
+    """A datacenter with services, and the file or scenario that describes it. Its survey takes no
+    shortcuts if it is ``exact``.
+    """
 
     source: str
     datacenter: Datacenter
     origin: files.Origin
     basis: Basis = Basis.FILE
+    exact: bool = False
 
     @property
     def title(self) -> str:
         return title_of(Path(Path(self.source).name))
 
     @staticmethod
-    def of(source: str, datasets: Path | None) -> Design:
+    def of(source: str, datasets: Path | None, *, exact: bool = False) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         loaded = datacenter_file.load(source, datasets=datasets)
         datacenter = services_of(loaded)
@@ -61,7 +68,7 @@ class Design:
         if homeless := sentences(vms_without_room(datacenter), "will not start"):
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets)
-        return Design(source, datacenter, origin, basis_of(loaded))
+        return Design(source, datacenter, origin, basis_of(loaded), exact)
 
 
 def survey_designs(
@@ -102,18 +109,25 @@ def _surveyed(
         with ExitStack() as stack:
             progress.begin("launch")
             launched = trials(
-                design.datacenter, design.source, jobs, nodes, interrupted=limit.ended
+                design.datacenter,
+                design.source,
+                jobs,
+                nodes,
+                interrupted=limit.ended,
+                exact=design.exact,
             )
             run = stack.enter_context(launched)
             with enforced(limit):
                 survey = Survey(run)
             with suppress(KeyboardInterrupt), enforced(limit, _GRACE_S):
                 _try_all(survey, limit, progress)
-            progress.begin("smaller failures with the same effect")
+            progress.begin("confirming weak spots")
             findings = None
             with suppress(KeyboardInterrupt), enforced(limit, _GRACE_S):
-                findings = weak_spots(survey, limit.part(0.5).ended)
+                findings = confirmed_weak_spots(survey, limit.part(_SPOTS_SHARE).ended)
             if findings is None:
+                with without_interrupts(limit):
+                    survey.revise(lambda: True)
                 findings = weak_spots(survey, lambda: True)
             with without_interrupts(limit):
                 return surveyed(survey, findings, design.basis)

@@ -141,6 +141,17 @@ class Agent:
         self._snapshots = SnapshotTaker(context, snapshots, images, self.image_orders)
         #: Members of guest clusters on these hosts, in datacenters that have any; read-only.
         self.members = guest_clusters.build(context, firewall, core.dated, self.services)
+        #: Answers of guests to clients.
+        self.guest_service = GuestService(
+            ledgers=self._storage.ledgers,
+            copies=self.copies,
+            switches=self.switches,
+            exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, core.clock),
+            slow_guests=SlowGuests(self._host_group),
+            find_member=None if self.members is None else self.members.serving,
+            clock=core.clock,
+            counters=self.counters,
+        )
         self._reporter = reporting.build(
             core,
             self.copies,
@@ -379,17 +390,8 @@ class Agent:
             self._snapshots,
             GuestHolds(self.migrations.context, self._snapshots),
         )
-        guests = GuestService(
-            ledgers=self._storage.ledgers,
-            copies=self.copies,
-            switches=self.switches,
-            exchanges=ClientExchanges(self.switches, self._vm_network.exchanges, self._core.clock),
-            slow_guests=SlowGuests(self._host_group),
-            find_member=None if self.members is None else self.members.serving,
-            clock=self._core.clock,
-            counters=self.counters,
-        )
-        add_services(server, service, power, snapshots, guests, PeerService(self._host_group))
+        peers = PeerService(self._host_group)
+        add_services(server, service, power, snapshots, self.guest_service, peers)
         self.services.register(server)
         self.migrations.register(server)
         self.pairs.register(server)

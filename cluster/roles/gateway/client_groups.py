@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from cluster.roles.gateway.clients import DURABILITIES, LedgerClient, port_of
 from cluster.roles.gateway.guest_client import GuestClient
+from cluster.roles.gateway.sure_outcomes import SureOutcomes
 from cluster.roles.vm_locations import VmLocation
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.runtime.clock import Clock
@@ -20,6 +21,9 @@ SEARCH_S = 5.0
 
 #: Delays of answers below this one need no timer.
 _AT_ONCE_S = 0.001
+
+#: In place of a host: clients that send nothing share a timer.
+_SPARED = "*"
 
 
 class _GroupKey(NamedTuple):
@@ -61,6 +65,7 @@ class ClientGroups:
     """
 
     def __init__(self, guests: GuestClient, clock: Clock, tasks: asyncio.TaskGroup) -> None:
+        self.sure_outcomes: SureOutcomes | None = None
         self._guests = guests
         self._clock = clock
         self._tasks = tasks
@@ -134,7 +139,8 @@ class ClientGroups:
 
     def _send(self, group: _Group) -> None:
         """Send an entry of every client that has none under way. No client waits for another."""
-        now_s = self._clock.now()
+        now_s, key, sure = self._clock.now(), group.key, self.sure_outcomes
+        spared: list[LedgerClient] = []
         by_host: dict[str, list[tuple[LedgerClient, VmLocation]]] = {}
         for client in group.clients:
             if not client.begin(now_s):
@@ -143,9 +149,18 @@ class ClientGroups:
             alone = client.spec.volume or client.spec.overwrites
             if location is None or not location.host or alone:
                 self._tasks.create_task(client.append(now_s))
+            elif (
+                sure is not None
+                and key.host in (location.host, _SPARED)
+                and client.spare(sure.outcome(client.spec, location), now_s, location)
+            ):
+                if sure.rough and key.host != _SPARED:
+                    spared.append(client)
             else:
                 by_host.setdefault(location.host, []).append((client, location))
-        key = group.key
+        for client in spared:
+            group.clients.remove(client)
+            self._assign(client, key._replace(host=_SPARED))
         for host, members in by_host.items():
             self._tasks.create_task(self._send_together(host, members, key.time_limit_s))
             if host != key.host:

@@ -9,6 +9,7 @@ import structlog
 from cluster.roles.gateway.guest_client import GuestClient, GuestUnavailable
 from cluster.roles.gateway.log import ClientLog
 from cluster.roles.gateway.member_calls import MemberCalls
+from cluster.roles.vm_locations import VmLocation
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.telemetry.metrics.gateway import ClientCounters
@@ -88,6 +89,7 @@ class LedgerClient:
         self.number = acknowledged + 1
         self._busy_until_s = -math.inf  # infinity while an entry is under way
         self._counts = acknowledged > 0  # whether the entry under way is logged in any case
+        self._was_answered = False  # its last request
         self._row = row
         #: Way to the VMs of the site that serves its VM.
         self.guests = guests
@@ -166,6 +168,21 @@ class LedgerClient:
         self._note(sent_s, ended_s, Outcome.ANSWERED, vm_number, epoch)
         self.number += 1
 
+    def spare(self, outcome: Outcome | None, now_s: float, location: VmLocation) -> bool:
+        """End the request with a sure ``outcome``; return False if it has to be sent.
+
+        A sure answer only follows another answer. It acknowledges the last entry again, so that no
+        entry is missing on the volume. Metrics do not count such requests.
+        """
+        again = outcome is Outcome.ANSWERED
+        if outcome is None or self.number == 1 or (again and not self._was_answered):
+            return False
+        self._busy_until_s, self._was_answered = now_s, again
+        vm, number, epoch = location.vm_number, self.number - again, location.epoch * again
+        session = self._log.session
+        self._log.add((self._row, vm, session, number, now_s, now_s, outcome, epoch, False))
+        return True
+
     def timed_out(self, sent_s: float, ended_s: float, vm_number: int) -> None:
         """Note that the answer to the entry sent at ``sent_s`` comes too late."""
         self._busy_until_s = ended_s
@@ -175,6 +192,7 @@ class LedgerClient:
     def _note(
         self, sent_s: float, ended_s: float, outcome: Outcome, vm_number: int, epoch: int
     ) -> None:
+        self._was_answered = outcome is Outcome.ANSWERED
         durable = self.spec.durability is Durability.DISK
         vm_number = self.guests.logged_number(vm_number)
         session, number = self._log.session, self.number

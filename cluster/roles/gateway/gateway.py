@@ -17,6 +17,7 @@ from cluster.roles.gateway.service import GatewayService
 from cluster.roles.gateway.silence_reports import SilenceReports
 from cluster.roles.gateway.silences import paces
 from cluster.roles.gateway.sites import FollowedSites, NetworkOfSite, SiteClients
+from cluster.roles.gateway.sure_outcomes import SureOutcomes
 from cluster.rpc.services import add_services
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane
@@ -58,12 +59,23 @@ class Gateway:
         self._interval_s = interval_s
         self._find_site = find_site or ((lambda: second_site) if second_site else None)
         self._counters = [ClientCounters(client.name, client.vm) for client in clients]
+        self._groups: ClientGroups | None = None
+        self._reporting: asyncio.Task[None] | None = None
         #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
         self.facts: GatewayInspection | None = None
 
     def collectors(self, datacenter: str) -> list[Collector]:
         """Return the metrics of the gateway of ``datacenter``."""
         return [GatewayMetrics(datacenter, self._counters, self._clock.now)]
+
+    def spare_requests(self, sure: SureOutcomes) -> None:
+        """Send no more requests whose outcome is ``sure``, and no more reports of silences, which
+        only raise alarms. The gateway has to serve.
+        """
+        assert self._groups is not None
+        self._groups.sure_outcomes = sure
+        if self._reporting is not None:
+            self._reporting.cancel()
 
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve and run the clients until cancelled; an exception counts as a crash.
@@ -90,7 +102,7 @@ class Gateway:
             async with asyncio.TaskGroup() as work:
                 work.create_task(guests.locations.keep_locating())
                 work.create_task(self._keep_written(log, self.facts))
-                here = ClientGroups(guests, self._clock, work)
+                here = self._groups = ClientGroups(guests, self._clock, work)
                 if self._find_site is not None:
                     service.sites = self._follow_sites(here, guests, log, work, self._find_site)
                 groups = service.sites or here
@@ -107,7 +119,7 @@ class Gateway:
                         locations=guests.locations,
                         paces=self._paces,
                     )
-                    work.create_task(reports.keep_reporting())
+                    self._reporting = work.create_task(reports.keep_reporting())
                 serving()
         finally:
             await server.stop()

@@ -91,6 +91,15 @@ class SettledDatacenter:
         world.launch()
         self._failed = self._try(lambda: world.run(settle(experiment, context)))
 
+    @property
+    def world(self) -> SimulatedWorld:
+        return self._world
+
+    @property
+    def has_settled(self) -> bool:
+        """Whether all of it ran in time, without a violation."""
+        return self._failed is None and not self._found
+
     def placement(self) -> dict[str, str]:
         """Return the host of each VM that is on one, without any effect on later runs."""
         facts = self._world.vrm_facts

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from enum import IntEnum
 
 from cluster.tools.survey.failures import Failure
 from fusion.availability.services.outages import Outage, Step
@@ -16,6 +17,14 @@ _WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
 
 #: Beginning of the first failure.
 FIRST_S = 2.0
+
+
+class Method(IntEnum):
+    """Way in which a case is tried; each takes the shortcuts of the one before it, too."""
+
+    EXACT = 0
+    SPARED = 1  # no requests to bystanders
+    PACKED = 2  # all hosts in one process, so that heartbeats have other phases
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,6 +139,7 @@ class Result:
     waits: Mapping[str, str] = field(default_factory=dict)
     lost_entries: float = 0.0
     problem: str = ""
+    method: Method = Method.EXACT
 
     @staticmethod
     def of(case: Case, run: Run) -> Result:

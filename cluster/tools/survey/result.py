@@ -10,7 +10,7 @@ from typing import Any
 from cluster.tools.survey.assumptions import assumptions_of
 from cluster.tools.survey.causes import Cause, causes_of
 from cluster.tools.survey.failures import failures_of
-from cluster.tools.survey.harm import Case, Harm
+from cluster.tools.survey.harm import Case, Harm, Method
 from cluster.tools.survey.moves import shifts_of
 from cluster.tools.survey.omissions import staying_down, untried_pairs_s
 from cluster.tools.survey.rates import YEAR_S
@@ -117,7 +117,8 @@ class FailedPart:
 class WeakSpot:
     """One or two failures that break ``services``; ``beside`` are those that return by themselves.
 
-    The experiment that repeats it has the number ``finding``.
+    The experiment that repeats it has the number ``finding``. If it is ``confirmed``, its figures
+    are those of a run without shortcuts.
     """
 
     finding: int
@@ -128,6 +129,7 @@ class WeakSpot:
     ends_s: float
     more_like_it: int
     lost_entries: float
+    confirmed: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,7 +144,11 @@ class SingleFailure:
 
 @dataclass(frozen=True, slots=True)
 class SurveyResult:
-    """Everything that a survey found out; downtime is for ``period_s``, with ``assumptions``."""
+    """Everything that a survey found out; downtime is for ``period_s``, with ``assumptions``.
+
+    ``quick_runs`` of the ``runs`` took shortcuts, and ``packed_runs`` of those had all hosts in one
+    process. ``refuted_runs`` were replaced, since a more exact run showed something else.
+    """
 
     datacenter: str
     failures: int
@@ -159,6 +165,9 @@ class SurveyResult:
     services_from: Basis = Basis.FILE
     assumptions: tuple[str, ...] = ()
     period_s: float = YEAR_S
+    quick_runs: int = 0
+    packed_runs: int = 0
+    refuted_runs: int = 0
 
     def to_json(self) -> dict[str, Any]:
         return asdict(self)
@@ -185,6 +194,7 @@ def _result(
 ) -> SurveyResult:
     datacenter = survey.run.datacenter
     rates = tuple(sources_of(datacenter, survey.failures))
+    methods = [each.method for each in survey.run.known.values()]
     return SurveyResult(
         datacenter=datacenter.name,
         failures=len(survey.failures),
@@ -200,6 +210,9 @@ def _result(
         rates=rates,
         services_from=basis,
         assumptions=assumptions_of(datacenter, basis, rates),
+        quick_runs=len(methods) - methods.count(Method.EXACT),
+        packed_runs=methods.count(Method.PACKED),
+        refuted_runs=len(survey.run.refuted),
     )
 
 
@@ -311,6 +324,7 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
         ends_s=case.end_s,
         more_like_it=max(finding.like_it for finding in findings),
         lost_entries=result.lost_entries,
+        confirmed=result.method is Method.EXACT,
     )
 
 

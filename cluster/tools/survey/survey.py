@@ -11,8 +11,9 @@ from itertools import product
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.equality import Equality
 from cluster.tools.survey.failures import Failure, failures_of
-from cluster.tools.survey.harm import FIRST_S, Case, Harm, Result, ended_s
+from cluster.tools.survey.harm import FIRST_S, Case, Harm, Method, Result, ended_s
 from cluster.tools.survey.outlook import Outlook, Room
+from cluster.tools.survey.shortcuts import deviation_s
 from cluster.tools.survey.trials import Trials
 
 #: A pair interacts if a service loses this much more than through both failures alone.
@@ -102,7 +103,13 @@ class Survey:
         self._class_of = {each: group for group in self.classes for each in group}
         self._small = sum(each.deadly for each in self.failures) <= FEW_DEATHS
         self._of_firsts = Equality(self.outlook, run.placement, spread=self._small)
+        self._planned: dict[Case, _Pair] = {}
+        self._clear()
+
+    def _clear(self) -> None:
         self.tried = self.pairs = self.pairs_tried = 0
+        #: Pairs from packed trials that might interact, or not, with other phases of heartbeats.
+        self.close_pairs: dict[Case, None] = {}
         #: Whether all pairs were tried that count for the forecast.
         self.pairs_measured = False
         self.findings: list[Finding] = []
@@ -155,7 +162,11 @@ class Survey:
         firsts = [self.alone(group[0]) for group in self._firsts]
         if len(list(self.run.run(firsts, interrupted))) < len(firsts):
             return
-        pairs = {pair.case: pair for pair in self._pairs()}
+        self._planned = {pair.case: pair for pair in self._pairs()}
+        self._try_planned(interrupted)
+
+    def _try_planned(self, interrupted: Callable[[], bool]) -> None:
+        pairs = self._planned
         self.pairs = len(pairs)
         unmeasured = {case for case, pair in pairs.items() if pair.phase == BEFORE_REPAIR}
         self.pairs_measured = not unmeasured
@@ -165,6 +176,19 @@ class Survey:
             self._examine(result, pairs[result.case])
             unmeasured.discard(result.case)
             self.pairs_measured = not unmeasured
+
+    def revise(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
+        """Examine all results again, since some were replaced.
+
+        After a refutation pairs are planned anew, unless the time had ended before the last one.
+        """
+        had_all = self.pairs_measured and self.pairs_tried == self.pairs
+        self._clear()
+        self.try_singles(lambda: True)
+        if had_all and self.run.refuted and not interrupted():
+            self.try_pairs(interrupted)
+        elif self._planned or had_all:
+            self._try_planned(lambda: True)
 
     def planned_pairs(self) -> list[Case]:
         """Return the pairs that follow from the single failures so far, in their order."""
@@ -240,12 +264,16 @@ class Survey:
             if (harms := self._harms_alone(failure))
         ]
         more: dict[str, Harm] = {}
+        close_s = deviation_s(self.run.datacenter, result.method)
         for service, harm in result.harms.items():
             more_s = harm.lost_s - sum(
                 harms[service].until_repair(lasts_s) for harms, lasts_s in alone
             )
             stuck = harm.stuck - max((harms[service].stuck for harms, _ in alone), default=0.0)
             stuck = max(stuck, 0.0)
+            packed = result.method is Method.PACKED
+            if packed and harm.lost_s and not stuck and abs(more_s - MORE_S) < close_s:
+                self.close_pairs[result.case] = None
             if stuck or more_s > MORE_S or result.lost_entries or result.problem:
                 self.findings.append(Finding(result, service, pair.equal, more_s, self.tried))
                 base_s = max(more_s - stuck * harm.lasted_s, 0.0) + harm.after_s

@@ -24,6 +24,7 @@ from cluster.tools.survey.words import (
     main_causes,
     often,
     percent,
+    remarks,
     remedies,
     share,
     span,
@@ -134,7 +135,7 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
 
 
 def _spot(spot: WeakSpot) -> Iterator[Line]:
-    more = f" ({spot.more_like_it} more like it)" if spot.more_like_it else ""
+    more = f" ({'; '.join(said)})" if (said := remarks(spot)) else ""
     yield f"{spot.finding:3}  ", f"{spot.failure}{more}"
     if spot.lost_entries:
         entries = format_count(int(spot.lost_entries), "acknowledged entry")

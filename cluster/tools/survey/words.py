@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.result import (
@@ -149,4 +149,24 @@ def extent(result: SurveyResult) -> list[str]:
         found.append(f"Acknowledged data was lost in {format_count(lost, 'run')}.")
     else:
         found.append("No run lost acknowledged data.")
-    return found
+    return [*found, *_shortcuts(result)]
+
+
+def _shortcuts(result: SurveyResult) -> Iterator[str]:
+    """Yield sentences about the runs that took shortcuts, and what exact runs have confirmed."""
+    if result.refuted_runs:
+        runs = format_count(result.refuted_runs, "run")
+        yield f"{runs} with shortcuts did not hold when repeated, so these were given up."
+    if result.quick_runs:
+        yield f"{format_count(result.quick_runs, 'run')} sent no requests to bystanders."
+    spots, confirmed = len(result.weak_spots), sum(each.confirmed for each in result.weak_spots)
+    if confirmed < spots:
+        yield f"Exact runs confirmed {confirmed} of {spots} weak spots before the time ended."
+    elif spots and (result.quick_runs or result.refuted_runs):
+        yield "An exact run confirmed each weak spot."
+
+
+def remarks(spot: WeakSpot) -> list[str]:
+    """Return what is said after the failure of ``spot``."""
+    more = [f"{spot.more_like_it} more like it"] if spot.more_like_it else []
+    return more if spot.confirmed else [*more, "not confirmed"]

@@ -126,6 +126,16 @@ class PortRates(NetworkPart):
         delay_s: Floats = batch.wait_s + buckets.send(batch.row, at_s, size_bits)
         return delay_s
 
+    def exchange_wait_s(self, vm: int) -> float:
+        """Return the time that a request and its answer wait at the first port of a VM, without
+        sending either. It is infinite if the port has a limit.
+        """
+        if not len(self._ports):
+            return 0.0
+        port = np.array([vm], np.int64), np.zeros(1, np.int64)
+        both = [self._batches.find(*port, sent=sent, local=None) for sent in (False, True)]
+        return sum(math.inf if each.limited else float(each.wait_s[0]) for each in both)
+
     # State that goes with VMs
 
     def export(self, vm: int, states: Sequence[pb.PortState]) -> None:

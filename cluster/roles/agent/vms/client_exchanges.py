@@ -58,6 +58,10 @@ class ClientExchanges:
                     )
         return delay_s
 
+    def longest_delay_s(self, vm: int) -> float:
+        """Return the time that an exchange with a VM waits; infinite if its port has a limit."""
+        return self._exchanges.rates.exchange_wait_s(vm)
+
     def refuse(self, vm: int, port: int) -> None:
         """Count a request that the switch does not let through."""
         reason = self._switches.why_not(vm, port)

@@ -182,6 +182,18 @@ class GuestService(service_pb2_grpc.GuestServicer):
             epoch=memory.copy.epoch, first=first, last=last, memory_only=memory_only
         )
 
+    def is_prompt(self, vm: int, epoch: int, port: int, within_s: float) -> bool:
+        """Return whether a guest would answer at ``epoch``, and neither its host nor its port would
+        delay that by more than ``within_s``. Surveys then send no request.
+        """
+        if not self._ledgers.joint_appends.is_ready(vm, epoch):
+            return False
+        if self._switches.enabled and not (
+            self._switches.admits(vm, port) and self._exchanges.longest_delay_s(vm) <= within_s
+        ):
+            return False
+        return self._slow_guests.delay_s(vm, within_s) <= within_s
+
     def _passes(self, vm: int, port: int) -> bool:
         """Return whether the distributed switch lets a request reach the guest of a VM."""
         return self._copies.newest(vm) is None or self._switches.admits(vm, port)

@@ -7,7 +7,7 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry, lane, rows_as_lanes
 from cluster.files.reports.charts.plots import background, scale
 from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
-from cluster.tools.survey.words import lasting, remedies, span
+from cluster.tools.survey.words import lasting, remarks, remedies, span
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 
@@ -38,7 +38,7 @@ def weak_spots(result: SurveyResult) -> list[Markup]:
 
 
 def _spot(spot: WeakSpot) -> Markup:
-    more = f"{spot.more_like_it} more like it" if spot.more_like_it else None
+    more = "; ".join(remarks(spot)) or None
     lost = None
     if spot.lost_entries:
         entries = format_count(int(spot.lost_entries), "acknowledged entry")

@@ -76,6 +76,15 @@ class JointAppends:
             self._refresh()
         return list(map(self._epoch_of_answer, vms, entries, durable, taken))
 
+    def is_ready(self, vm: int, epoch: int) -> bool:
+        """Return whether a guest may answer at ``epoch`` at once; it then counts as used."""
+        self._refresh()
+        memory = self._ready_memory(vm)
+        if memory is None or memory.copy.epoch != epoch or memory.ledger.pending:
+            return False
+        memory.used_s = self._refreshed_s
+        return True
+
     async def _write_for_a_while(self, by_array: Mapping[str, Sequence[LedgerMemory]]) -> None:
         """Start writing ledgers; return when all are written, or after a short time limit."""
         until_s = self._refreshed_s + JOINT_WRITE_S

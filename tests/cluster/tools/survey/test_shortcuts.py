@@ -1,0 +1,199 @@
+"""Surveys find the same with their shortcuts as without, and notice where they do not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey import shortcuts
+from cluster.tools.survey.confirmation import agree, confirmed_weak_spots
+from cluster.tools.survey.harm import Case, Harm, Method, Result
+from cluster.tools.survey.result import SurveyResult, surveyed
+from cluster.tools.survey.shortcuts import deviation_s, quickest_method
+from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.text import lines
+from cluster.tools.survey.trials import Trials, trials
+from cluster.tools.survey.words import extent
+from fusion.spec import Datacenter
+from tests.support.single_role import alone
+
+HOSTS = """
+datacenter: design
+hosts:
+  - {name: "a{}", count: 2, rack: r1, cores: 8, mhz: 2600, memory: 32GiB}
+  - {name: "b{}", count: 2, rack: r2, cores: 8, mhz: 2600, memory: 32GiB}
+flavours: {small: {vcpus: 1, mhz: 2000, memory: 2GiB}}
+"""
+
+DESIGNS = {
+    # Both databases are in one rack, and the other one has room for one of them.
+    "plain": """
+vms:
+  - {name: "web-{}", count: 2, flavour: small, boot: 3s, initial_host: [a1, b1]}
+  - {name: "db-{}", count: 2, vcpus: 1, mhz: 2000, memory: 20GiB, boot: 3s, initial_host: [b1, b2]}
+  - {name: batch, vcpus: 1, mhz: 2000, memory: 14GiB, boot: 3s, initial_host: a2}
+services:
+  - {name: web, needs: [{any: "web-*", takeover: 3s}]}
+  - {name: data, needs: [{all: "db-*"}]}
+""",
+    "switch": """
+networks: {}
+vms:
+  - {name: "web-{}", count: 2, flavour: small, boot: 3s, initial_host: [a1, b1]}
+  - {name: db, flavour: small, boot: 3s, initial_host: a2}
+traffic: [{name: sql, from: "web-{}", to: db, port: 5432, every: 1s}]
+services: [{name: shop, needs: [{any: "web-*", takeover: 3s}, {any: db, over: sql}]}]
+""",
+    "protected": """
+storage: {standby: true}
+vms:
+  - {name: "web-{}", count: 2, flavour: small, boot: 3s, initial_host: [a1, a2]}
+  - {name: db, flavour: small, boot: 3s, initial_host: b1, fault_tolerance: {interval: 200ms}}
+services: [{name: web, needs: [{any: "web-*"}]}, {name: data, needs: [{all: db}]}]
+""",
+    # Restarted VMs take processors and memory from the others, and one array has a load.
+    "crowded": """
+clusters: [{name: default, memory_overcommit: {ratio: 2}, storage_fault: restart}]
+storage:
+  arrays:
+    - {name: san-1, datastores: [{name: one, capacity: 2TiB}]}
+    - {name: san-2, iops: 600, datastores: [{name: two, capacity: 2TiB}]}
+vms:
+  - name: "app-{}"
+    count: 4
+    vcpus: 6
+    mhz: 2600
+    memory: 20GiB
+    boot: 3s
+    workload: {kind: constant, percent: 90}
+    volumes: [{size: 20GiB, datastore: one}]
+  - {name: db, flavour: small, boot: 3s, disk: {iops: 500}, volumes: [{size: 9GiB, datastore: two}]}
+services: [{name: app, needs: [{all: "app-*"}]}, {name: data, needs: [{all: db}]}]
+""",
+}
+
+#: Every so many of the pairs are tried.
+PAIR_STEP = 7
+
+
+class _SomePairs(Survey):
+    def _pairs(self) -> Iterator[Any]:
+        return islice(super()._pairs(), 0, None, PAIR_STEP)
+
+
+def _load(folder: Path, design: str, more: str = "") -> Datacenter:
+    file = folder / "design.yaml"
+    file.write_text(HOSTS + DESIGNS[design] + more, encoding="utf-8")
+    return datacenter_file.load(str(file))
+
+
+def _result(survey: Survey) -> SurveyResult:
+    return surveyed(survey, confirmed_weak_spots(survey)).result
+
+
+def _whole(datacenter: Datacenter, *, exact: bool) -> tuple[dict[Case, Result], SurveyResult]:
+    """Return the results before any confirmation, and that of the survey."""
+    with trials(datacenter, "design.yaml", 1, exact=exact) as run:
+        run.quickest = Method.EXACT if exact else Method.PACKED  # though there are few hosts
+        survey = _SomePairs(run)
+        survey.try_singles()
+        survey.try_pairs()
+        return dict(run.known), _result(survey)
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("design", DESIGNS)
+def test_harms_and_weak_spots_are_those_of_the_exact_survey(
+    tmp_path: Path, design: str, seed: int
+) -> None:
+    alone(compare, _load(tmp_path, design, f"seed: {seed}"), patience_s=800.0)
+
+
+def compare(datacenter: Datacenter) -> None:
+    quick, quick_result = _whole(datacenter, exact=False)
+    exact, exact_result = _whole(datacenter, exact=True)
+    assert quick.keys() == exact.keys()
+    assert {Method.SPARED, Method.PACKED} <= {each.method for each in quick.values()}
+    for case, result in quick.items():
+        packed = result.method is Method.PACKED
+        within_s = deviation_s(datacenter, Method.PACKED) if packed else 0.01
+        assert agree(result, exact[case], within_s), (str(case), result.harms, exact[case].harms)
+        assert not result.problem
+    assert exact_result.weak_spots
+    assert (exact_result.quick_runs, quick_result.refuted_runs) == (0, 0)
+    assert quick_result.weak_spots == exact_result.weak_spots
+    for one, other in zip(quick_result.services, exact_result.services, strict=True):
+        assert (one.name, one.verdict) == (other.name, other.verdict)
+        assert one.expected_s == pytest.approx(other.expected_s, rel=0.005)
+
+
+def _deaths_of_racks(run: Trials) -> Survey:
+    survey = Survey(run)
+    survey.classes = [group for group in survey.classes if group[0].part.role == "rack"]
+    return survey
+
+
+@pytest.mark.planted
+def test_a_shortcut_that_differs_is_caught_and_given_up(tmp_path: Path) -> None:
+    alone(catch_a_difference, _load(tmp_path, "plain"))
+
+
+def catch_a_difference(datacenter: Datacenter) -> None:
+    """One run invents a weak spot, and another one hides the real one."""
+    with trials(datacenter, "design.yaml", 1) as run:
+        survey = _deaths_of_racks(run)
+        harmless, harmful = run.run([survey.alone(group[0]) for group in survey.classes])
+        for result, harms in (
+            (harmless, {**harmless.harms, "web": Harm(50.0, stuck=1.0, reason="any web-*")}),
+            (harmful, dict.fromkeys(harmful.harms, Harm(0.0))),
+        ):
+            run.known[result.case] = replace(result, harms=harms, method=Method.SPARED)
+        survey.try_singles()
+
+        unconfirmed = surveyed(survey, confirmed_weak_spots(survey, lambda: True)).result
+        result = _result(survey)
+
+    assert [spot.confirmed for spot in unconfirmed.weak_spots] == [False]
+    assert "rack r1 loses power (not confirmed)" in [text for _, text in lines(unconfirmed, "")]
+    assert "Exact runs confirmed 0 of 1 weak spots before the time ended." in extent(unconfirmed)
+    assert [(spot.failure, spot.confirmed) for spot in result.weak_spots] == [
+        ("rack r2 loses power", True)
+    ]
+    assert (result.refuted_runs, result.quick_runs) == (2, 0)
+    assert "An exact run confirmed each weak spot." in extent(result)
+
+
+@pytest.mark.parametrize(
+    ("other", "agrees"),
+    [
+        ({"harms": {"web": Harm(10.9)}}, True),
+        ({"harms": {"web": Harm(11.1)}}, False),
+        ({"harms": {"web": Harm(10.0, stuck=0.5)}}, False),
+        ({"harms": {"web": Harm(10.0, stay_down=True)}}, False),
+        ({"harms": {}}, False),
+        ({"lost_entries": 1.0}, False),
+        ({"problem": "an invariant"}, False),
+    ],
+)
+def test_results_agree_only_within_the_deviation(other: dict[str, Any], agrees: bool) -> None:
+    quick = Result(Case((), 60.0), {"web": Harm(10.0)})
+    assert agree(quick, replace(quick, **other), 1.0) is agrees
+
+
+def test_shortcuts_are_taken_only_where_they_suit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    plain = _load(tmp_path, "plain")
+    assert quickest_method(plain) is Method.SPARED
+    monkeypatch.setattr(shortcuts, "MANY_PROCESSES", 4)
+    assert quickest_method(plain) is Method.PACKED
+    assert quickest_method(replace(plain, hosts_per_actor=2)) is Method.SPARED
+    assert quickest_method(replace(plain, heartbeat_interval_s=5.0)) is Method.SPARED
+    assert quickest_method(datacenter_file.load("two-sites")) is Method.EXACT
