@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.confirmation import confirmed_weak_spots
 from cluster.tools.survey.files import Origin, write
 from cluster.tools.survey.result import surveyed
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
-from cluster.tools.survey.weak_spots import weak_spots
 from tests.support.cli_output import Fusion
 
 #: Both databases are in rack r2, and the other hosts have no room for them.
@@ -38,7 +38,7 @@ def test_a_rack_with_both_databases_is_a_weak_spot(fusion: Fusion, tmp_path: Pat
         survey = Survey(run)
         survey.classes = [group for group in survey.classes if group[0].deadly]
         survey.try_singles()
-        result = surveyed(survey, weak_spots(survey))
+        result = surveyed(survey, confirmed_weak_spots(survey))
         document = result.result.to_json()
     found = {spot["failure"]: spot for spot in document["weak_spots"]}
     [data] = found["rack r2 loses power"]["services"]
