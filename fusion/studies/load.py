@@ -181,6 +181,13 @@ class Formulas:
             return step_s
         return min(step_s, (sample_at(after_s, self._wave_s) + 1) * self._wave_s)
 
+    def steady_until(self, from_s: float) -> float:
+        """Return an instant before which ``at`` returns the same as at ``from_s``."""
+        until_s = min(self._loads.next_change(from_s), self.next_change(from_s))
+        if self._loads.waving:
+            return min(until_s, (sample_at(from_s, self._tick_s) + 1) * self._tick_s)
+        return until_s
+
     def of(self, rows: Ints) -> Formulas:
         chosen = object.__new__(Formulas)
         chosen.__dict__.update(self.__dict__, _which=self._which[rows])
@@ -239,6 +246,21 @@ class Load:
     def next_change(self, after_s: float) -> float:
         """Return the next instant at which a demand changes; infinite if there is none."""
         return min((part.next_change(after_s) for _, part in self.parts), default=math.inf)
+
+    def steady_until(self, from_s: float) -> float:
+        """Return an instant before which ``demand_mhz`` returns the same as at ``from_s``.
+
+        Formulas can change before the tick that ``next_change`` returns.
+        """
+        return min(
+            (
+                part.steady_until(from_s)
+                if isinstance(part, Formulas)
+                else part.next_change(from_s)
+                for _, part in self.parts
+            ),
+            default=math.inf,
+        )
 
     def stays(self, from_s: float, until_s: float) -> bool:
         """Return whether all demands are certainly the same from ``from_s`` to ``until_s``."""

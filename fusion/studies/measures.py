@@ -14,7 +14,7 @@ from fusion.studies.estate import Estate
 from fusion.studies.shares import Lack
 
 if TYPE_CHECKING:  # most studies have no need of it
-    from fusion.studies.turnover import Periods
+    from fusion.studies.periods import Periods
 
 
 class PowerCurves:
@@ -57,9 +57,9 @@ class HostMeter:
         self.serving_s = np.zeros(estate.hosts)
         self.full_s = np.zeros(estate.hosts)
 
-    def shares(self, used_mhz: Floats) -> Floats:
-        """Return the use of hosts ``[…, H]`` as shares of their processors."""
-        return used_mhz * self._per_mhz
+    def shares(self, used_mhz: Floats, on: Bools) -> Floats:
+        """Return the use of hosts ``[…, H]`` as shares of their processors; NaN unless ``on``."""
+        return np.where(on, used_mhz * self._per_mhz, np.nan)
 
     def add(self, lasting_s: Floats, *, on: Bools, serving: Bools, used_mhz: Floats) -> Floats:
         """Let times ``[K]`` pass with ``used_mhz`` ``[K, H]``, and return the joules ``[K]`` of all
@@ -81,24 +81,22 @@ class HostMeter:
             self.full_s += (lasting_s @ full) * serving
         return joules
 
-    def add_periods(self, periods: Periods, *, on: Bools) -> tuple[float, Floats]:
-        """Let a time pass in which each host has periods of its own. Return the joules of all hosts
-        and the work ``[H]`` of each in MHz × s.
+    def add_periods(self, periods: Periods, *, on: Bools) -> Floats:
+        """Let a time pass in which each host has periods of its own, and is ``on`` ``[P]`` or not.
+        Return the watts ``[P]`` of each period.
         """
-        host, lasting_s, hosts = periods.host, periods.lasting_s, len(self.joules)
-        used_mhz_s = sums(host, periods.used_mhz * lasting_s, hosts)
-        joules = np.zeros(hosts)
+        host, on_s, hosts = periods.host, periods.lasting_s * on, len(self.joules)
+        watts = np.zeros(len(host))
         if self._metered:
-            watts = self._power.watts(periods.used_mhz * self._per_mhz[host], host)
-            joules = sums(host, watts * lasting_s, hosts) * on
-            self.joules += joules
-        self.used_mhz_s += used_mhz_s
-        self.on_s += on * sums(host, lasting_s, hosts)
-        serving_s = lasting_s * (periods.vms > 0) * on[host]
+            watts = self._power.watts(periods.used_mhz * self._per_mhz[host], host) * on
+            self.joules += sums(host, watts * on_s, hosts)
+        self.used_mhz_s += sums(host, periods.used_mhz * periods.lasting_s, hosts)
+        self.on_s += sums(host, on_s, hosts)
+        serving_s = on_s * (periods.vms > 0)
         self.serving_s += sums(host, serving_s, hosts)
         full = periods.used_mhz >= self._full_mhz[host]
         self.full_s += sums(host, serving_s * full, hosts)
-        return float(joules.sum()), used_mhz_s
+        return watts
 
 
 class VmMeter:
@@ -130,20 +128,22 @@ class VmMeter:
         else:
             self.demand_mhz_s[rows] += demand_mhz_s
         if migrating.size:
-            place = migrating if rows is None else rows.searchsorted(migrating)
+            place = migrating
+            if rows is not None:  # a VM that leaves a host which is still booting has no row
+                place = rows.searchsorted(migrating)
+                has_row = place < rows.searchsorted(migrating, "right")
+                migrating, place = migrating[has_row], place[has_row]
             granted_mhz_s = demand_mhz_s[place]
             if lack is not None:
                 lacking = np.bincount(lack.vm, unmet_mhz_s, len(demand_mhz_s))
                 granted_mhz_s -= lacking[place]
             self.degraded_mhz_s[migrating] += DEGRADED_SHARE * granted_mhz_s
 
-    def add_periods(self, periods: Periods, migrating: Ints) -> None:
+    def add_periods(self, periods: Periods) -> None:
         """Let a time pass in which each host has periods of its own."""
-        demand_mhz_s, unmet_mhz_s = periods.vm_demand_mhz_s, periods.vm_unmet_mhz_s
-        self.demand_mhz_s += demand_mhz_s
-        self.unmet_mhz_s += unmet_mhz_s
-        granted_mhz_s = demand_mhz_s[migrating] - unmet_mhz_s[migrating]
-        self.degraded_mhz_s[migrating] += DEGRADED_SHARE * granted_mhz_s
+        self.demand_mhz_s += periods.vm_demand_mhz_s
+        self.unmet_mhz_s += periods.vm_unmet_mhz_s
+        self.degraded_mhz_s += DEGRADED_SHARE * periods.vm_migrating_mhz_s
 
 
 def mean_share(part: Floats, whole: Floats, group: Ints, groups: int) -> Floats:

@@ -40,6 +40,19 @@ class State:
     #: Sum of the demand ``[V]`` in MHz × s until the last step, as heartbeats have reported it.
     demanded_mhz_s: Floats = field(default_factory=lambda: np.zeros(0))
     _demand: tuple[float, Floats] | None = None
+    _load: tuple[float, float, Floats] | None = None  # from when and until when it holds
+
+    @property
+    def load_mhz(self) -> Floats:
+        """Demand ``[V]`` now, also of VMs that do not exist; computed once for each change of a
+        load, and read-only.
+        """
+        if self._load is None or not self._load[0] <= self.now_s < self._load[1]:
+            load = self.estate.load
+            load_mhz = load.demand_mhz(self.now_s)
+            load_mhz.flags.writeable = False
+            self._load = self.now_s, load.steady_until(self.now_s), load_mhz
+        return self._load[2]
 
     @property
     def demand_mhz(self) -> Floats:
@@ -47,7 +60,7 @@ class State:
         if self._demand is None or self._demand[0] != self.now_s:
             estate = self.estate
             exists = (estate.vm_starts_s <= self.now_s) & (self.now_s < estate.vm_ends_s)
-            self._demand = self.now_s, estate.load.demand_mhz(self.now_s) * exists
+            self._demand = self.now_s, self.load_mhz * exists
         return self._demand[1]
 
     @property
