@@ -8,8 +8,6 @@ they have now. Its length is that up to the oldest sample which is not 0.
 
 from __future__ import annotations
 
-import math
-from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar, Protocol
 
@@ -55,7 +53,7 @@ class Overload(Protocol):
 
     def over(self, load: Floats, history: Floats) -> Bools: ...
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
+    def is_over(self, load: float, history: Floats) -> bool:
         """Return whether one host is overloaded, as ``over`` does, in a tenth of its time."""
         ...
 
@@ -72,7 +70,7 @@ class Threshold:
         found: Bools = load > self.limit
         return found
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
+    def is_over(self, load: float, history: Floats) -> bool:
         return load > self.limit
 
 
@@ -91,12 +89,12 @@ class Quartiles:
         low, high = (_nearest(ordered, share, length) for share in (0.25, 0.75))
         return load > np.where(length < _LEAST, FALLBACK, 1 - self.safety * (high - low))
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
-        length = _length(history)
+    def is_over(self, load: float, history: Floats) -> bool:
+        ordered = _ordered(history)
+        length = len(ordered)
         if length < _LEAST:
             return load > FALLBACK
-        ordered = sorted(history[:length])
-        low, high = (ordered[math.floor(share * (length + 1) + 0.5) - 1] for share in (0.25, 0.75))
+        low, high = ordered.item((length - 1) // 4), ordered.item((3 * length + 1) // 4)
         return load > 1 - self.safety * (high - low)
 
 
@@ -115,13 +113,13 @@ class Deviations:
         deviation = _median(np.abs(_median(known, length) - known), length)
         return load > np.where(length < _LEAST, FALLBACK, 1 - self.safety * deviation)
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
-        length = _length(history)
-        if length < _LEAST:
+    def is_over(self, load: float, history: Floats) -> bool:
+        ordered = _ordered(history)
+        if len(ordered) < _LEAST:
             return load > FALLBACK
-        middle = _middle(history[:length])
-        deviation = _middle([abs(middle - sample) for sample in history[:length]])
-        return load > 1 - self.safety * deviation
+        deviations = np.abs(ordered - _middle(ordered))
+        deviations.sort()
+        return load > 1 - self.safety * _middle(deviations)
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,13 +141,14 @@ class Regression:
             found = np.where(_lengths(history) < _FITTED, found, expected >= 1)
         return found
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
-        if not any(history[_FITTED - 1 :]):
+    def is_over(self, load: float, history: Floats) -> bool:
+        samples: list[float] = history.tolist()
+        if not any(samples[_FITTED - 1 :]):
             return load > FALLBACK
-        mean = total = history[_FITTED - 1]
+        mean = total = samples[_FITTED - 1]
         products = 0.0
         for sample, (away_time, weight, times) in zip(
-            history[_FITTED - 2 :: -1], _TIMES, strict=True
+            samples[_FITTED - 2 :: -1], _TIMES, strict=True
         ):
             away = sample - mean
             products += away_time * away * weight
@@ -171,20 +170,21 @@ def outlook(weights: Floats, history: Floats) -> Floats:
     return np.where(history[last - 1 :].any(axis=0), weights @ history[:last], np.nan)
 
 
-def _length(history: Sequence[float]) -> int:
-    """Return the number of samples of one host up to the oldest that is not 0."""
+def _ordered(history: Floats) -> Floats:
+    """Return the samples of one host up to the oldest that is not 0, from the lowest on."""
     length = len(history)
-    while length and not history[length - 1]:
+    while length and not history.item(length - 1):
         length -= 1
-    return length
+    ordered = history[:length].copy()
+    ordered.sort()
+    return ordered
 
 
-def _middle(samples: Sequence[float]) -> float:
-    """Return the median of ``samples``, which are at least two."""
-    ordered, place = sorted(samples), (len(samples) + 1) / 2
-    below = int(place)
-    low = ordered[below - 1]
-    return low + 0.5 * (ordered[below] - low) if place > below else low
+def _middle(ordered: Floats) -> float:
+    """Return the median of ``ordered`` samples, which are at least two."""
+    below, is_even = divmod(len(ordered) - 1, 2)
+    low = ordered.item(below)
+    return low + 0.5 * (ordered.item(below + 1) - low) if is_even else low
 
 
 def _lengths(history: Floats) -> Ints:

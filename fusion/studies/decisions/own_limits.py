@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import ClassVar
 
 import numpy as np
@@ -42,9 +41,9 @@ class OwnLimits:
         found: Bools = load > limits
         return found
 
-    def is_over(self, load: float, history: Sequence[float]) -> bool:
+    def is_over(self, load: float, history: Floats) -> bool:
         """Return whether one host is overloaded."""
-        return bool(self.over(np.array([load]), np.array(history, dtype=np.float64)[:, None])[0])
+        return bool(self.over(np.array([load]), history[:, None].copy())[0])
 
     def _hosts(self, load: Floats, history: Floats) -> HostLoads:
         count, nothing = len(load), np.zeros(len(load))

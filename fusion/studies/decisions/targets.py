@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from itertools import compress
 
 import numpy as np
 
@@ -64,9 +65,10 @@ _COLUMNS = (
     "_wanted",
     "_used",
     "_free",
-    "_history",
-    "_outlook",
 )
+
+#: Demand, use and free memory of a host, the least rise of its costs, its outlook and its history.
+_Holding = tuple[float, float, float, float, float, Floats]
 
 
 class Targets:
@@ -76,7 +78,8 @@ class Targets:
     empty host takes any VM that its processors can carry; others must not be overloaded afterwards.
 
     Costs are computed for many VMs at once. Those of a host that takes a VM then rise by the least
-    that this may add, and are computed again only if the host would be chosen.
+    that this may add, and are computed again only if the host would be chosen. ``_cost`` leaves
+    out the hosts whose outlook a VM would raise too far, and ``_any_cost`` has them too.
     """
 
     def __init__(self, every_host: Hosts, held: Held, overload: Overload, hosts: Ints) -> None:
@@ -92,8 +95,10 @@ class Targets:
         self._watts = held.watts[hosts]
         self._wanted, self._used = held.wanted_mhz[hosts], held.used_mhz[hosts]
         self._free = (every_host.memory - held.memory)[hosts]
-        self._history = held.history[:, hosts]
-        self._outlook = np.where(self._used > 0, outlook(overload.weights, self._history), np.nan)
+        history = held.history[:, hosts]
+        self._history_of = list(np.ascontiguousarray(history.T))
+        expected = np.where(self._used > 0, outlook(overload.weights, history), np.nan)
+        self._outlook_of: list[float] = expected.tolist()
         self._list()
 
     def _list(self) -> None:
@@ -112,7 +117,9 @@ class Targets:
     def keep(self, chosen: Bools) -> None:
         """Drop all hosts but the ``chosen`` ones ``[N]``."""
         for name in _COLUMNS:
-            setattr(self, name, getattr(self, name)[..., chosen])
+            setattr(self, name, getattr(self, name)[chosen])
+        self._history_of = list(compress(self._history_of, chosen.tolist()))
+        self._outlook_of = list(compress(self._outlook_of, chosen.tolist()))
         self._list()
 
     def room(self) -> tuple[Floats, Floats]:
@@ -130,11 +137,16 @@ class Targets:
     def expect(self, vms: Leaving) -> None:
         """Prepare for ``vms``, which ``place`` then has by their numbers."""
         columns = vms.demand_mhz.tolist(), vms.vcpu_mhz.tolist(), vms.memory.tolist()
-        self._vms, self._needs = vms, list(zip(*columns, strict=True))
-        self._cost = self._costs(vms)
-        added = outlook(self._overload.weights, vms.history_mhz)
-        self._added_outlook = added[:, None] / self._capacity
+        self._needs = list(zip(*columns, strict=True))
+        self._cost = self._any_cost = self._costs(vms)
         self._added, self._added_of = np.zeros(len(self.hosts)), [0.0] * len(self.hosts)
+        self._history_mhz, self._shares = vms.history_mhz.T, dict[float, Floats]()
+        self._outlook_mhz = [math.nan] * len(self._needs)
+        if self._overload.weights.size:
+            added_mhz = outlook(self._overload.weights, vms.history_mhz)
+            self._outlook_mhz = added_mhz.tolist()
+            expected = added_mhz[:, None] / self._capacity + self._outlook_of
+            self._cost = np.where(expected > 1 + ALLOWANCE, math.inf, self._cost)
 
     def place(self, vms: range, *, together: bool) -> list[int]:
         """Return the place of the host of each VM, chosen one after the other; -1 if there is none.
@@ -145,20 +157,17 @@ class Targets:
         if not len(self.hosts):  # all are overloaded
             return [] if together else [-1] * len(vms)
         if together and self.checks_memory:
-            least = self._cost[vms.start : vms.stop].min(axis=1)
+            least = self._any_cost[vms.start : vms.stop].min(axis=1)
             if math.inf in least.tolist():  # hosts only fill up: it will have none later, either
                 return []
-        before: dict[int, tuple[float, float, float, float]] = {}
-        history, expected = self._history, self._outlook
-        if together and self._looks_back:
-            history, expected = history.copy(), expected.copy()
+        before: dict[int, _Holding] = {}
         found: list[int] = []
         for number in vms:
             place = self._cheapest(number)
             if place < 0 and together:
-                for changed, held in before.items():
+                for changed, (*held, expected, history) in before.items():
                     self._hold(changed, *held)
-                self._history, self._outlook = history, expected
+                    self._outlook_of[changed], self._history_of[changed] = expected, history
                 return []
             found.append(place)
             if place < 0:
@@ -167,12 +176,16 @@ class Targets:
             wanted, used = self._wanted_of[place], self._used_of[place]
             free, added = self._free_of[place], self._added_of[place]
             if together and place not in before:
-                before[place] = wanted, used, free, added
+                expected, history = self._outlook_of[place], self._history_of[place]
+                before[place] = wanted, used, free, added, expected, history
             added += self._least_of[place] * demand_mhz - _ROUNDING_W
             self._hold(place, wanted + demand_mhz, used + demand_mhz, free - memory, added)
             if self._looks_back:
-                self._history[:, place] += self._vms.history_mhz[:, number] / self._capacity[place]
-                self._outlook[place] += self._added_outlook[number, place]
+                self._history_of[place] = self._history_with(number, place)
+                rise = self._outlook_mhz[number] / self._capacity_of[place]
+                self._outlook_of[place] += rise
+                if self._cost is not self._any_cost and not rise >= 0:
+                    self._cost[:, place] = self._any_cost[:, place]  # it may take more VMs now
         return found
 
     def _hold(self, place: int, wanted: float, used: float, free: float, added: float) -> None:
@@ -207,36 +220,39 @@ class Targets:
         """Return the place of the cheapest host for a VM, the first of equal ones; -1 if there is
         none.
         """
-        cost = self._cost[number] + self._added
-        if self._looks_back:
-            expected = self._outlook + self._added_outlook[number]
-            np.putmask(cost, expected > 1 + ALLOWANCE, math.inf)
+        cost, added_of = self._cost[number] + self._added, self._added_of
+        demand_mhz, vcpu_mhz, memory = self._needs[number]
+        exact = -1  # the last host whose cost was computed again
         while True:
             place = int(cost.argmin())
-            known = cost.item(place)
-            if known == math.inf:
+            if cost.item(place) == math.inf:
                 return -1
-            if self._added_of[place]:
-                now = self._cost_of(place, *self._needs[number])
-                if now != known:
-                    cost[place] = now
-                    continue
-            if (
-                not self._looks_back
-                or expected[place] < 1 - ALLOWANCE
-                or not self._overloads(number, place)
-            ):
+            if place != exact and added_of[place]:
+                cost[place], exact = self._cost_of(place, demand_mhz, vcpu_mhz, memory), place
+            elif self._looks_back and self._overloads(number, place):
+                cost[place] = math.inf
+            else:
                 return place
-            cost[place] = math.inf
 
     def _overloads(self, number: int, place: int) -> bool:
         """Return whether a VM would overload the host at ``place``, given its history."""
+        capacity = self._capacity_of[place]
+        expected: float = self._outlook_of[place] + self._outlook_mhz[number] / capacity
+        if abs(expected - 1) > ALLOWANCE:  # not if it is NaN
+            return expected > 1
         if not self._used_of[place]:
             return False
-        capacity, vms = self._capacity_of[place], self._vms
         load = (self._wanted_of[place] + self._needs[number][0]) / capacity
-        history = self._history[:, place] + vms.history_mhz[:, number] / capacity
-        return self._overload.is_over(load, history.tolist())
+        return self._overload.is_over(load, self._history_with(number, place))
+
+    def _history_with(self, number: int, place: int) -> Floats:
+        """Return the history ``[S]`` that the host at ``place`` would have with a VM."""
+        capacity = self._capacity_of[place]
+        shares = self._shares.get(capacity)
+        if shares is None:
+            shares = self._shares[capacity] = np.divide(self._history_mhz, capacity, order="C")
+        history: Floats = self._history_of[place] + shares[number]
+        return history
 
     def _cost_of(self, place: int, demand_mhz: float, vcpu_mhz: float, memory: float) -> float:
         """Return the cost of the host at ``place`` for a VM, as ``_costs`` does."""

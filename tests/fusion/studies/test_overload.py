@@ -21,7 +21,7 @@ def test_one_host_is_judged_as_many_are(policy, samples):
     history *= np.arange(samples)[:, None] < draw.integers(0, samples + 1, 400)
     alone = [
         policy.is_over(of_host, past)
-        for of_host, past in zip(load.tolist(), history.T.tolist(), strict=True)
+        for of_host, past in zip(load.tolist(), history.T, strict=True)
     ]
     assert alone == policy.over(load, history).tolist()
     assert 0 < sum(alone) < 400

@@ -4,10 +4,12 @@ import numpy as np
 import pytest
 
 from fusion.studies.decisions.curves import Curves
-from fusion.studies.decisions.overload import Regression, Threshold
+from fusion.studies.decisions.overload import Deviations, Overload, Quartiles, Regression, Threshold
 from fusion.studies.decisions.targets import Held, Hosts, Leaving, Targets
 
 VMS, HOSTS = 40, 12
+
+OVERLOADS = [Threshold(0.8), Regression(), Quartiles(), Deviations()]
 
 
 def columns(draw: np.random.Generator) -> tuple[np.ndarray, ...]:
@@ -16,7 +18,7 @@ def columns(draw: np.random.Generator) -> tuple[np.ndarray, ...]:
     return demand_mhz, demand_mhz, draw.uniform(1, 9, VMS), draw.uniform(0, 900, (12, VMS))
 
 
-def targets(draw: np.random.Generator, overload: Regression | Threshold) -> Targets:
+def targets(draw: np.random.Generator, overload: Overload) -> Targets:
     kind = np.arange(HOSTS) % 2
     load = draw.uniform(0, 0.6, HOSTS) * (draw.random(HOSTS) < 0.8)
     capacity_mhz = np.array([3000.0, 5000.0])[kind]
@@ -33,10 +35,10 @@ def targets(draw: np.random.Generator, overload: Regression | Threshold) -> Targ
     return Targets(hosts, held, overload, np.arange(HOSTS))
 
 
-@pytest.mark.parametrize("overload", [Threshold(0.8), Regression()])
+@pytest.mark.parametrize("overload", OVERLOADS)
 @pytest.mark.parametrize("seed", range(10))
 def test_vms_get_the_same_hosts_whether_costs_are_computed_for_one_or_for_all(
-    seed: int, overload: Regression | Threshold
+    seed: int, overload: Overload
 ) -> None:
     vms = columns(np.random.default_rng(seed))
     together = targets(np.random.default_rng(seed), overload)
@@ -49,9 +51,10 @@ def test_vms_get_the_same_hosts_whether_costs_are_computed_for_one_or_for_all(
     assert len(set(chosen)) > 4
 
 
-def test_vms_that_do_not_all_find_hosts_leave_no_trace() -> None:
+@pytest.mark.parametrize("overload", OVERLOADS)
+def test_vms_that_do_not_all_find_hosts_leave_no_trace(overload: Overload) -> None:
     vms = columns(np.random.default_rng(1))
-    tried, untouched = (targets(np.random.default_rng(1), Threshold(0.8)) for _ in range(2))
+    tried, untouched = (targets(np.random.default_rng(1), overload) for _ in range(2))
     for each in (tried, untouched):
         each.expect(Leaving(*vms))
     assert tried.place(range(VMS), together=True) == []
