@@ -23,6 +23,9 @@ GROUPED = re.compile(
 )
 _SEPARATORS = str.maketrans("", "", ",.' ’")
 
+#: Digits of a number that is certainly finite.
+_PLAIN_DIGITS = 300
+
 #: Texts in place of a missing value.
 MISSING = frozenset({"", "-", "n/a", "na", "nan", "null", "none"})
 
@@ -82,6 +85,8 @@ def without_thousands(grouped: re.Match[str]) -> float:
 def cell_number(row: Sequence[str], column: int, source: str, line: int, header: Header) -> float:
     """Return the number in one cell of a row. Raises ``InvalidInput`` with its place."""
     cell = row[column] if column < len(row) else ""
+    if cell.isascii() and cell.replace(".", "", 1).isdigit() and len(cell) < _PLAIN_DIGITS:
+        return float(cell)  # as nearly all cells are; this takes half the time
     return number_at(lambda: place_of(source, line, header, column), cell, header.delimiter)
 
 

@@ -17,8 +17,8 @@ import numpy.typing as npt
 
 from fusion.errors import InvalidInput
 
-_PLAIN = frozenset("0123456789\n")
-_WITH_POINTS = _PLAIN | {"."}
+_PLAIN = re.compile(r"[0-9\n]*")
+_WITH_POINTS = re.compile(r"[0-9.\n]*")
 _NUMBER = re.compile(r"-?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]{1,3})?", re.ASCII)
 _DECIMAL_COMMA = re.compile(r"-?[0-9]+,[0-9]+", re.ASCII)
 _COLUMNS = re.compile(r"[^;,\t|]*?\s*([;,\t|]).*|\S+( )\s*\S.*")
@@ -47,7 +47,7 @@ def parse_trace(text: str, source: str) -> Sequence[float]:
     """
     body = text.rstrip()
     lines = body.split("\n")
-    if _PLAIN.issuperset(body) and "" not in lines:
+    if _PLAIN.fullmatch(body) and "" not in lines:
         numbers = [int(line) if len(line) <= 3 else 999 for line in lines]
         if max(numbers) <= 100:
             return bytes(numbers)
@@ -63,7 +63,7 @@ def _fractions(body: str, lines: Sequence[str]) -> list[float]:
 
     This takes a tenth of the time of ``_samples``.
     """
-    if not _WITH_POINTS.issuperset(body):
+    if not _WITH_POINTS.fullmatch(body):
         return []
     try:
         samples = list(map(float, lines))

@@ -7,7 +7,7 @@ import pytest
 
 from cluster.files.datacenter import DatacenterFileError, load
 from cluster.files.datacenter.loader import MAX_FILE_BYTES
-from cluster.files.datacenter.reading.text import decoded
+from cluster.files.datacenter.reading.text import decoded, read_text
 from cluster.tools.chaos.file import load as load_experiment
 from fusion.errors import InvalidInput
 from fusion.spec import Trace
@@ -71,3 +71,13 @@ def test_a_file_past_the_limit_is_not_read_to_its_end(tmp_path: Path) -> None:
     for loader in (load, load_experiment):
         with pytest.raises(DatacenterFileError, match=r"is too large; at most 16 MiB are read"):
             loader(str(path))
+
+
+@pytest.mark.parametrize("size", [0, 65_535, 65_536, 65_537, 200_000])
+def test_a_file_is_read_whole_up_to_its_limit(tmp_path: Path, size: int) -> None:
+    file = tmp_path / "trace"
+    file.write_text("7" * size)
+    assert read_text(file, size) == read_text(file, 1 << 20) == "7" * size
+    if size:
+        with pytest.raises(InvalidInput, match="is too large"):
+            read_text(file, size - 1)

@@ -7,6 +7,10 @@ from pathlib import Path
 from cluster.files.text_encoding import marked_encoding
 from fusion.errors import InvalidInput
 
+#: Bytes that are read first. A buffer for the largest file would cost more than a short file does,
+#: and imported estates have one for each VM.
+_SHORT_BYTES = 1 << 16
+
 
 def read_text(path: Path, most_bytes: int) -> str:
     """Return the text of the file at ``path`` with ``\\n`` as line ends.
@@ -15,7 +19,9 @@ def read_text(path: Path, most_bytes: int) -> str:
     cannot be read.
     """
     with path.open("rb") as file:
-        content = file.read(most_bytes + 1)
+        content = file.read(min(_SHORT_BYTES, most_bytes + 1))
+        if len(content) == _SHORT_BYTES:
+            content += file.read(most_bytes + 1 - _SHORT_BYTES)
     if len(content) > most_bytes:
         raise InvalidInput(f"is too large; at most {most_bytes >> 20} MiB are read")
     return decoded(content)
