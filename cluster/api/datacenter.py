@@ -29,7 +29,7 @@ from cluster.api.handles.sites import WithSites
 from cluster.api.handles.states import WithStates
 from cluster.api.handles.status import WithStatus
 from cluster.api.handles.storage import WithStorage
-from cluster.api.handles.time import WithTime
+from cluster.api.handles.time import SkippedTime, WithTime, pass_time
 from cluster.api.handles.vms import WithVms
 from cluster.api.sources import Beginning, Source
 from cluster.api.values import Duration
@@ -191,9 +191,12 @@ class Datacenter(
         """Whether it was closed."""
         return self._driver.closed
 
-    def run(self, duration: Duration) -> None:
-        """Let emulated time pass; a simulated datacenter does so as fast as it can."""
-        self._driver.run(values.duration(duration, "duration"))
+    def run(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
+        """Let emulated time pass; a simulated datacenter does so as fast as it can.
+
+        With ``skip_quiet`` it leaves out time in which nothing happens; a live one refuses that.
+        """
+        return pass_time(self._driver, duration, skip_quiet, self._driver.run)
 
     def wait_until(
         self,

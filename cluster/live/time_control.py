@@ -18,6 +18,7 @@ from cluster.rpc.v1 import time_pb2 as pb
 from cluster.rpc.v1.time_pb2_grpc import TimeStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC
+from fusion.base.skipped_time import Obstacle, SkippedTime
 from fusion.base.time_status import TimeStatus, check_new_speed
 from fusion.errors import FusionError, NothingRuns
 
@@ -59,13 +60,18 @@ class TimeControl:
                 await self.resume()
 
     async def advance(
-        self, duration_s: float, report: Callable[[TimeStatus], None] = lambda _: None
+        self,
+        duration_s: float,
+        report: Callable[[TimeStatus], None] = lambda _: None,
+        *,
+        skips_quiet: bool = False,
     ) -> TimeStatus:
         """Let a simulated datacenter go on as fast as it can; cancelling this stops it."""
         if self._run.world != SIMULATED:
             raise cannot_advance(self._run.datacenter)
+        request = pb.AdvanceTimeRequest(duration_s=duration_s, skip_quiet=skips_quiet)
         async with self._stub() as stub:
-            async for state in stub.AdvanceTime(pb.AdvanceTimeRequest(duration_s=duration_s)):
+            async for state in stub.AdvanceTime(request):
                 report(_status(state))
         return _status(state)
 
@@ -97,4 +103,7 @@ class TimeControl:
 
 
 def _status(state: pb.TimeState) -> TimeStatus:
-    return TimeStatus(**{each.name: getattr(state, each.name) for each in fields(TimeStatus)})
+    values = {each.name: getattr(state, each.name) for each in fields(TimeStatus)}
+    obstacles = tuple(Obstacle(each.why, each.lasted_s) for each in state.quiet.not_skipped)
+    quiet = SkippedTime(state.quiet.skipped_s, obstacles) if state.HasField("quiet") else None
+    return TimeStatus(**values | {"quiet": quiet})

@@ -15,7 +15,12 @@ class Clock(Protocol):
     """Emulated time in seconds since the launch: the only clock of roles."""
 
     def now(self) -> float:
-        """Return the emulated seconds since the launch; never decreases."""
+        """Return the emulated seconds since the launch, less ``skipped_s``; never decreases."""
+        ...
+
+    @property
+    def skipped_s(self) -> float:
+        """Quiet time that a simulation has skipped while this clock stood still."""
         ...
 
     async def sleep(self, duration_s: float) -> None:
@@ -29,3 +34,8 @@ class Clock(Protocol):
     def call_later(self, duration_s: float, callback: Callable[[], object]) -> Timer:
         """Call ``callback`` after ``duration_s`` emulated seconds, unless cancelled."""
         ...
+
+
+def calendar_s(clock: Clock) -> float:
+    """Return the instant by which something is dated for users."""
+    return clock.now() + clock.skipped_s

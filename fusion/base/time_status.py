@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from fusion.base.skipped_time import SkippedTime
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -27,7 +28,8 @@ def check_new_speed(speed: float) -> None:
 class TimeStatus:
     """Time of a datacenter. ``speed`` is an upper limit, and ``reached_speed`` the recent mean.
 
-    The last fields are the wall time for which time has stood still since the launch, by cause.
+    ``paused_s`` and the following seconds are the wall time for which time has stood still since
+    the launch, by cause.
     """
 
     now_s: float
@@ -44,6 +46,7 @@ class TimeStatus:
     starting_s: float = 0.0
     behind_s: float = 0.0
     stalled_s: float = 0.0
+    quiet: SkippedTime | None = None  # of an advance that skips quiet time
 
     @property
     def is_held(self) -> bool:

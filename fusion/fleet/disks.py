@@ -78,6 +78,12 @@ class FleetDisks:
         """Arrays on which there are or were disk loads."""
         return self._domains.disks.arrays
 
+    @property
+    def follow_processors(self) -> bool:
+        """Whether any load rises and falls with that of its VM's processors."""
+        disks = self._domains.disks
+        return bool((disks.scaled & (disks.array >= 0)).any())
+
     def wanted(self, array: str) -> Wanted:
         """Return what guests want of ``array`` now, without those that want nothing."""
         wishes = self._wishes(array)

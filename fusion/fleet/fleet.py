@@ -369,6 +369,30 @@ class Fleet:
             change_s = min(change_s, self.frames.next_change(), self.numa.next_change())
         return change_s
 
+    def skip_to(self, skipped_s: float) -> None:
+        """Set all loads ahead of ``now_s`` by ``skipped_s`` in all.
+
+        The further time counts as used and ready time, at the present shares.
+        """
+        self._domains.processors.skip_to(self.now_s, skipped_s)
+
+    @property
+    def has_timers(self) -> bool:
+        """Whether a guest boots or shuts down, or its fault is about to be detected."""
+        return self._domains.next_timer() < math.inf
+
+    def has_loads_that_vary(self, within_s: float) -> bool:
+        """Return whether the demand of any VM changes within some time."""
+        return self._domains.processors.vary_until(self.now_s, self.now_s + within_s)
+
+    def why_loads_matter(self) -> str:
+        """Return a clause on what goes on by itself, beside the sharing of processors."""
+        if self.frames.lacks_memory():
+            return "VMs have more memory than their host"
+        if self.disks.follow_processors and self.has_loads_that_vary(math.inf):
+            return "disk loads change with the loads of processors"
+        return ""
+
     @property
     def steady(self) -> bool:
         """True if, until ``next_change``, views differ in used time only."""

@@ -104,6 +104,11 @@ class FleetFrames:
         """Return the instant of the next decision, infinite without VMs."""
         return self._last_s + STEP_S if len(self._there) else math.inf
 
+    def lacks_memory(self) -> bool:
+        """Return whether the VMs of any host have more pages than it has frames."""
+        guests = self._use.guests
+        return some(sums(guests.host, guests.size, len(self._frames)) > self._frames)
+
     def use(self) -> MemoryUse | None:
         """Return the places of pages now; None without overcommitted hosts."""
         return self._use if self else None

@@ -14,6 +14,8 @@ from tests.support.stand_ins import stands_in_for
 class StoppedClock:
     """Clock that stands still."""
 
+    skipped_s = 0.0
+
     def now(self) -> float:
         return 7.0
 

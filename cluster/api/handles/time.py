@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING, Any
 
 from cluster.api import values
 from cluster.api.handles.handle import Driven
-from cluster.api.handles.records import Fields
+from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.handles.serving import embedded_of
 from cluster.api.operations.rows import Row
-from cluster.api.operations.time_status import time_row
+from cluster.api.operations.time_status import skipped_row, time_row
 from cluster.api.values import Duration
+from cluster.api.worlds.driver import Driver
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.silence import find_living
 from cluster.live.time_control import TimeControl
@@ -20,7 +21,33 @@ from fusion.base.time_status import TimeStatus, check_new_speed
 if TYPE_CHECKING:
     from cluster.api.served.pacer import Pacer
 
-__all__ = ["Time"]
+__all__ = ["Obstacle", "SkippedTime", "Time"]
+
+
+class Obstacle(Record):
+    """A cause for which time was not skipped."""
+
+    why: str
+    lasted_s: float
+
+
+class SkippedTime(Record):
+    """Quiet time that was skipped while time passed."""
+
+    skipped_s: float
+    #: The rest of the time by its causes, the longest first; empty without ``skip_quiet``.
+    not_skipped: Records[Obstacle]
+
+
+def pass_time(
+    driver: Driver, duration: Duration, skip_quiet: bool, exact: Callable[[float], None]
+) -> SkippedTime:
+    """Let ``duration`` pass, by ``exact`` unless quiet time is to be skipped."""
+    duration_s = values.duration(duration, "duration")
+    if values.switch(skip_quiet, "skip_quiet"):
+        return SkippedTime(skipped_row(driver.run_skipping(duration_s)))
+    exact(duration_s)
+    return SkippedTime({"skipped_s": 0.0, "not_skipped": []})
 
 
 class TimeFields(Fields):
@@ -69,9 +96,11 @@ class Time(Driven, TimeFields):
         check_new_speed(wanted)
         self._change(lambda it: it.set_speed(wanted), lambda it: it.set_speed(wanted))
 
-    def advance(self, duration: Duration) -> None:
+    def advance(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
         """Let ``duration`` pass as fast as possible, also in a pause. A live datacenter refuses."""
-        duration_s = values.duration(duration, "duration")
+        return pass_time(self._driver, duration, skip_quiet, self._advance)
+
+    def _advance(self, duration_s: float) -> None:
         self._change(lambda it: list(it.advance(duration_s)), lambda it: it.advance(duration_s))
 
     def _change(

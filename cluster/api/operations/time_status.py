@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
+
 from cluster.api.operations.rows import Row
+from fusion.base.skipped_time import SkippedTime
 from fusion.base.time_status import TimeStatus
 
 
@@ -17,4 +20,9 @@ def time_row(status: TimeStatus) -> Row:
         "waits_for_disk": status.waits_for_disk,
         "follows_wall_clock": status.follows_wall_clock,
         **{f"{cause}_s": waited_s for cause, waited_s in status.waited_s.items()},
+        **({} if status.quiet is None else skipped_row(status.quiet)),
     }
+
+
+def skipped_row(skipped: SkippedTime) -> Row:
+    return {"skipped_s": skipped.skipped_s, "not_skipped": [*map(asdict, skipped.not_skipped)]}

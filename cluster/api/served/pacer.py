@@ -7,11 +7,13 @@ import threading
 import time
 from collections.abc import Callable, Generator
 from contextlib import suppress
+from dataclasses import replace
 
 from cluster.api.errors import Closed
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.timing.page import RECENT_S, STALL_S
 from cluster.runtime.hooks import Event
+from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
 
 #: Wall time between two steps, and the most that one step makes up for. So a stall of the machine
@@ -87,7 +89,9 @@ class Pacer:
             self.speed, self._lost_s = speed, 0.0
             self.ticked()
 
-    def advance(self, duration_s: float) -> Generator[TimeStatus, None, None]:
+    def advance(
+        self, duration_s: float, *, skips_quiet: bool = False
+    ) -> Generator[TimeStatus, None, None]:
         """Let time pass as fast as it can, also in a pause, and yield its status now and then.
 
         Raises ``SimulationFailed``, and ``Closed``.
@@ -96,15 +100,16 @@ class Pacer:
         self._advances.append(key)
         try:
             with simulation.turn():
-                until_s, status = simulation.now() + duration_s, self.status()
+                until_s = simulation.now() + duration_s
+                quiet = QuietTime(simulation.world) if skips_quiet else None
             while True:
+                status = replace(self.status(), quiet=quiet.account() if quiet else None)
                 yield status
                 if status.now_s >= until_s or self._is_full:
                     return
                 report_s = time.monotonic() + _REPORT_S
                 while simulation.now() < until_s and time.monotonic() < report_s:
-                    simulation.run_slice(until_s)
-                status = self.status()
+                    simulation.run_slice(until_s, quiet)
         finally:
             self._advances.remove(key)
 

@@ -48,7 +48,9 @@ class PacerService:
         with _refusals(context):
             if not 0.0 <= request.duration_s < math.inf:
                 raise InvalidInput(f"duration_s: {request.duration_s} is not a duration")
-            with closing(self._pacer.advance(request.duration_s)) as progress:
+            with closing(
+                self._pacer.advance(request.duration_s, skips_quiet=request.skip_quiet)
+            ) as progress:
                 for status in progress:
                     yield pb.TimeState(**asdict(status))
 

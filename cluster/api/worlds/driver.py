@@ -11,6 +11,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from cluster.api.connection import Connection
 from cluster.api.errors import Closed
+from fusion.base.skipped_time import SkippedTime
 
 T = TypeVar("T")
 
@@ -46,6 +47,10 @@ class Driver(ABC):
     @abstractmethod
     def run(self, duration_s: float) -> None:
         """Return when ``duration_s`` emulated seconds have passed."""
+
+    @abstractmethod
+    def run_skipping(self, duration_s: float) -> SkippedTime:
+        """Do the same, and skip quiet time. Raises ``Refused`` for a live datacenter."""
 
     @abstractmethod
     def write_run(self, folder: Path) -> None:

@@ -19,6 +19,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from fusion.base.skipped_time import SkippedTime
 from fusion.errors import FusionError, NothingRuns, Refused
 
 T = TypeVar("T")
@@ -72,6 +73,13 @@ class RemoteDriver(Driver):
             if status_of(self._clock).paused:
                 raise Refused(why_time_waits(self.state))
             self._thread.run(asyncio.sleep(min(_LOOK_S, left_s / self._clock.speed)))
+
+    def run_skipping(self, duration_s: float) -> SkippedTime:
+        self.check_open()
+        control = TimeControl(find_living(self.name))
+        return (
+            self._thread.run(control.advance(duration_s, skips_quiet=True)).quiet or SkippedTime()
+        )
 
     def close(self) -> None:
         if self.closed:

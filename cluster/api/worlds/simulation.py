@@ -26,10 +26,13 @@ from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.changes import CallHead, CallStep
 from cluster.simulated.runs.outcome import failure_of
 from cluster.simulated.runs.outside_calls import Answer, OutsideCalls
+from cluster.simulated.runs.quiet import QuietTime
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
+from cluster.simulated.world.skipping import skip_time
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.skipped_time import SkippedTime
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
 
@@ -145,11 +148,27 @@ class Simulation(Driver):
         while self.now() < until_s:
             self.run_slice(until_s)
 
-    def run_slice(self, until_s: float) -> None:
-        """Take due steps, and let a slice of time pass. Raises ``SimulationFailed``."""
+    def run_skipping(self, duration_s: float) -> SkippedTime:
+        with self.turn():
+            until_s, quiet = self.now() + duration_s, QuietTime(self.world)
+        self.run_slice(until_s, quiet)
+        while self.now() < until_s:
+            self.run_slice(until_s, quiet)
+        return quiet.account()
+
+    def run_slice(self, until_s: float, quiet: QuietTime | None = None) -> None:
+        """Take due steps, let a slice of time pass, and skip the ``quiet`` time after it.
+
+        Raises ``SimulationFailed``.
+        """
         with self.turn():
             self._raise_failure()
             self._advance(until_s)
+            if quiet is not None and not self._due and (skip := quiet.find(until_s)):
+                if not self._alone:
+                    self.steps.append(skip)
+                with self._checking():
+                    skip_time(self.world, skip)
 
     def pace(self, until_s: float) -> None:
         """Do as ``run_slice`` does, for callers that must not get a failure."""

@@ -7,6 +7,7 @@ from typing import TypeVar
 
 from cluster.api.connection import Connection
 from cluster.api.worlds.driver import Driver, Operation
+from fusion.base.skipped_time import SkippedTime
 
 T = TypeVar("T")
 
@@ -44,6 +45,9 @@ class _SiteDriver(Driver):
 
     def run(self, duration_s: float) -> None:
         self.first.run(duration_s)
+
+    def run_skipping(self, duration_s: float) -> SkippedTime:
+        return self.first.run_skipping(duration_s)
 
     def write_run(self, folder: Path) -> None:
         self.first.write_run(folder)

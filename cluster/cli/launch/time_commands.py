@@ -12,7 +12,7 @@ from cluster.api import values
 from cluster.api.operations.time_status import time_row
 from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
-from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.options import DatacenterName, Json, SkipQuiet
 from cluster.cli.terminal.time_rows import time_lines
 from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
@@ -62,6 +62,7 @@ def speed(
 def advance(
     context: typer.Context,
     duration: Annotated[str, typer.Argument(metavar="DURATION", help="Such as 90s, 30m or 6h.")],
+    skip_quiet: SkipQuiet = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
@@ -75,7 +76,7 @@ def advance(
 
     async def change(control: TimeControl) -> TimeStatus:
         with showing_advance(output.error_console(), duration_s) as show:
-            return await control.advance(duration_s, show)
+            return await control.advance(duration_s, show, skips_quiet=skip_quiet)
 
     _change(context, datacenter, json, change)
 

@@ -19,6 +19,7 @@ from cluster.cli.terminal.options import (
     PowerManagement,
     RayAddress,
     SeedJobs,
+    SkipQuiet,
 )
 from cluster.cli.terminal.seeds import SEEDS_HELP, SEEDS_METAVAR, parse_seeds
 from fusion.errors import InvalidInput
@@ -67,6 +68,7 @@ def sim(
             "changes of disk loads; or standbys. 'everything': all kinds together, at both sites.",
         ),
     ] = None,
+    skip_quiet: SkipQuiet = False,
     jobs: SeedJobs = None,
     ray_address: RayAddress = None,
     log: Annotated[bool, typer.Option("--log", help="Print every event of the run.")] = False,
@@ -104,7 +106,7 @@ def sim(
         raise InvalidInput("--log: only for a single run; give --seed N instead of --seeds")
     automations = read_automations(balancing, power_management)
     arguments = RunArguments(
-        source, duration, faults, orders, orders_for, automations, policy, datasets
+        source, duration, faults, orders, orders_for, automations, policy, datasets, skip_quiet
     )
     request = arguments.request(seed)
     if out is not None:
@@ -129,6 +131,7 @@ class RunArguments:
     automations: Automations
     policy: str | None
     datasets: Path | None
+    skips_quiet: bool = False
 
     def request(self, seed: int | None) -> RunRequest:
         """Return the request for a run with ``seed``, or with that of the file."""
@@ -158,7 +161,12 @@ class RunArguments:
             plan = random_plan() if self.faults == "random" else None
             datacenter = replace(datacenter, faults=plan)
         request = RunRequest(
-            datacenter, for_s, orders_every_s, self.orders_for or "", self.faults == "aimed"
+            datacenter,
+            for_s,
+            orders_every_s,
+            self.orders_for or "",
+            self.faults == "aimed",
+            skips_quiet=self.skips_quiet,
         )
         if seed is not None:
             request = request.with_seed(seed)
@@ -181,6 +189,8 @@ class RunArguments:
             words += ["--orders", self.orders]
         if self.orders_for is not None:
             words += ["--orders-for", self.orders_for]
+        if self.skips_quiet:
+            words += ["--skip-quiet"]
         words += self.automations.words()
         if self.policy is not None:
             words += ["--policy", self.policy]

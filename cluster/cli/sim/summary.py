@@ -11,6 +11,7 @@ from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import sentences
+from fusion.base.skipped_time import SkippedTime
 from fusion.chaos.experiment.formatting import format_count
 from fusion.units import format_duration, format_percent
 
@@ -40,6 +41,8 @@ def outcome_lines(outcome: RunOutcome) -> Iterator[str]:
         yield from availability_lines(outcome.availability)
     if outcome.services:
         yield from _labelled("services", _services(outcome.services))
+    if outcome.quiet is not None:
+        yield from quiet_lines(outcome.quiet)
     for failure in outcome.policy_failures[:MOST_FAILURES]:
         yield from _labelled("policies", str(failure))
 
@@ -50,6 +53,10 @@ def availability_lines(measures: Availability) -> Iterator[str]:
         yield from _labelled("failovers", _failovers(measures))
     if measures.requests:
         yield from _labelled("clients", _clients(measures))
+
+
+def quiet_lines(skipped: SkippedTime) -> Iterator[str]:
+    return _labelled("quiet time", str(skipped))
 
 
 def _labelled(label: str, text: str) -> Iterator[str]:

@@ -102,3 +102,11 @@ def percentage(written: str | float) -> float:
     if found > 100:
         raise typer.BadParameter(f"{written} is over 100 %")
     return found
+
+
+SkipQuiet = Annotated[
+    bool,
+    typer.Option(
+        "--skip-quiet", help="Skip time in which nothing happens; see 'fusion docs quiet-time'."
+    ),
+]

@@ -83,6 +83,8 @@ def steady_from_s(request: RunRequest) -> float:
     datacenter, faults = request.datacenter, request.datacenter.faults
     changes_s = [each for vm in datacenter.vms for each in (vm.created_s, vm.deleted_s)]
     last_s = max((each for each in changes_s if each < request.for_s), default=0.0)
+    if request.skips_quiet:
+        return request.for_s
     if request.aimed_faults or (faults is not None and faults.kinds):
         heal_s = faults.heal_s if faults is not None else 0.0
         last_s = max(last_s, request.for_s - heal_s)

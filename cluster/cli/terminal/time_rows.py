@@ -31,6 +31,8 @@ def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
         yield f"the slowest process is {status.waits_for}"
     if waits := format_waits(status.waited_s):
         yield f"time has waited {waits}"
+    if status.quiet is not None:
+        yield str(status.quiet)
 
 
 def after_age(status: TimeStatus) -> str:

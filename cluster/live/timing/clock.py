@@ -51,6 +51,10 @@ class LiveClock:
         """Emulated seconds per second of wall time while time passes."""
         return self._speed
 
+    @property
+    def skipped_s(self) -> float:
+        return 0.0
+
     def now(self) -> float:
         return (time.monotonic() - self._origin) * self._speed
 

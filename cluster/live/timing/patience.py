@@ -17,7 +17,7 @@ class Patience:
     machine. It goes on during a pause.
     """
 
-    speed = 1.0
+    speed, skipped_s = 1.0, 0.0
 
     def __init__(self, clock: LiveClock) -> None:
         self.now = clock.unhindered_s

@@ -22,7 +22,7 @@ from cluster.roles.active_standby.witness import WitnessClient
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.role import Role
@@ -366,7 +366,7 @@ class PairNode:
     ) -> None:
         """Run the role until the other node is active."""
         if node_states.last.target != self._names.node:
-            now_s = self._clock.now()
+            now_s = calendar_s(self._clock)
             node_states.set_last(
                 node_states.last.followed_by(self._names.node, now_s, planned=planned)
             )
@@ -382,7 +382,7 @@ class PairNode:
             interval_s=self._times.interval_s,
             waits=self._waits,
         )
-        self.gate, self.since_s = replication.gate, self._clock.now()
+        self.gate, self.since_s = replication.gate, calendar_s(self._clock)
         role = self._make_role(replication.gate, replication.follow)
         replication.standby_changed.follow(role.note_standby)
 

@@ -45,6 +45,7 @@ from cluster.rpc.v1 import images_pb2_grpc
 from cluster.runtime.black_box_files import BlackBoxFiles
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
+from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
 from cluster.telemetry.metrics.agent import AgentMetrics
 from cluster.telemetry.metrics.hosts import HostMetrics
@@ -232,6 +233,32 @@ class Agent:
     def follow(self, seen: Callable[[FleetView], None]) -> None:
         """Call ``seen`` with every new view, as soon as it exists."""
         self._host_group.viewed.follow(seen)
+
+    @property
+    def changes(self) -> object:
+        """Something that differs after each change of hosts or VMs, and after each notice."""
+        return self._host_group.state_changes, self._core.notices.last
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        """Add the conditions of these hosts for a skip of quiet time."""
+        self._host_group.judge_quiet(outlook)
+        if self.traffic is not None:
+            self.traffic.judge_quiet(outlook)
+        if self.networks.captures.active:
+            outlook.refuse("a port is captured")
+
+    def skip(self, skip: Skip) -> None:
+        """Count the requests of skipped time, and let it pass for hosts that boot."""
+        self._host_group.skip(skip)
+        if self.traffic is not None:
+            self.traffic.results.skip(skip.at_s, skip.lasting_s)
+
+    def has_loads_that_vary(self, within_s: float) -> bool:
+        return self._host_group.has_loads_that_vary(within_s)
+
+    def follow_loads(self) -> None:
+        """Let the time that was skipped since the last call pass for the loads of guests."""
+        self._host_group.follow_loads()
 
     def crash_guest(self, host: str, vm: int) -> None:
         """Crash the guest of VM number ``vm``: worlds do so to test recovery.

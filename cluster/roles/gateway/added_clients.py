@@ -56,7 +56,7 @@ class AddedClients:
                 self._facts.clients = (*self._facts.clients, spec)
             rows.append(row)
             self._until_s[row] = self._clock.now() + lasts_s
-            self._facts.since_s[row] = self._clock.now()
+            self._facts.since_s[row] = self._facts.now_s
             self._clients[row].resume()
         self._groups.add([self._clients[row] for row in rows])
         self._clock.call_later(lasts_s, self._end_overdue)

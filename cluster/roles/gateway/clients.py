@@ -193,6 +193,8 @@ class LedgerClient:
         self, sent_s: float, ended_s: float, outcome: Outcome, vm_number: int, epoch: int
     ) -> None:
         self._was_answered = outcome is Outcome.ANSWERED
+        if skipped_s := self._clock.skipped_s:
+            sent_s, ended_s = sent_s + skipped_s, ended_s + skipped_s
         durable = self.spec.durability is Durability.DISK
         vm_number = self.guests.logged_number(vm_number)
         session, number = self._log.session, self.number

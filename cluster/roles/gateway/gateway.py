@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 
 from prometheus_client.registry import Collector
 
@@ -13,14 +14,16 @@ from cluster.roles.gateway.clients import LedgerClient
 from cluster.roles.gateway.guest_client import GuestClient
 from cluster.roles.gateway.inspection import GatewayInspection
 from cluster.roles.gateway.log import ClientLog
+from cluster.roles.gateway.quiet import QuietClients
 from cluster.roles.gateway.service import GatewayService
 from cluster.roles.gateway.silence_reports import SilenceReports
 from cluster.roles.gateway.silences import paces
 from cluster.roles.gateway.sites import FollowedSites, NetworkOfSite, SiteClients
 from cluster.roles.gateway.sure_outcomes import SureOutcomes
 from cluster.rpc.services import add_services
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.network import Network, Plane
+from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
 from cluster.telemetry.metrics.gateway import ClientCounters, GatewayMetrics
@@ -63,10 +66,24 @@ class Gateway:
         self._reporting: asyncio.Task[None] | None = None
         #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
         self.facts: GatewayInspection | None = None
+        self._quiet: QuietClients | None = None
+        self._reports: SilenceReports | None = None
 
     def collectors(self, datacenter: str) -> list[Collector]:
         """Return the metrics of the gateway of ``datacenter``."""
-        return [GatewayMetrics(datacenter, self._counters, self._clock.now)]
+        return [GatewayMetrics(datacenter, self._counters, partial(calendar_s, self._clock))]
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        """Add the conditions of the clients for a skip of quiet time."""
+        if self._quiet is not None:
+            self._quiet.judge(outlook)
+
+    def skip(self, skip: Skip) -> None:
+        """Count the requests of skipped time."""
+        if self._reports is not None:
+            self._reports.skip(skip)
+        if self._quiet is not None:
+            self._quiet.skip(skip)
 
     def spare_requests(self, sure: SureOutcomes) -> None:
         """Send no more requests whose outcome is ``sure``, and no more reports of silences, which
@@ -82,7 +99,7 @@ class Gateway:
 
         Raises ``FusionError`` if the store cannot be used or the address is in use.
         """
-        log = ClientLog.open(self._stores, self._clients, self._clock.now())
+        log = ClientLog.open(self._stores, self._clients, calendar_s(self._clock))
         try:
             await self._serve(log, serving)
         finally:
@@ -92,6 +109,7 @@ class Gateway:
     async def _serve(self, log: ClientLog, serving: Callable[[], None]) -> None:
         guests = GuestClient(clock=self._clock, network=self._network, interval_s=self._interval_s)
         self.facts = GatewayInspection(self._clients, log, guests, self._clock)
+        self._quiet = QuietClients(log, self.facts, self._counters)
         service = GatewayService(guests, self.facts, self._clock)
         server = await self._network.serve(
             self._endpoint.name,
@@ -111,7 +129,7 @@ class Gateway:
                     groups, self.facts, self._clock, lambda spec: self._added(spec, log, guests)
                 )
                 if self._paces:
-                    reports = SilenceReports(
+                    reports = self._reports = SilenceReports(
                         clock=self._clock,
                         network=self._network,
                         interval_s=self._interval_s,
@@ -176,4 +194,4 @@ class Gateway:
         while True:
             await self._clock.sleep(self._interval_s)
             log.write()
-            log.sum_old(self._clock.now(), facts.since_s)
+            log.sum_old(facts.now_s, facts.since_s)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from cluster.roles.gateway.guest_client import GuestClient
 from cluster.roles.gateway.log import ClientLog
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, calendar_s
 from fusion.spec import ClientSpec
 from fusion.vms.guest import client_log
 from fusion.vms.guest.client_log import Attempts, ByClient, Gaps, Outcome
@@ -58,8 +58,13 @@ class GatewayInspection:
 
     @property
     def now_s(self) -> float:
-        """Time on the gateway's clock."""
-        return self._clock.now()
+        """Present instant, as the gateway dates requests."""
+        return calendar_s(self._clock)
+
+    @property
+    def skipped_s(self) -> float:
+        """Quiet time whose requests this run of the gateway has counted without sending them."""
+        return self._log.skipped_s
 
     @property
     def outdated_total(self) -> int:

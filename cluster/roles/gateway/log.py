@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import sqlite3
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple, TypeAlias
 
@@ -101,6 +102,8 @@ class ClientLog:
         self._attempts, self._foreign = self._read()
         self.count = self.summed + len(self._attempts)  # of all attempts
         self._packed = self._written = self.count
+        #: Quiet time whose requests were counted in this session.
+        self.skipped_s = 0.0
         self._fresh: list[Row] = []  # not in the array yet, since adding single rows is slow
 
     @staticmethod
@@ -216,12 +219,41 @@ class ClientLog:
             return
         recent = np.append(written["ended_s"] >= now_s - KEPT_S, True)
         count = max(int(recent.argmax()), len(written) - MOST_ATTEMPTS)
-        sums, changed = list(self.sums), []
-        for row, old in enumerate(ByClient(written[:count], len(sums))):
+        self._replace(count, self._sums_with(count, since_s))
+
+    def skip(
+        self,
+        repeated: Mapping[int, tuple[Attempts, int]],
+        lasting_s: float,
+        since_s: Mapping[int, float],
+    ) -> None:
+        """Sum all attempts, and add those of skipped time: for each client a number of attempts
+        like some others.
+        """
+        self.write()
+        count = self.count - self.summed
+        sums = self._sums_with(count, since_s)
+        for row, (like, times) in repeated.items():
+            sums[row] = replace(sums[row], sums=sums[row].sums.repeated(like, times, lasting_s))
+        self._replace(count, sums)
+        self.skipped_s += lasting_s
+
+    def _sums_with(self, count: int, since_s: Mapping[int, float]) -> list[ClientSums]:
+        """Return the sums with the oldest ``count`` attempts."""
+        sums = list(self.sums)
+        for row, old in enumerate(ByClient(self._attempts[:count], len(sums))):
             if len(old):
                 patience_s = self._specs[row].every_s + self._specs[row].time_limit_s
                 sums[row] = sums[row].extended(old, since_s.get(row, -math.inf), patience_s)
-                changed.append((int(self._rows_of[row]), sums[row].packed()))
+        return sums
+
+    def _replace(self, count: int, sums: list[ClientSums]) -> None:
+        """Replace the oldest ``count`` attempts, which are written, by new ``sums``."""
+        changed = [
+            (int(self._rows_of[row]), new.packed())
+            for row, (new, old) in enumerate(zip(sums, self.sums, strict=True))
+            if new is not old
+        ]
         foreign = int(np.searchsorted(self._foreign, count))
         with self._connection:
             self._connection.executemany("REPLACE INTO sums VALUES (?, ?)", changed)

@@ -74,7 +74,7 @@ class GatewayService(GatewayServicer):
         self, request: pb.ReadClientsRequest, context: Any
     ) -> pb.ReadClientsReply:
         rows = self._rows(list(request.names))
-        now_s = self._clock.now()
+        now_s = self._facts.now_s
         # Read before the ledgers, which must contain all of their entries.
         attempts, sums = self._facts.attempts(), self._facts.sums
         clients = []
@@ -200,6 +200,7 @@ def attempts_answer(
         answered=(attempts["outcome"] == Outcome.ANSWERED).tolist(),
         new_clients=map(client_to_message, new),
         summed=facts.position - after - len(attempts),
+        skipped_s=facts.skipped_s,
     )
 
 

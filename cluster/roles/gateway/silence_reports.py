@@ -14,6 +14,7 @@ from cluster.rpc.v1.services_pb2_grpc import ServiceReportsStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
+from cluster.runtime.quiet import Skip
 
 #: Heartbeat intervals between two reports after which this process has stood still, so that its
 #: clients have not asked.
@@ -40,12 +41,13 @@ class SilenceReports:
         self._locations = locations
         self._paces = paces
         self._patience_s = max(pace.patience_s for pace in paces.values())
+        self._silences: Silences | None = None
 
     async def keep_reporting(self) -> None:
         """Measure and report until cancelled."""
         while True:
             await self._wait_for_requests()
-            silences = Silences(self._facts, self._paces, self._clock.now())
+            silences = self._silences = Silences(self._facts, self._paces, self._facts.now_s)
             # All silences are known from then on, also of VMs that have yet to answer.
             await self._clock.sleep(self._patience_s + self._interval_s)
             last_s = self._clock.now()
@@ -54,13 +56,17 @@ class SilenceReports:
                 await self._report(silences)
                 await self._clock.sleep(last_s + self._interval_s - self._clock.now())
 
+    def skip(self, skip: Skip) -> None:
+        if self._silences is not None:
+            self._silences.skip(skip.at_s, skip.lasting_s)
+
     async def _wait_for_requests(self) -> None:
         """Return once the VRM has told where all VMs are: before, their clients send nothing."""
         while not all(map(self._locations.last_location, self._paces)):
             await self._clock.sleep(self._interval_s)
 
     async def _report(self, silences: Silences) -> None:
-        now_s = self._clock.now()
+        now_s = self._facts.now_s
         found = silences.read(now_s)
         request = ReportSilencesRequest(
             vm=[each.vm for each in found],

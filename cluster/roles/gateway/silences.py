@@ -65,6 +65,12 @@ class Silences:
         lasting = [Silence(vm, due_s, None) for vm, due_s in self._due_s.items()]
         return self._ended + [each for each in lasting if self._is_long(each, now_s)]
 
+    def skip(self, now_s: float, lasting_s: float) -> None:
+        """Let the VMs that answer at present go on answering for ``lasting_s``."""
+        silent = {each.vm for each in self.read(now_s) if each.ended_s is None}
+        for vm in self._due_s.keys() - silent:
+            self._due_s[vm] += lasting_s
+
     def _follow_requests(self) -> None:
         attempts = self._facts.attempts_since(self._position)
         self._position = self._facts.position

@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from prometheus_client.registry import Collector
 
 from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.inventory.hooks import Hooks
 from cluster.roles.vrm.request_log.log import RequestLog, SharedRequestLog
 from cluster.roles.vrm.tasks.events import Events, Severity
 from cluster.roles.vrm.tasks.store import VrmStore
@@ -18,6 +19,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.policies.in_process import DirectPolicies
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
+from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
 from cluster.telemetry.metrics.discovery import Target, discovery
@@ -72,6 +74,7 @@ class Vrm:
         self._view = VrmView()
         self._read_view: Callable[[], VrmView] = VrmView
         self._events: Events | None = None
+        self._hooks = Hooks()
         self._scraped = False
         #: Read-only view for the same thread; ``None`` until the VRM serves.
         self.facts: VrmInspection | None = None
@@ -106,6 +109,14 @@ class Vrm:
             self._events.emit(Severity.INFO, "vrm.switchover", f"{text}, as planned")
         else:
             self._events.emit(Severity.WARNING, "vrm.takeover", f"{text}, which fell silent")
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        """Add the conditions of all capabilities for a skip of quiet time."""
+        self._hooks.judge_quiet(outlook)
+
+    def skip(self, skip: Skip) -> None:
+        """Prepare for a jump of the clock over quiet time."""
+        self._hooks.skip(skip)
 
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled, and launch the datacenter or finish its launch.
@@ -149,7 +160,7 @@ class Vrm:
         if self._may_begin is not None:
             await self._may_begin()
         parts.resume()
-        self.facts, self._events = parts.facts, parts.events
+        self.facts, self._events, self._hooks = parts.facts, parts.events, parts.hooks
 
         def publish() -> None:
             if self._scraped:

@@ -48,6 +48,7 @@ class Wiring:
         speed: Callable[[], float] | None = None,
     ) -> None:
         core = self._core = Core.open(datacenter, store, clock, spawn)
+        self.hooks = core.hooks
         self.events = core.events
         compute = self._compute = ComputeParts(
             core,

@@ -16,7 +16,7 @@ class OneActiveArrayNode(Invariant):
 
     def check(self, scene: Scene, report: Report) -> None:
         for pair in scene.world.storage.pairs.values():
-            acting = pair.acting(scene.now_s)
+            acting = pair.acting(scene.roles_s)
             if len(acting) > 1:
                 report(*acting, text=f"{' and '.join(acting)} are both active")
 

@@ -67,14 +67,14 @@ class BlackBoxes(Invariant):
         journal = agent.services.part(Recorder).journal(now_s)
         boxes = {one.incarnation: one for one in copies_in(journal, (host,), Source.HOST)}
         box = boxes.get(agent.powered[host])
-        wrong = (
-            ["no row"] if box is None else [*_differences(row_at(box.journal, now_s), host, agent)]
-        )
+        skipped_s, wrong = process.clock.skipped_s, ["no row"]
+        if box is not None:
+            wrong = [*_differences(row_at(box.journal, now_s + skipped_s), host, agent, skipped_s)]
         if wrong:
             report(host, text=f"the black box of {host} has {wrong[0]}")
 
 
-def _differences(found: Document, host: str, agent: Agent) -> Iterator[str]:
+def _differences(found: Document, host: str, agent: Agent, skipped_s: float) -> Iterator[str]:
     """Yield the differences between a row and its host."""
     _, hosts, vms = agent.view
     row = hosts.names.index(host)
@@ -95,7 +95,7 @@ def _differences(found: Document, host: str, agent: Agent) -> Iterator[str]:
                 yield f"epoch {vm['epoch']} of {vm['id']}, not {copy.epoch}"
             # Pairs extend leases between renewals too, which the box has only with the next one.
             for array, until_s in vm["leases_until_s"].items():
-                if until_s > copy.until_s.get(array, -math.inf):
+                if until_s > copy.until_s.get(array, -math.inf) + skipped_s:
                     yield f"a lease of {vm['id']} on {array} that lasts too long"
     for identity in shown:
         yield f"{identity}, which is gone"

@@ -31,7 +31,7 @@ class DiskLoads(Invariant):
             if process.party.frozen:
                 self._judge(array, set(), scene, report)
                 continue
-            loads = role.facts.disk_loads(scene.now_s)
+            loads = role.facts.disk_loads(scene.roles_s)
             keys = loads.keys()
             order = np.argsort(keys)
             keys, numbers = keys[order], loads.vm_number[order]

@@ -20,7 +20,7 @@ class OneActiveVrm(Invariant):
 
     def check(self, scene: Scene, report: Report) -> None:
         pair = scene.world.vrm_pair
-        acting = pair.acting(scene.now_s) if pair is not None else []
+        acting = pair.acting(scene.roles_s) if pair is not None else []
         if len(acting) > 1:
             report(*acting, text=f"{' and '.join(acting)} are both active")
 

@@ -38,6 +38,12 @@ class Deadlines:
         if deadline_s < self._timer_s:
             self._set_timer(deadline_s)
 
+    def delay(self, delay_s: float) -> None:
+        """Delay all deadlines, after their timer."""
+        self._timer_s += delay_s
+        for timeout_s, calls in self._calls.items():
+            self._calls[timeout_s] = deque((at_s + delay_s, n, call) for at_s, n, call in calls)
+
     def _set_timer(self, when_s: float) -> None:
         self._timer_s = when_s
         self._loop.call_at(when_s, self._fall_due, context=NO_PARTY)

@@ -156,6 +156,14 @@ class Fabric:
         if (exchange.route.wires.cuts or self.loop.frozen) and self.is_silent(exchange):
             self._start_keepalive([exchange])
 
+    def skip(self, lasting_s: float) -> None:
+        """Leave quiet time out of the ages and time limits of open calls."""
+        for exchange in self.open_calls:
+            exchange.opened_s += lasting_s
+            if exchange.deadline_s is not None:
+                exchange.deadline_s += lasting_s
+        self.deadlines.delay(lasting_s)
+
     # --- death and silence
 
     def end_party(self, party: Party, node: str) -> None:

@@ -9,6 +9,7 @@ from google.protobuf import json_format
 
 from cluster.files.datacenter_json import record_from_json, record_to_json
 from cluster.rpc.methods import method_of
+from cluster.runtime.quiet import Skip
 from cluster.simulated.runs.changes import (
     AddedFault,
     CallStep,
@@ -42,7 +43,7 @@ def from_records(records: object) -> tuple[Change, ...]:
 def _record(change: Change) -> dict[str, Any]:
     record: dict[str, Any] = {"at_s": change.at_s}
     match change:
-        case CallStep() | GivenOrder():
+        case CallStep() | GivenOrder() | Skip():
             return record | record_to_json(change)  # type: ignore[no-any-return]
         case SentRequest():
             message = json_format.MessageToDict(change.message, preserving_proto_field_name=True)
@@ -65,6 +66,8 @@ def _change(record: object, place: str) -> Change:
         match record:
             case {"call": int()}:
                 return record_from_json(CallStep, dict(record), "call")
+            case {"calm_s": _}:
+                return record_from_json(Skip, dict(record), "skip")
             case {"arguments": list()}:
                 return record_from_json(GivenOrder, dict(record), "order")
             case {"request": str(name), "message": Mapping() as message}:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from google.protobuf.message import Message
 
+from cluster.runtime.quiet import Skip
 from fusion.chaos.faults.schedule import Fault
 from fusion.policy.recorded_hosts import ChosenHost
 
@@ -144,6 +145,7 @@ Change = (
     | LeftOutFault
     | ReplacedPolicy
     | FollowedChoices
+    | Skip
 )
 
 

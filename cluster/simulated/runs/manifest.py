@@ -39,6 +39,7 @@ def write_manifest(
         "orders_for": request.orders_for,
         "aimed_faults": request.aimed_faults,
         **({"is_cut_off": True} if request.is_cut_off else {}),
+        **({"skips_quiet": True} if request.skips_quiet else {}),
         "changes": to_records(copied.changes),
         "sampled_every_s": period_s,
         **document_of(outcome),
@@ -117,6 +118,7 @@ def read_manifest(folder: Path) -> Manifest:
             aimed_faults=tree.get("aimed_faults", False),
             changes=from_records(tree.get("changes", [])),
             is_cut_off=tree.get("is_cut_off", False),
+            skips_quiet=tree.get("skips_quiet", False),
         )
         return Manifest(
             _with_policies(request, lambda copy: str(folder.absolute() / copy)),

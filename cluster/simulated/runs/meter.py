@@ -76,7 +76,7 @@ class Meter:
         self.ran: set[str] = set()
         self.moves = MigrationCounter(world)
         self._finished = False
-        world.loop.after_instant.follow(self._instant_ends)
+        world.loop.after_instant.follow(self.update)
         world.supply.hosts_changed.follow(self._change_hosts)
 
     def _change_hosts(self, datacenter: Datacenter, name: str) -> None:
@@ -130,7 +130,8 @@ class Meter:
     def _now_s(self) -> float:
         return min(self._world.loop.now_s, self._for_s)
 
-    def _instant_ends(self) -> None:
+    def update(self) -> None:
+        """Read what was published since the last call."""
         if not self._finished and (
             self._processes.any_changed or self._without_host.outdated(self._world.vrm_facts)
         ):

@@ -11,6 +11,7 @@ from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from cluster.simulated.time.loop import RunFailed
 from fusion.base.shared_reasons import SharedReason
+from fusion.base.skipped_time import SkippedTime
 from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.policy.failures import PolicyFailure
 
@@ -60,6 +61,12 @@ class RunOutcome:
     requests: tuple[OperatorRequest, ...] = ()
     services: tuple[ServiceMeasures, ...] = ()
     policy_failures: tuple[PolicyFailure, ...] = ()
+    quiet: SkippedTime | None = None  # if the run was to skip quiet time
+
+    @property
+    def skipped_s(self) -> float:
+        """Part of ``simulated_s`` that was quiet, and left out."""
+        return self.quiet.skipped_s if self.quiet is not None else 0.0
 
     @property
     def sound(self) -> bool:

@@ -46,7 +46,7 @@ class HistoryObserver:
         """Record the run of ``request``; the page gets ``more`` with its constant facts."""
         self._datacenter = request.datacenter
         self._period_s = min(max(1.0, request.for_s / MOST_FRAMES), _LONGEST_PERIOD_S)
-        self._due_s = 0.0
+        self._due_s, self._sampled_s = 0.0, -1.0
         self._end_s = request.for_s
         facts = {
             **about(request.datacenter, "recorded run"),
@@ -82,14 +82,21 @@ class HistoryObserver:
 
     def observe(self, world: SimulatedWorld) -> None:
         """Take a sample if one is due."""
+        if self._gateway.world is not world:
+            # A skip sums the requests of clients, so their gaps have to be read before.
+            world.skipping.follow(lambda: self._sample(world))
+        if world.loop.now_s >= self._due_s or world.loop.now_s == self._end_s:
+            self._sample(world)
+
+    def _sample(self, world: SimulatedWorld) -> None:
         now_s = world.loop.now_s
-        due = now_s >= self._due_s or now_s == self._end_s
-        if not due or self.history_file.problem is not None:
+        self._gateway.world = world
+        if now_s == self._sampled_s or self.history_file.problem is not None:
             return
+        self._sampled_s = now_s
         self._due_s = now_s + self._period_s * 0.999
         self._channel.follow(world)
         self._parties.follow(world)
-        self._gateway.world = world
         sample = at_once(self._recorder.look(now_s))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
         sample.frame = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))

@@ -32,6 +32,9 @@ def document_of(outcome: RunOutcome) -> dict[str, Any]:
         document["requests"] = [_request(request) for request in outcome.requests]
     if outcome.policy_failures:
         document["policy_failures"] = [each._asdict() for each in outcome.policy_failures]
+    if outcome.quiet is not None:
+        document["skipped_s"] = outcome.quiet.skipped_s
+        document["not_skipped"] = [asdict(each) for each in outcome.quiet.not_skipped]
     if outcome.interrupted:
         document["interrupted"] = True
     return document

@@ -146,7 +146,7 @@ class Tables:
             self._write("digests", [(now_s, world.trace.digest)])
         if now_s < self._due_s and now_s < self._end_s:
             return
-        self._due_s += self.period_s
+        self._due_s += max(1, math.ceil((now_s - self._due_s) / self.period_s)) * self.period_s
         for site in world.sites:
             facts, full_name = site.vrm_facts, site.fabric.full_name
             views = list(_views(site, chassis_of(site.datacenter)))

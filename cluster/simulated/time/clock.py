@@ -1,6 +1,7 @@
 """Virtual time, as one incarnation of a role uses it."""
 
 import asyncio
+import math
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 
@@ -17,6 +18,10 @@ class SimulatedClock:
     def now(self) -> float:
         return self._loop.now_s
 
+    @property
+    def skipped_s(self) -> float:
+        return 0.0
+
     async def sleep(self, duration_s: float) -> None:
         if self._cut:
             raise asyncio.CancelledError
@@ -25,6 +30,8 @@ class SimulatedClock:
             return  # a reader beside the run has nobody to give a turn to
         awake = loop.create_future()
         wake_s = loop.now_s + duration_s if duration_s > 0.0 else loop.now_s
+        if loop.skipped_s:
+            wake_s = _not_early(loop.now_s, duration_s, wake_s)
         timer = loop.call_at(wake_s, _wake, awake)
         try:
             await awake
@@ -39,11 +46,33 @@ class SimulatedClock:
         if self._cut:
             raise asyncio.CancelledError
         loop = self._loop
-        return loop.call_at(loop.now_s + duration_s if duration_s > 0.0 else loop.now_s, callback)
+        wake_s = loop.now_s + duration_s if duration_s > 0.0 else loop.now_s
+        if loop.skipped_s:
+            wake_s = _not_early(loop.now_s, duration_s, wake_s)
+        return loop.call_at(wake_s, callback)
 
     def cut(self) -> None:
         """Refuse waits from now on: the incarnation that used this clock is dead."""
         self._cut = True
+
+
+class SteadyClock(SimulatedClock):
+    """Clock that stands still while quiet time is skipped."""
+
+    def now(self) -> float:
+        loop = self._loop
+        return loop.now_s - loop.skipped_s
+
+    @property
+    def skipped_s(self) -> float:
+        return self._loop.skipped_s
+
+
+def _not_early(now_s: float, duration_s: float, wake_s: float) -> float:
+    """Round ``wake_s`` up: a steady clock has finer instants than the loop, and might never reach
+    one.
+    """
+    return math.nextafter(wake_s, math.inf) if wake_s - now_s < duration_s else wake_s
 
 
 class _Timeout:

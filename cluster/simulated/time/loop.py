@@ -13,7 +13,7 @@ import gc
 import math
 import sys
 from collections import Counter, deque
-from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Sequence
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator, Sequence
 from contextlib import nullcontext
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
@@ -58,6 +58,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
 
     def __init__(self, *, guarded: bool = True) -> None:
         self.now_s = 0.0
+        self.skipped_s = 0.0  # part of ``now_s`` that was quiet, and left out
         self.callbacks = 0  # run so far, as of the last stop or periodic check
         #: Called at the end of every instant, before time advances, to check its outcome.
         self.after_instant = Event[[]]()
@@ -150,6 +151,33 @@ class VirtualLoop(asyncio.AbstractEventLoop):
                 del self._timers[when]
         self._instants = sorted(self._timers)  # which is a heap
         self._sweep_in = max(FEW_TIMERS, kept)
+
+    # --- quiet time
+
+    def timers(self) -> Iterator[tuple[float, Step | Timer]]:
+        """Yield the timers that are set, each after its instant, in their order."""
+        for when in sorted(self._timers):
+            for timer in self._timers[when]:
+                if type(timer) is not Timer or not timer._cancelled:
+                    yield when, timer
+
+    def delay_timers(self, delay_s: float, chosen: Callable[[Step | Timer], bool]) -> None:
+        """Delay the ``chosen`` timers; they stay in their order."""
+        timers = list(self.timers())
+        self._timers, self._instants = {}, []
+        for when, timer in timers:
+            own_s = delay_s if chosen(timer) else 0.0
+            if type(timer) is Timer:
+                timer._when, timer.set_s = when + own_s, timer.set_s + own_s
+            self.schedule(when + own_s, timer)
+
+    def skip(self, duration_s: float) -> None:
+        """Let time pass in which no timer is due."""
+        steady_s = self.now_s - self.skipped_s
+        self.now_s += duration_s
+        self.skipped_s += duration_s
+        if self.now_s - self.skipped_s < steady_s:  # no clock may go back by rounding
+            self.now_s = math.nextafter(self.now_s, math.inf)
 
     # --- tasks
 
@@ -438,11 +466,12 @@ class VirtualLoop(asyncio.AbstractEventLoop):
 class Timer(asyncio.TimerHandle):
     """A timer handle at half the cost of asyncio's, since there is no debug mode."""
 
-    __slots__ = ("step",)
+    __slots__ = ("set_s", "step")
     _loop: VirtualLoop
 
     def __init__(self, when: float, step: Step, loop: VirtualLoop) -> None:
         self.step = step  # the only part of a handle that the loop uses
+        self.set_s = loop.now_s
         self._when = when
         self._loop = loop
         self._cancelled = False

@@ -126,6 +126,9 @@ class SimulatedPowerSupply:
             raise NotFound(f"no host is called {host}")
         return chassis
 
+    def living_agents(self) -> list[Agent]:
+        return [self.agents[name] for name, process in self._processes.items() if process.alive]
+
     def process(self, host: str) -> SimulatedProcess | None:
         """Return the living process of ``host``, if there is one."""
         process = self._processes.get(self.chassis(host).name)

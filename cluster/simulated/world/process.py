@@ -9,7 +9,7 @@ from contextvars import copy_context
 from cluster.runtime.role import Role
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
-from cluster.simulated.time.clock import SimulatedClock
+from cluster.simulated.time.clock import SimulatedClock, SteadyClock
 from cluster.simulated.time.loop import RunFailed, VirtualLoop
 from cluster.simulated.time.party import PARTY, Party
 from cluster.simulated.world.black_box_files import SimulatedBoxFiles
@@ -23,7 +23,9 @@ class SimulatedProcess:
     def __init__(self, name: str, fabric: Fabric, disk: MemoryDisk) -> None:
         self.name = name
         self.party = Party(fabric.full_name(name))
-        self.clock = SimulatedClock(fabric.loop)
+        self.clock = SteadyClock(fabric.loop)
+        #: Clock of a VRM, which goes on while quiet time is skipped.
+        self.calendar = SimulatedClock(fabric.loop)
         self.network = SimulatedNetwork(fabric, name)
         self.stores = SimulatedStores(disk)
         self.endpoint = fabric.endpoints(name)
@@ -90,6 +92,7 @@ class SimulatedProcess:
         for network in (self.network, *self.networks):
             network.cut()
         self.clock.cut()
+        self.calendar.cut()
         self.stores.cut()
         self.box_files.cut()
         self._fabric.end_party(self.party, self.name)

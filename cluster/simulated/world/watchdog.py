@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from contextvars import Context
 from typing import TYPE_CHECKING
 
 from cluster.simulated.time.loop import Stuck
+from cluster.simulated.time.party import NO_PARTY
 
 if TYPE_CHECKING:
     from cluster.simulated.world.world import SimulatedWorld
@@ -36,7 +36,7 @@ class Watchdog:
 
     def _schedule_check(self) -> None:
         pause_s = min(self._call_s, self._task_s) / CHECKS
-        self._world.loop.call_later(pause_s, self._check, context=Context())
+        self._world.loop.call_later(pause_s, self._check, context=NO_PARTY)
 
     def _check(self) -> None:
         stuck = self._stuck_calls() + self._stuck_tasks()

@@ -23,6 +23,7 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.vrm import OpenStore, Vrm
 from cluster.rpc.services import add_services
+from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Server
 from cluster.runtime.parties import ARBITER, BMC, GATEWAY, VRM, at_site
@@ -92,6 +93,8 @@ class SimulatedWorld:
         self.clock = SimulatedClock(self.loop)
         #: Faults that have begun.
         self.faults: list[FaultSpan] = []
+        #: Called before quiet time is skipped.
+        self.skipping = Event[[]]()
         self._replaced_volumes: set[str] = set()
         #: Whether it continues a saved state.
         self.resumed = False
@@ -236,6 +239,12 @@ class SimulatedWorld:
             return self.vrm_pair.all_up
         return self.vrm_process is not None and self.vrm_process.alive
 
+    @property
+    def living_vrm(self) -> Vrm | None:
+        """The VRM that serves, also if it hangs."""
+        is_alive = self.vrm_process is not None and self.vrm_process.alive
+        return self.vrm if is_alive and self.vrm_facts is not None else None
+
     async def start_vrm(self) -> None:
         """Start the VRM, or after its death its next incarnation, on its last store.
 
@@ -303,7 +312,7 @@ class SimulatedWorld:
             datacenter=self.datacenter,
             endpoint=self.fabric.endpoints(VRM),
             world="simulated",
-            clock=process.clock,
+            clock=process.calendar,
             network=network,
             power=power,
             stores=process.stores,
@@ -379,6 +388,11 @@ class SimulatedWorld:
         process = self.array_process(name)
         if process is not None:
             process.kill()
+
+    @property
+    def living_gateway(self) -> Gateway | None:
+        is_alive = self.gateway_process is not None and self.gateway_process.alive
+        return self.gateway if is_alive else None
 
     async def start_gateway(self) -> None:
         """Start the gateway, or after its death its next incarnation, on its last store.

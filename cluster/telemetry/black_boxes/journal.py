@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from enum import StrEnum
 from typing import TypeAlias
 
-from google.protobuf.message import DecodeError
+from google.protobuf.message import DecodeError, Message
 
 from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy, BlackBoxJournal
 from fusion.errors import InvalidInput
@@ -30,6 +30,12 @@ FIGURE_BYTES = 4
 #: An encoded journal begins with the tag and the value of ``until_s``.
 _BEGINNING = struct.Struct("<Bd")
 _UNTIL_TAG = 9
+
+#: Fields with instants.
+_INSTANTS = (
+    *("until_s", "from_s", "at_s", "since_s", "load_s"),
+    *("vrm_answer_s", "peer_answer_s", "answered_s", "lease_until_s"),
+)
 
 #: Size up to which older entries are unpacked.
 _MOST_BYTES = 1 << 26
@@ -114,7 +120,22 @@ def _part(
     )
     for entry in part.hosts:
         entry.row = 0
+    if journal.skipped_s:
+        _delay(part, journal.skipped_s)
     return part
+
+
+def _delay(message: Message, delay_s: float) -> None:
+    """Add ``delay_s`` to all instants in a journal, or in a part of it."""
+    for field in message.DESCRIPTOR.fields:
+        value = getattr(message, field.name)
+        if field.message_type is not None:
+            for part in value:
+                _delay(part, delay_s)
+        elif isinstance(value, float) and field.name in _INSTANTS:
+            setattr(message, field.name, value + delay_s)
+        elif field.name in _INSTANTS:
+            value[:] = [at_s if at_s == NEVER else at_s + delay_s for at_s in value]
 
 
 def _column(figures: bytes, instants: int, row: int, count: int) -> bytes:

@@ -54,6 +54,14 @@ class ClientCounters:
             self.longest_gap_s = max(self.longest_gap_s, ended_s - self.since_s)
             self.since_s = self.answered_s = ended_s
 
+    def repeat(self, count: int, outcome: Outcome, latency_s: float, lasting_s: float) -> None:
+        """Count equal requests over the next ``lasting_s``, which is skipped."""
+        self.outcomes[outcome] += count
+        if outcome is Outcome.ANSWERED and self.answered_s is not None:
+            self.latency_counts[bisect_left(LATENCY_BOUNDS_S, latency_s)] += count
+            self.latency_sum_s += count * latency_s
+            self.since_s = self.answered_s = self.answered_s + lasting_s
+
     def gap_s(self, now_s: float) -> float:
         """Return the current time without an answer."""
         return 0.0 if self.since_s is None else max(0.0, now_s - self.since_s)

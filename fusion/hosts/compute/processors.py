@@ -232,6 +232,18 @@ class Processors:
             vms.ready_s = vms.ready_s + self._waiting * lasting_s
         self.used_mhz_s = self.used_mhz_s + self.used_mhz * lasting_s
 
+    def vary_until(self, now_s: float, until_s: float) -> bool:
+        """Return whether any load changes before ``until_s``."""
+        loads = self._demand_of_all().loads
+        return loads.waving or loads.next_change(now_s) < until_s
+
+    def skip_to(self, now_s: float, skipped_s: float) -> None:
+        """Add up the further time at the present shares, and set loads ahead by ``skipped_s``."""
+        self.settle(now_s)
+        self.add_up(skipped_s - self._bank.ahead_s)
+        self._bank.ahead_s = skipped_s
+        self._foreseen, self._up_to_date = NOTHING, False
+
     def settle(self, now_s: float) -> None:
         """Update demand and shares at ``now_s``, on the disturbed hosts or, if time has passed, on
         all.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -62,7 +62,8 @@ class RequestResults:
         self._last_s: Floats = np.zeros(0)
         self._usual_s: Floats = np.zeros(0)  # longest time between answers that is no gap
         self._limit_s: Floats = np.zeros(0)  # time limit of a request
-        self._latencies = np.zeros((0, CLASSES), np.int32)
+        self._tried_s: Floats = np.zeros((0, 2))  # ends of the last two that failed
+        self._latencies = np.zeros((0, CLASSES), np.int64)
         self._changed: Bools = np.zeros(0, np.bool_)
         self._arrived: Bools = np.zeros(0, np.bool_)  # from another host, without a pause
 
@@ -103,6 +104,8 @@ class RequestResults:
         self._counts[rows, 0] += 1
         answered = np.isfinite(latency_s)
         if not answered.all():
+            lost = rows[~answered]
+            self._tried_s[lost] = np.column_stack((self._tried_s[lost, 1], ended_s[~answered]))
             first = ~answered & np.isnan(self._last_s[rows])
             self._last_s[rows[first]] = ended_s[first] - self._limit_s[rows[first]]
             rows, ended_s, latency_s = rows[answered], ended_s[answered], latency_s[answered]
@@ -118,6 +121,32 @@ class RequestResults:
                 gaps = self._gaps[rows[k]]
                 gaps.append(Gap(float(last_s[k]), float(ended_s[k])))
                 del gaps[:-MOST_GAPS]
+
+    def intervals_s(self, now_s: float) -> list[float]:
+        """Return the time from one request to the next of each pair that sends."""
+        return [every_s for _, every_s, _ in self._habits(now_s)]
+
+    def skip(self, now_s: float, lasting_s: float) -> None:
+        """Count the requests of the next ``lasting_s``, which end as the last ones did."""
+        for row, every_s, is_answered in list(self._habits(now_s)):
+            count = round(lasting_s / every_s)
+            self._counts[row] += count, count * is_answered
+            self._changed[row] = True
+            if is_answered:
+                self._last_s[row] += lasting_s
+                self._latencies[row, self._latencies[row].argmax()] += count
+            else:
+                self._tried_s[row] += lasting_s
+
+    def _habits(self, now_s: float) -> Iterator[tuple[int, float, bool]]:
+        """Yield the rows that send, each with its interval and whether it has answers."""
+        for pair, row in self._row_of.items():
+            every_s, (before_s, tried_s) = self._requests[pair].every_s, self._tried_s[row].tolist()
+            recent_s = now_s - 2.0 * self._usual_s[row]
+            if before_s > self._last_s[row] and tried_s > recent_s:
+                yield row, max(round((tried_s - before_s) / every_s), 1) * every_s, False
+            elif self._last_s[row] > recent_s:
+                yield row, every_s, True
 
     def begun(self, rows: Ints) -> Bools:
         """Return whether a request of each of ``rows`` has counted since its sender was started."""
@@ -153,7 +182,7 @@ class RequestResults:
             answered=self._counts[rows, 1],
             longest_gap_s=np.fmax(self._longest_s[rows], silent_s),
             silent_s=np.where(np.isnan(silent_s), -1.0, np.maximum(silent_s, 0.0)),
-            latencies=self._latencies[rows].astype(np.int64),
+            latencies=self._latencies[rows],
             gaps=[tuple(self._gaps[row]) for row in rows.tolist()],
             now_s=now_s,
         )
@@ -176,6 +205,6 @@ class RequestResults:
     def _grow(self, rows: int) -> None:
         for name in (
             *("pair", "session", "epoch", "_counts", "_longest_s"),
-            *("_last_s", "_usual_s", "_limit_s", "_latencies", "_changed", "_arrived"),
+            *("_last_s", "_tried_s", "_usual_s", "_limit_s", "_latencies", "_changed", "_arrived"),
         ):
             setattr(self, name, grown(getattr(self, name), rows))

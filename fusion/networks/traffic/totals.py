@@ -34,7 +34,7 @@ class _Columns:
     def __init__(self, pairs: int) -> None:
         self.counts: Ints = np.zeros((pairs, 2), np.int64)  # requests, answered
         self.longest_s: Floats = np.zeros(pairs)
-        self.latencies = np.zeros((pairs, CLASSES), np.int32)
+        self.latencies = np.zeros((pairs, CLASSES), np.int64)
         self.gaps: dict[int, Sequence[Gap]] = {}
 
 

@@ -7,6 +7,7 @@ received. Both are functions of the recorded heartbeats, over all hosts at once.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import IntEnum
 from typing import Protocol
 
@@ -33,6 +34,10 @@ class Detector(Protocol):
 
     def suspicion(self, now_s: float) -> Bools:
         """Return for every row whether it has been silent for too long."""
+        ...
+
+    def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
+        """Replace the instants of the last heartbeats by ``moved`` ones."""
         ...
 
     def grow(self, rows: int) -> None:
@@ -66,6 +71,9 @@ class FixedCount:
 
     def record_heartbeat(self, rows: int | Ints, now_s: float) -> None:
         self._last_s[rows] = now_s
+
+    def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
+        self._last_s = moved(self._last_s)
 
     def grow(self, rows: int) -> None:
         self._last_s = grown(self._last_s, rows, np.inf)
@@ -145,6 +153,9 @@ class PhiAccrual:
         self._update_limits()
         silent: Bools = now_s - self._last_s > self._limit_s
         return silent
+
+    def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
+        self._last_s, self._counted_s = moved(self._last_s), moved(self._counted_s)
 
     def grow(self, rows: int) -> None:
         self._last_s = grown(self._last_s, rows, np.inf)

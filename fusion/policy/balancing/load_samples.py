@@ -67,6 +67,10 @@ class LoadSamples:
         )
         self._known = running
 
+    def skip(self, lasting_s: float) -> None:
+        """Keep the samples across a time without any."""
+        self._latest_s += lasting_s
+
     def change_hosts(self, former: Ints) -> None:
         """Have other hosts, each by its ``former`` place; -1 is a new one, which had no demand."""
         self._host_count = len(former)

@@ -62,6 +62,20 @@ class RequestSums:
             open_gap=(session, float(gaps.from_s[-1]), ended_s),
         )
 
+    def repeated(self, like: Attempts, times: int, lasting_s: float) -> RequestSums:
+        """Return the sums after ``lasting_s`` more, with a number of requests that end as those in
+        ``like`` did.
+        """
+        assert self.open_gap is not None
+        session, from_s, ended_s = self.open_gap
+        longer = replace(self, requests=self.requests + times)
+        if not len(latencies_s := _rounded(_latencies_s(like))):
+            return replace(longer, open_gap=(session, from_s, ended_s + lasting_s))
+        each = np.diff(np.arange(len(latencies_s) + 1) * times // len(latencies_s))
+        latencies_s, counts = self._with(latencies_s, each)
+        open_gap = session, from_s + lasting_s, ended_s + lasting_s
+        return replace(longer, latencies_s=latencies_s, counts=counts, open_gap=open_gap)
+
     def answered(self, later: Attempts) -> int:
         return int(self.counts.sum()) + client_log.by_outcome(later)[Outcome.ANSWERED]
 
@@ -97,10 +111,10 @@ class RequestSums:
             later = np.concatenate((before, later))
         return client_log.gaps(later, session, now_s)
 
-    def _with(self, latencies_s: Floats) -> tuple[Floats, Ints]:
+    def _with(self, latencies_s: Floats, counts: Ints | None = None) -> tuple[Floats, Ints]:
         """Return the different latencies among the summed ones and others, and their counts."""
         found_s, which = np.unique(np.append(self.latencies_s, latencies_s), return_inverse=True)
-        weights = np.append(self.counts, np.ones(len(latencies_s)))
+        weights = np.append(self.counts, np.ones(len(latencies_s)) if counts is None else counts)
         return found_s, np.bincount(which, weights, len(found_s)).astype(np.int64)
 
 

@@ -46,6 +46,25 @@ def expected_percent(workload: Workload) -> float:
             return _expected(np.frombuffer(workload.percents, dtype=np.uint8).astype(np.float64))
 
 
+def load_range(workload: Workload, at_s: float) -> tuple[float, float, float]:
+    """Return the least and the greatest load from ``at_s`` on, and the end of that time."""
+    until_s = math.inf
+    match workload:
+        case Constant():
+            levels = [workload.percent]
+        case Step():
+            begun = [percent for from_s, percent in workload.levels if from_s <= at_s]
+            levels = begun[-1:] or [workload.levels[0][1]]
+            until_s = next((from_s for from_s, _ in workload.levels if from_s > at_s), until_s)
+        case Bursts():
+            levels = [workload.base_percent, workload.peak_percent]
+        case Sine():
+            levels = [workload.mean_percent + way * workload.amplitude_percent for way in (-1, 1)]
+        case _:  # its exact samples are rounded to these
+            levels = [min(workload.percents) - 0.5, max(workload.percents) + 0.5]
+    return _bounded(min(levels)), _bounded(max(levels)), until_s
+
+
 def _expected(percents: Floats) -> float:
     if not len(percents):
         return 0.0

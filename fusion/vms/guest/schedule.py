@@ -19,6 +19,9 @@ WINDOW = 16
 #: Windows of bursts that are drawn at once, at most.
 _MOST_WINDOWS = 32
 
+#: The same on the way to an instant that is far ahead.
+_FAR_WINDOWS = 1024
+
 
 @dataclass(frozen=True, slots=True)
 class Window:
@@ -103,21 +106,26 @@ class BurstSchedule:
             )
         self._seed = seed
         self._mean_s = np.array([bursts.mean_gap_s, bursts.mean_burst_s] * (WINDOW // 2))
+        self._window_s = float(self._mean_s.sum())
         self._percent = np.array([bursts.base_percent, bursts.peak_percent] * (WINDOW // 2))
+        self._windows: int  # of the next draw
+        self._edge_s: Floats
         self._begin()
 
     def window(self, at_s: float) -> Window:
         if at_s < self._edge_s[0]:
             self._begin()
         while self._edge_s[-1] <= at_s:
+            is_far = at_s - self._edge_s[-1] > 2 * _FAR_WINDOWS * self._window_s
+            self._windows = _FAR_WINDOWS if is_far else self._windows
             self._draw()
         step = int(self._edge_s.searchsorted(at_s, side="right")) - 1
         first = step - step % WINDOW
         return Window(self._edge_s[first : first + WINDOW + 1], self._percent)
 
     def _begin(self) -> None:
-        self._stream, self._windows = generator(self._seed, "bursts"), 1
-        self._edge_s = np.zeros(1)
+        self._stream = generator(self._seed, "bursts")
+        self._windows, self._edge_s = 1, np.zeros(1)
         self._draw()
 
     def _draw(self) -> None:

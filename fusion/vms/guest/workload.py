@@ -28,6 +28,8 @@ class WorkloadBank:
     """
 
     def __init__(self) -> None:
+        #: Time by which ``Loads`` are ahead of the instants for which they are asked.
+        self.ahead_s = 0.0
         self._free: list[int] = []
         self._used = 0
         self._schedules: list[Schedule | None] = []
@@ -168,6 +170,7 @@ class Loads:
 
         If nothing has changed since the last call, the result is the same object.
         """
+        at_s += self._bank.ahead_s
         self._step_to(at_s)
         if not self._smooth.size:
             return self._fraction
@@ -175,7 +178,7 @@ class Loads:
 
     def ahead(self, instants_s: Floats) -> Floats:
         """Return the loads ``[K, N]`` at K instants before the next step."""
-        return self._waving(instants_s[:, None], self._percent)
+        return self._waving(instants_s[:, None] + self._bank.ahead_s, self._percent)
 
     def _waving(self, at_s: float | Floats, level: Floats) -> Floats:
         # In place where possible: with few values, creating an array costs as much as a sum.
@@ -195,8 +198,8 @@ class Loads:
 
     def next_change(self, at_s: float) -> float:
         """Return the first instant after ``at_s`` at which a workload with steps changes."""
-        self._step_to(at_s)
-        return self._until_s
+        self._step_to(at_s + self._bank.ahead_s)
+        return self._until_s - self._bank.ahead_s
 
     def _step_to(self, at_s: float) -> None:
         if not self._since_s <= at_s < self._until_s:

@@ -21,6 +21,8 @@ MOST_AHEAD_S = 10_000.0
 class AheadClock:
     """Shows ``ahead_s`` more than ``clock``; durations are equal."""
 
+    skipped_s = 0.0
+
     def __init__(self, clock: SimulatedClock, ahead_s: float) -> None:
         self._clock = clock
         self._ahead_s = ahead_s

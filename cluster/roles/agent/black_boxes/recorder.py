@@ -68,7 +68,7 @@ class Recorder:
         self._copies = copies
         self._arrays = arrays
         self._files = files
-        self._now = clock.now
+        self._clock, self._now = clock, clock.now
         self._step_s = step_s = min(max(tick_s, SHORTEST_STEP_S), LONGEST_STEP_S)
         self._constant = Journal(step_s=step_s, arrays=arrays).SerializeToString()
         self._view = view = host_group.view  # as of the last entries
@@ -247,6 +247,7 @@ class Recorder:
             load_s=load_s,
             used_mhz=b"".join(uses),
             vrm_answer_s=self._vrm.since(from_s)[0],
+            skipped_s=self._clock.skipped_s,
         )
         if demands != uses:
             journal.demand_mhz = b"".join(demands)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, calendar_s
 
 
 class HostClocks:
@@ -39,4 +39,4 @@ class HostClocks:
 
     def now(self, host: str) -> float:
         """Return the time that ``host``'s clock displays."""
-        return self._clock.now() + self._ahead_s[host]
+        return calendar_s(self._clock) + self._ahead_s[host]

@@ -16,6 +16,7 @@ from cluster.roles.agent.host.view_diff import changed_vms
 from cluster.rpc.errors import Silent
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
+from cluster.runtime.quiet import Outlook, Skip
 from fusion.arrays import Codes, places
 from fusion.errors import NotFound
 from fusion.fleet.disks import DiskTotals, FleetDisks
@@ -80,9 +81,13 @@ class HostGroup:
         self._timer = InstantTimer(clock, next_s=self._next_instant, fire=self._advance)
         self._log = log.bind()  # without it, every line would create a logger
         self._fleet = Fleet(self.specs, clock.now())
+        if clock.skipped_s:
+            self._fleet.skip_to(clock.skipped_s)
         self._incarnation = {spec.name: incarnation for spec, incarnation in hosts}
         self._last_incarnation = dict(self._incarnation)
         self._changes = 0
+        #: Number of changes of the states of VMs and of the power of hosts.
+        self.state_changes = 0
         self._sequence = 0
         self._boots = HostBoots(self.specs)
         self.booted = Event[[Sequence[str]]]()
@@ -150,6 +155,7 @@ class HostGroup:
 
     def _note_booted(self) -> None:
         before, self.powered = self.powered, self._powered()
+        self.state_changes += 1
         self.booted([host for host in self.powered if host not in before])
 
     def _powered(self) -> dict[str, int]:
@@ -324,6 +330,27 @@ class HostGroup:
         self._ticks.advance(self._clock.now())
         await self._timer.run()
 
+    def judge_quiet(self, outlook: Outlook) -> None:
+        outlook.rescheduled.append(self._timer)
+        outlook.end_within(self._boots.next_s - self._clock.now())
+        outlook.is_early |= self._fleet.has_timers
+        if obstacle := self._fleet.why_loads_matter():
+            outlook.refuse(obstacle)
+
+    def skip(self, skip: Skip) -> None:
+        self._boots.shorten(skip.lasting_s)
+
+    def has_loads_that_vary(self, within_s: float) -> bool:
+        return self._fleet.has_loads_that_vary(within_s)
+
+    def follow_loads(self) -> None:
+        """Count skipped time at the present shares, and publish the loads after it."""
+        self._fleet.advance(self._clock.now())
+        self._fleet.skip_to(self._clock.skipped_s)
+        self._change_s = -math.inf
+        self._publish()
+        self._timer.reschedule_soon()
+
     def _next_instant(self) -> float:
         """Return the next instant to advance the model to: the next tick, or an earlier change.
 
@@ -369,6 +396,7 @@ class HostGroup:
     def _log_changes(self, before: FleetView, after: FleetView) -> None:
         changed = changed_vms(before, after)
         if len(changed):
+            self.state_changes += 1
             self.vms_changed.set()
         vms, hosts = after.vms, after.hosts
         for row in changed.tolist():

@@ -28,7 +28,8 @@ class NoticeQueue:
     def __init__(self, counts: Counter[str], kept: int = KEPT) -> None:
         self._counts = counts
         self._notices: deque[tuple[int, registry_pb2.Notice]] = deque(maxlen=kept)
-        self._last = 0
+        #: Number of the last notice.
+        self.last = 0
         #: Called with each new notice.
         self.on_notice = Event[[registry_pb2.Notice]]()
 
@@ -43,7 +44,7 @@ class NoticeQueue:
         host_time_s: float | None = None,
     ) -> None:
         """Queue ``message`` for the VRM, about a VM by its number or about the whole host."""
-        self._last += 1
+        self.last += 1
         self._counts[kind] += 1
         notice = registry_pb2.Notice(
             host=host,
@@ -53,14 +54,14 @@ class NoticeQueue:
             severe=severe,
             host_time_s=host_time_s,
         )
-        self._notices.append((self._last, notice))
+        self._notices.append((self.last, notice))
         self.on_notice(notice)
 
     def pending(self, hosts: Collection[str]) -> tuple[int, list[registry_pb2.Notice]]:
         """Return the notices about ``hosts``, and the number to pass to ``acknowledge``."""
         if not self._notices:
-            return self._last, []
-        return self._last, [notice for _, notice in self._notices if notice.host in hosts]
+            return self.last, []
+        return self.last, [notice for _, notice in self._notices if notice.host in hosts]
 
     def acknowledge(self, last: int, hosts: Collection[str]) -> None:
         """Drop the notices about ``hosts`` up to number ``last``: the VRM has them."""

@@ -104,6 +104,7 @@ class _Capture:
 
     def __init__(self, context: NetworkContext, request: pb.CaptureRequest) -> None:
         self._switches = context.switches
+        self._clock = context.clock
         self._port = networks.port_from_message(request.port, request.vm, request.host)
         self._host = request.by
         self._waiting: deque[Exchange | _Announced] = deque()
@@ -151,7 +152,9 @@ class _Capture:
         return pb.CapturedFrames(
             frames=[
                 pb.CapturedFrames.Frame(
-                    at_s=one.now_s, content=one.frame, sent=one.direction is Direction.OUT
+                    at_s=one.now_s + self._clock.skipped_s,
+                    content=one.frame,
+                    sent=one.direction is Direction.OUT,
                 )
                 for one in sorted(frames, key=lambda one: one.now_s)
             ],

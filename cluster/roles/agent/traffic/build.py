@@ -10,10 +10,12 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.intervals import SendingInterval
 from cluster.roles.agent.traffic.moves import TrafficStates
 from cluster.roles.agent.traffic.receivers import RequestReceivers
-from cluster.roles.agent.traffic.reports import ResultReports
+from cluster.roles.agent.traffic.reports import INTERVALS, ResultReports
 from cluster.roles.agent.traffic.senders import RequestSenders
 from cluster.roles.agent.traffic.service import HostTrafficService
 from cluster.rpc.services import Services
+from cluster.runtime.clock import calendar_s
+from cluster.runtime.quiet import Outlook
 from fusion.networks.traffic.results import RequestResults
 
 
@@ -37,6 +39,11 @@ class VmTraffic:
         for every_s in self.context.surroundings.traffic_index.intervals_s:
             interval = SendingInterval(self.senders, self.context, self.results, every_s)
             keep("sending requests of VMs", interval.keep_sending)
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        outlook.intervals_s.update(self.results.intervals_s(calendar_s(self.context.clock)))
+        # Skipped requests have to reach the VRM before their host may die.
+        outlook.need_lead((INTERVALS + 1) * self.context.interval_s)
 
 
 def build(context: TrafficContext, exchanges: PortExchanges, services: Services) -> VmTraffic:

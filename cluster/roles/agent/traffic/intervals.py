@@ -11,6 +11,7 @@ from cluster.roles.agent.traffic.batch import Batch
 from cluster.roles.agent.traffic.context import TrafficContext, Version
 from cluster.roles.agent.traffic.plan import plan_batches
 from cluster.roles.agent.traffic.senders import RequestSenders
+from cluster.runtime.clock import calendar_s
 from fusion.arrays import Ints
 from fusion.networks.traffic.results import RequestResults
 
@@ -74,5 +75,5 @@ class SendingInterval:
         )
         self._batches = plan_batches(context, self._results, wanted)
         rows = np.concatenate([self._rows[:0], *(batch.rows for batch in self._batches)])
-        self._results.resume(np.setdiff1d(rows, self._rows), context.clock.now())
+        self._results.resume(np.setdiff1d(rows, self._rows), calendar_s(context.clock))
         self._rows = rows

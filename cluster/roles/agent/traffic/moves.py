@@ -11,6 +11,7 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.rpc.request_results import results_from_message, results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub
+from cluster.runtime.clock import calendar_s
 from cluster.runtime.network import Plane, Stubs
 from fusion.errors import FusionError
 from fusion.networks.traffic.results import RequestResults
@@ -42,7 +43,7 @@ class TrafficStates:
         state = pb.TrafficState(peers=[peer for peer in found if peer is not None])
         rows = self._results.rows_of(self._index.requests_of.get(vm, ()))
         if len(rows):
-            results = self._results.read(rows, self._context.clock.now())
+            results = self._results.read(rows, calendar_s(self._context.clock))
             state.results.CopyFrom(results_to_message(results))
         return state.SerializeToString()
 
@@ -61,7 +62,7 @@ class TrafficStates:
         except (DecodeError, FusionError) as problem:
             log.warning("results of requests did not arrive", vm=vm, reason=str(problem))
         else:
-            self._results.restore(results, epoch, self._context.clock.now())
+            self._results.restore(results, epoch, calendar_s(self._context.clock))
         self._arrived[vm] = None
         self._signal.set()
 

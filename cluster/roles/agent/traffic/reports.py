@@ -8,6 +8,7 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.rpc.request_results import results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import TrafficReportsStub
+from cluster.runtime.clock import calendar_s
 from cluster.runtime.network import Stubs
 from cluster.runtime.parties import VRM
 from fusion.arrays import Ints
@@ -38,7 +39,7 @@ class ResultReports:
                 self._results.put_back(rows)
 
     async def _report(self, rows: Ints, time_limit_s: float) -> bool:
-        results = self._results.read(rows, self._context.clock.now())
+        results = self._results.read(rows, calendar_s(self._context.clock))
         request = pb.ReportResultsRequest(results=results_to_message(results))
         try:
             reply = await self._stubs[VRM].ReportResults(request, timeout=time_limit_s)

@@ -239,6 +239,8 @@ class RequestSenders:
             if not some(counts):
                 return
             batch, ended_s, latency_s = batch.some(counts), ended_s[counts], latency_s[counts]
+        if skipped_s := self._clock.skipped_s:
+            ended_s = ended_s + skipped_s
         copies, ends = self._context.copies, batch.ends
         if copies.version() is batch.states and ends.all_able(copies, now_s):  # the usual case
             self._results.note(batch.rows, ended_s, latency_s)

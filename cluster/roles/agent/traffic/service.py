@@ -10,6 +10,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.request_results import results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1 import traffic_pb2_grpc
+from cluster.runtime.clock import calendar_s
 from fusion.networks.traffic.results import RequestResults
 
 
@@ -45,4 +46,4 @@ class HostTrafficService(traffic_pb2_grpc.HostTrafficServicer):
             pair for vm in self._context.switches.vms for pair in index.requests_of.get(vm, ())
         ]
         rows = self._results.rows_of(pairs)
-        return results_to_message(self._results.read(rows, self._context.clock.now()))
+        return results_to_message(self._results.read(rows, calendar_s(self._context.clock)))

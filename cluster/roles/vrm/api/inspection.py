@@ -129,6 +129,11 @@ class VrmInspection:
         return self._inventory.revisions.total
 
     @property
+    def changes(self) -> object:
+        """Something that differs after each change of the inventory or a task, and each event."""
+        return self.generation, self.revision, self._tasks.changes, self._events.last
+
+    @property
     def configurations(self) -> int:
         """Number of changes of VM specifications."""
         return self._inventory.revisions.configured

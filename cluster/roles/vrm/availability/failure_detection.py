@@ -12,6 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.events import Severity
+from cluster.runtime.quiet import Skip
 from fusion.arrays import Bools, places
 from fusion.hosts.states import HostEvent, HostState
 from fusion.policy.availability.detector import Detector, HostVerdict, verdicts
@@ -41,14 +42,18 @@ class FailureDetection:
     limit_s: float
 
     def __post_init__(self) -> None:
-        self._began_s = self.core.clock.now()
+        self._began_s = self._due_s = self.core.clock.now()
+        self.core.hooks.skip.follow(self._skip)
+
+    def _skip(self, skip: Skip) -> None:
+        self._due_s = skip.moved(self._due_s)
 
     async def watch(self) -> None:
         """Read and judge the storage heartbeats at every renewal, until cancelled."""
-        due_s = self.core.clock.now()
+        self._due_s = self.core.clock.now()
         while True:
-            due_s = max(due_s + self.renewal_s, self.core.clock.now())
-            await self.core.clock.sleep(due_s - self.core.clock.now())
+            self._due_s = max(self._due_s + self.renewal_s, self.core.clock.now())
+            await self.core.clock.sleep(self._due_s - self.core.clock.now())
             self.judge(await self.heartbeats.read())
 
     def judge(self, reading: HeartbeatReading) -> None:

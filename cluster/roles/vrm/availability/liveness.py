@@ -12,6 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.enumerations import HOST_STATES
+from cluster.runtime.quiet import Skip
 from fusion.arrays import Bools, places, some
 from fusion.hosts.states import HostEvent, HostState
 from fusion.policy.availability.detector import Detector
@@ -41,22 +42,30 @@ class Liveness:
     detector: Detector
 
     def __post_init__(self) -> None:
+        self._due_s = 0.0
+        self.core.hooks.skip.follow(self._skip)
         # The silence of hosts that were on before this start of the VRM counts from now on.
         for host in self.core.inventory.hosts:
             if host.incarnation:
                 self.detector.watch(host.row, self.core.clock.now())
 
+    def _skip(self, skip: Skip) -> None:
+        self._due_s = skip.moved(self._due_s)
+        self.detector.move_heartbeats(skip.moved)
+        reported_s = self.core.inventory.host_figures.last_report_s
+        reported_s[:] = skip.moved(reported_s)
+
     async def watch(self, swept: Callable[[], None]) -> None:
         """Sweep at every interval until cancelled; ``swept`` is called after each."""
-        due_s = self.core.clock.now()
+        self._due_s = self.core.clock.now()
         while True:
-            due_s += self.core.interval_s
-            await self.core.clock.sleep(due_s - self.core.clock.now())
-            late_s = self.core.clock.now() - due_s
+            self._due_s += self.core.interval_s
+            await self.core.clock.sleep(self._due_s - self.core.clock.now())
+            late_s = self.core.clock.now() - self._due_s
             if late_s > self.core.interval_s:
                 # The VRM itself was suspended; the heartbeats are still waiting to be read.
                 log.warning("the VRM was suspended; this sweep for silent hosts is left out")
-                due_s = self.core.clock.now()
+                self._due_s = self.core.clock.now()
             else:
                 self.sweep()
             swept()

@@ -17,9 +17,17 @@ from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
+from cluster.runtime.quiet import Outlook, Skip
 from fusion.arrays import Bools, grown
 from fusion.errors import FusionError
-from fusion.policy.availability.restarts import Turn, Waiting, back_off_s, next_turns, rank
+from fusion.policy.availability.restarts import (
+    LONGEST_BACK_OFF_S,
+    Turn,
+    Waiting,
+    back_off_s,
+    next_turns,
+    rank,
+)
 from fusion.policy.availability.return_waits import ReturnWaits
 from fusion.policy.availability.silent_arrays import SilentArrays
 from fusion.spec import ClusterSpec
@@ -83,6 +91,22 @@ class RestartQueue:
         self._kept_places = False  # in the last round, or hosts were late
         self._changed = Broadcast()
         self.core.hooks.hosts_changed.follow(lambda _: self._grow())
+        self.core.hooks.judge_quiet.follow(self._judge_quiet)
+        self.core.hooks.skip.follow(self._skip)
+
+    def _judge_quiet(self, outlook: Outlook) -> None:
+        """Let time be skipped while VMs wait for a host, once they are tried at equal intervals."""
+        for entry in self._waiting.values():
+            outlook.intervals_s.add(LONGEST_BACK_OFF_S)
+            outlook.is_early |= back_off_s(entry.attempts_without_host) < LONGEST_BACK_OFF_S
+        waiting = {entry.failover.task.number for entry in self._waiting.values()}
+        for task in self.core.tasks.under_way():
+            if task.number not in waiting:
+                outlook.refuse(f"a task of the kind {task.kind} is under way")
+
+    def _skip(self, skip: Skip) -> None:
+        for entry in self._waiting.values():
+            entry.not_before_s = skip.moved(entry.not_before_s)
 
     def _grow(self) -> None:
         self._booting = grown(self._booting, len(self.core.inventory.hosts))

@@ -12,6 +12,7 @@ from cluster.roles.vrm.balancing.configuration import BalancingConfiguration
 from cluster.roles.vrm.balancing.execution import Execution
 from cluster.roles.vrm.balancing.load_history import LoadHistory
 from cluster.roles.vrm.balancing.observation import BalancingObservation
+from cluster.roles.vrm.balancing.quiet import QuietBalancing
 from cluster.roles.vrm.balancing.recommendations import RecommendationLog
 from cluster.roles.vrm.balancing.service import BalancingService
 from cluster.roles.vrm.balancing.waiting_vms import WaitingVms
@@ -74,6 +75,9 @@ def build(
         custom=custom,
     )
     core.hooks.switched_on.follow(balancer.plan_soon)
+    quiet = QuietBalancing(balancer)
+    core.hooks.judge_quiet.follow(quiet.judge)
+    core.hooks.skip.follow(quiet.skip)
     observation = BalancingObservation(core, log, balancer, placer=placer, hosts=hosts)
     service = BalancingService(
         core,

@@ -39,6 +39,12 @@ class ImbalanceWatch:
         elif result is PlanResult.IGNORES_LOADS:
             self.ignore_loads(cluster)
 
+    def has_seen(self, cluster: str, result: PlanResult) -> bool:
+        """Return whether further plans with ``result`` would change nothing here."""
+        if result is PlanResult.NO_MOVE_HELPS:
+            return cluster in self.reported
+        return cluster not in self.reported and cluster not in self._since_s
+
     def ignore_loads(self, cluster: str) -> None:
         """Report no imbalance of ``cluster``, since its settings do not demand balance."""
         self._clear(cluster, f"the loads of cluster {cluster} are not to be balanced now")

@@ -14,6 +14,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import network_pb2
 from cluster.runtime.hooks import Event, Question
+from cluster.runtime.quiet import Outlook, Skip
 from fusion.arrays import Bools
 from fusion.errors import FusionError
 from fusion.networks.switching.ports import Port
@@ -109,6 +110,10 @@ class Hooks:
     switched_on: Event[[str]] = field(default_factory=Event)
     #: A VM grows, and hosts on standby have to keep room for failures.
     reserve_needed: Event[[Vm, Sequence[Host]]] = field(default_factory=Event)
+    #: A simulation may skip quiet time: deadlines without a timer, and loads, have to prevent it.
+    judge_quiet: Event[[Outlook]] = field(default_factory=Event)
+    #: The clock is about to jump over quiet time: instants of regular work have to move with it.
+    skip: Event[[Skip]] = field(default_factory=Event)
 
     # Questions
 

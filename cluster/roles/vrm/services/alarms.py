@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
+from cluster.runtime.quiet import Outlook
 from fusion.availability.services.present import ServiceState, State
 from fusion.base.names import format_names
 
@@ -29,12 +30,19 @@ class ServiceAlarms:
         self._active = {
             name: kind for kind in (DEGRADED, DOWN) for name in active_objects(core.store, kind)
         }
+        self._is_patient = False  # whether an alarm follows unless a service recovers
+        core.hooks.judge_quiet.follow(self._judge_quiet)
+
+    def _judge_quiet(self, outlook: Outlook) -> None:
+        outlook.is_early |= self._is_patient
 
     def check(self, states: Mapping[str, ServiceState]) -> None:
         now_s = self._core.clock.now()
+        self._is_patient = False
         for name, one in states.items():
             before = self._active.get(name)
             kind = self._kind(one, now_s, before)
+            self._is_patient |= kind is None and one.state not in (State.UP, State.UNKNOWN)
             if kind == before:
                 continue
             if before is not None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.services import state_store
+from cluster.runtime.quiet import Skip
 from fusion.availability.services.present import (
     ServiceState,
     ServiceStates,
@@ -48,6 +49,10 @@ class ServiceWatch:
         self._present = self._settled
         self._reported_s = -float("inf")
         self._changes = 1
+        core.hooks.skip.follow(self._skip)
+
+    def _skip(self, skip: Skip) -> None:
+        self._reported_s = skip.moved(self._reported_s)
 
     def apply(self, silences: Silences, *, known_from_s: float, settled_s: float) -> None:
         """Apply what is known at present.

@@ -44,6 +44,7 @@ class Clients:
         self._away: list[tuple[float, float | None]] = []
         self._gaps = 0
         self._pause = 0
+        self._skipped_s = 0.0
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
         if self._pause:
@@ -67,6 +68,10 @@ class Clients:
         self._position = answer.position
         if answer.new_clients:
             self._learn(answer, patch)
+        if answer.skipped_s > self._skipped_s:  # all clients went on as before
+            self._since_s[self._gap == 0] += answer.skipped_s - self._skipped_s
+            self._tried_s += answer.skipped_s - self._skipped_s
+        self._skipped_s = answer.skipped_s
         if answer.summed:  # the last answers are unknown, which is no gap
             self._since_s[self._gap == 0] = np.nan
         self._note_first_answers(answer, patch)

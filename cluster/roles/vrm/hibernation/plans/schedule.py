@@ -18,6 +18,7 @@ from cluster.roles.vrm.hibernation.plans.planned_vms import PlannedVms, follower
 from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.broadcast import Broadcast
+from cluster.runtime.quiet import Outlook
 from fusion.policy.hibernation_plan import NO_PLAN, HibernationPlan, Turn, missed_turn, next_turn
 
 #: Heartbeats that a host needs at most from the start of its agent until it takes VMs.
@@ -51,6 +52,12 @@ class HibernationSchedule:
         followed = self.core.store.read("SELECT until_s FROM plans_followed")
         self._followed_s = float(followed[0][0]) if followed else self.core.clock.now()
         self.core.hooks.vms_specified.follow(self._handle_specified)
+        self.core.hooks.judge_quiet.follow(self._judge_quiet)
+
+    def _judge_quiet(self, outlook: Outlook) -> None:
+        """Refuse while idle times run, which hosts measure. Turns of the day have timers."""
+        if self._idle.next_s < math.inf:
+            outlook.refuse("VMs hibernate when they are idle")
 
     async def run(self) -> None:
         """Follow plans until cancelled."""

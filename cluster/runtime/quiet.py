@@ -1,0 +1,65 @@
+"""Quiet time, which a simulated world may skip; see docs/quiet-time.md.
+
+The clock of the VRM jumps, so that its records have the instants of the calendar. The clocks of all
+other roles stand still, so that their leases and time limits need no change.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+from typing import TypeVar
+
+import numpy as np
+
+from fusion.arrays import Floats
+
+Instants = TypeVar("Instants", float, Floats)
+
+
+@dataclass(slots=True)
+class Outlook:
+    """Conditions of the roles for a skip that would begin now.
+
+    Nothing has changed for ``unchanged_s``.
+    """
+
+    unchanged_s: float
+    #: Clause on the first thing that prevents the skip.
+    obstacle: str = ""
+    #: Whether a role has yet to see enough of the present state.
+    is_early: bool = False
+    #: Longest duration of the skip, and the time before anything happens that is not skipped.
+    most_s: float = math.inf
+    lead_s: float = 0.0
+    #: Intervals of regular work. Only their common multiples are skipped.
+    intervals_s: set[float] = field(default_factory=set)
+    #: Owners of long timers that are set anew after a skip.
+    rescheduled: list[object] = field(default_factory=list)
+
+    def refuse(self, obstacle: str) -> None:
+        self.obstacle = self.obstacle or obstacle
+
+    def end_within(self, duration_s: float) -> None:
+        self.most_s = min(self.most_s, duration_s)
+
+    def need_lead(self, duration_s: float) -> None:
+        self.lead_s = max(self.lead_s, duration_s)
+
+
+@dataclass(frozen=True, slots=True)
+class Skip:
+    """Time from ``at_s`` that is left out. All regular work took place in the ``calm_s`` before."""
+
+    at_s: float
+    lasting_s: float
+    calm_s: float
+
+    def moved(self, instants_s: Instants) -> Instants:
+        """Return instants of the calendar after the skip: those of regular work move with it."""
+        is_regular = instants_s >= self.at_s - self.calm_s
+        moved_s = np.where(is_regular, instants_s + self.lasting_s, instants_s)
+        return moved_s if isinstance(instants_s, np.ndarray) else float(moved_s)
+
+    def __str__(self) -> str:
+        return f"{self.lasting_s:g} s are skipped"

@@ -1,0 +1,134 @@
+"""Search for quiet time: only heartbeats, renewals, and requests that end as the last ones did."""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Iterable
+from fractions import Fraction
+
+from cluster.runtime.quiet import Outlook, Skip
+from cluster.simulated.network.wires import KEEPALIVE_S
+from cluster.simulated.time.loop import Timer
+from cluster.simulated.time.party import NO_PARTY, PARTY
+from cluster.simulated.world.skipping import is_dated, is_long
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.skipped_time import Obstacle, SkippedTime
+from fusion.chaos.faults.kinds import FaultKind
+
+#: Faults that act by chance or on loads. During all others, the same happens again and again.
+RESTLESS = (
+    *(FaultKind.LOSSY_LINK, FaultKind.FLAPPING, FaultKind.SLOW_LINK, FaultKind.BANDWIDTH),
+    *(FaultKind.LOAD_BURST, FaultKind.GUEST_MEMORY_HOG, FaultKind.GUEST_NETWORK_HOG),
+    FaultKind.UPLINK_FLAPPING,
+)
+
+#: Heartbeat intervals between two attempts to skip, and before the end of a skip in which the VRM
+#: gets the present loads.
+AGAIN, LEAD = 2.0, 2.0
+
+CHANGES = "the datacenter changes, or has just changed"
+
+
+class QuietTime:
+    """Watches ``world`` between two instants, and finds the time that can be skipped."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self._world = world
+        self._signs: object = None
+        self._changed_s = self._seen_s = self._due_s = world.loop.now_s
+        self._why = CHANGES
+        self._skipped_s = 0.0
+        self._exact_s = defaultdict[str, float](float)
+
+    def account(self) -> SkippedTime:
+        """Return the time that was skipped up to now, and the causes for the rest."""
+        rest = Obstacle(self._why, self._world.loop.now_s - self._seen_s)
+        earlier = (Obstacle(*each) for each in self._exact_s.items())
+        return SkippedTime.of(self._skipped_s, (*earlier, rest))
+
+    def find(self, end_s: float) -> Skip | None:
+        """Return the skip that can begin now and ends before ``end_s``, if there is one.
+
+        The caller has to carry it out. It calls this about once a tick.
+        """
+        now_s, signs = self._world.loop.now_s, self._signs_of_change()
+        self._exact_s[self._why] += now_s - self._seen_s
+        self._seen_s = now_s
+        if signs != self._signs:
+            self._signs, self._changed_s, self._due_s = signs, now_s, now_s
+        if now_s < self._due_s:
+            return None
+        outlook = self._judge(now_s - self._changed_s)
+        self._why = outlook.obstacle or CHANGES
+        calm_s = max(outlook.intervals_s)
+        self._due_s = max(self._changed_s + calm_s, now_s + AGAIN * self._heartbeat_s)
+        if outlook.obstacle or outlook.is_early or outlook.unchanged_s < calm_s:
+            return None
+        self._judge_timers(outlook, calm_s)
+        period_s = _common_multiple(outlook.intervals_s)
+        lasting_s = (min(outlook.most_s, end_s - now_s) - outlook.lead_s) // period_s * period_s
+        if not outlook.obstacle and period_s > max(end_s - now_s, 100 * calm_s):
+            outlook.refuse(f"the intervals of regular work repeat only every {period_s:,} s")
+        self._why = outlook.obstacle or CHANGES
+        if outlook.obstacle or lasting_s <= 0:
+            return None
+        self._seen_s = self._due_s = now_s + lasting_s
+        self._skipped_s += lasting_s
+        return Skip(now_s, lasting_s, calm_s)
+
+    @property
+    def _heartbeat_s(self) -> float:
+        return self._world.datacenter.heartbeat_interval_s
+
+    def _signs_of_change(self) -> object:
+        """Return something that differs after each change of processes, faults, records and VMs."""
+        world, facts = self._world, self._world.vrm_facts
+        return (
+            world.fabric.population,
+            world.wires.cuts,
+            [span.ended_s for span in world.faults],
+            None if facts is None else facts.changes,
+            [agent.changes for agent in world.supply.living_agents()],
+        )
+
+    def _judge(self, unchanged_s: float) -> Outlook:
+        world, datacenter = self._world, self._world.datacenter
+        outlook = Outlook(unchanged_s, lead_s=LEAD * self._heartbeat_s)
+        outlook.intervals_s |= {datacenter.tick_s, self._heartbeat_s, datacenter.renewal_s}
+        outlook.intervals_s |= {client.every_s for client in datacenter.clients}
+        outlook.intervals_s |= {request.every_s for request in datacenter.traffic.requests}
+        # A silence has its last effects when leases and connections end.
+        outlook.intervals_s.add(math.ceil(datacenter.lease_s / KEEPALIVE_S) * KEEPALIVE_S)
+        if world.second_site is not None:
+            outlook.refuse("there is a second site")
+        for span in world.faults:
+            if span.fault.kind in RESTLESS and span.ended_s is None:
+                outlook.refuse(f"a fault {span.fault.kind} lasts")
+        if outlook.obstacle or unchanged_s < max(outlook.intervals_s):
+            return outlook
+        for role in (world.living_vrm, world.living_gateway, *world.supply.living_agents()):
+            if role is not None:
+                role.judge_quiet(outlook)
+        return outlook
+
+    def _judge_timers(self, outlook: Outlook, calm_s: float) -> None:
+        """End the skip before the next dated timer. A role whose clock stands still must not wait
+        for long.
+        """
+        world, rescheduled = self._world, {*map(id, outlook.rescheduled)}
+        for when_s, timer in world.loop.timers():
+            if is_dated(world, timer, calm_s):
+                outlook.end_within(when_s - world.loop.now_s)
+            elif isinstance(timer, Timer) and timer.step[2] is not NO_PARTY:
+                callback, _, context = timer.step
+                owner = getattr(callback, "__self__", None)
+                if is_long(timer, calm_s) and id(owner) not in rescheduled:
+                    party = context[PARTY]
+                    assert party is not None
+                    outlook.refuse(f"{party.name} waits for the end of some work")
+
+
+def _common_multiple(intervals_s: Iterable[float]) -> int:
+    """Return the least whole number of seconds that is a multiple of all ``intervals_s``."""
+    return math.lcm(*(Fraction(each).limit_denominator(1000).numerator for each in intervals_s))

@@ -1,0 +1,74 @@
+"""Skips of quiet time in a world: its timers, its roles, and samples of the loads."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator
+
+from cluster.runtime.quiet import Skip
+from cluster.simulated.time.loop import Step, Timer
+from cluster.simulated.time.party import NO_PARTY, PARTY
+from cluster.simulated.world.world import SimulatedWorld
+
+#: Loads are sampled this often in a short skip. A longer one has ``SAMPLES``, or one for each
+#: ``LONGEST_STEP_S``.
+SAMPLE_S, SAMPLES, LONGEST_STEP_S = 20.0, 24, 6 * 3600.0
+
+#: Its multiples are evenly spread between whole numbers, and in step with no period of a load.
+_GOLDEN = (math.sqrt(5.0) - 1.0) / 2.0
+
+
+def skip_time(
+    world: SimulatedWorld, skip: Skip, sampled: Callable[[], None] = lambda: None
+) -> None:
+    """Let the time of ``skip`` pass without messages; ``sampled`` is called with each new load."""
+    loop, agents = world.loop, world.supply.living_agents()
+    world.trace.note(loop.now_s, f"skipped {skip.lasting_s!r}")
+    world.skipping()
+    loop.delay_timers(skip.lasting_s, lambda timer: not is_dated(world, timer, skip.calm_s))
+    world.fabric.skip(skip.lasting_s)
+    for role in (world.living_vrm, world.living_gateway, *agents):
+        if role is not None:
+            role.skip(skip)
+    varying = [agent for agent in agents if agent.has_loads_that_vary(skip.lasting_s)]
+    *steps_s, last_s = _steps_s(skip)
+    for step_s in steps_s:
+        loop.skip(step_s)
+        for agent in varying:
+            agent.follow_loads()
+        sampled()
+    loop.skip(last_s)
+    for agent in agents:
+        agent.follow_loads()
+    sampled()
+
+
+def is_dated(world: SimulatedWorld, timer: Step | Timer, calm_s: float) -> bool:
+    """Return whether ``timer`` is due at an instant of the calendar, and is no regular work.
+
+    Such are those of faults and operators, and the long ones of the VRM.
+    """
+    if not isinstance(timer, Timer) or timer.step[2] is NO_PARTY:
+        return False
+    party = timer.step[2].get(PARTY)
+    is_of_vrm = world.vrm_process is not None and party is world.vrm_process.party
+    return party is None or (is_of_vrm and is_long(timer, calm_s))
+
+
+def is_long(timer: Timer, calm_s: float) -> bool:
+    """Return whether ``timer`` was set for longer than any regular work waits."""
+    return timer.when() - timer.set_s > calm_s + 1e-6
+
+
+def _steps_s(skip: Skip) -> Iterator[float]:
+    """Yield whole seconds of uneven length that add up to the skip."""
+    lasting_s, done_s = skip.lasting_s, 0.0
+    count = max(
+        min(math.ceil(lasting_s / SAMPLE_S), SAMPLES), math.ceil(lasting_s / LONGEST_STEP_S)
+    )
+    for step in range(1, count):
+        late = (skip.at_s + step) * _GOLDEN % 1.0 - 0.5
+        until_s = float(round((step + late) * lasting_s / count))
+        yield until_s - done_s
+        done_s = until_s
+    yield lasting_s - done_s

@@ -1,0 +1,52 @@
+"""Account of quiet time that a simulation has skipped, and of the causes for the rest."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from fusion.units import format_duration
+
+#: Causes that a sentence names.
+NAMED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Obstacle:
+    """Cause for which time was simulated exactly, as a clause, and that time."""
+
+    why: str
+    lasted_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class SkippedTime:
+    """Time that was left out. ``not_skipped`` has the rest by its causes, the longest first."""
+
+    skipped_s: float = 0.0
+    not_skipped: tuple[Obstacle, ...] = ()
+
+    @staticmethod
+    def of(skipped_s: float, obstacles: Iterable[Obstacle]) -> SkippedTime:
+        lasted_s = defaultdict[str, float](float)
+        for each in obstacles:
+            lasted_s[each.why] += each.lasted_s
+        longest_first = sorted(lasted_s.items(), key=lambda each: -each[1])
+        return SkippedTime(skipped_s, tuple(Obstacle(*each) for each in longest_first if each[1]))
+
+    def __add__(self, other: SkippedTime) -> SkippedTime:
+        return SkippedTime.of(
+            self.skipped_s + other.skipped_s, self.not_skipped + other.not_skipped
+        )
+
+    def __str__(self) -> str:
+        skipped = format_duration(round(self.skipped_s)) if self.skipped_s else "nothing"
+        causes = [
+            f"{format_duration(round(each.lasted_s))} since {each.why}"
+            for each in self.not_skipped[:NAMED]
+        ]
+        text = f"{skipped} was skipped" + (f"; not skipped: {'; '.join(causes)}" if causes else "")
+        if self.skipped_s:
+            text += "; loads in skipped time are sampled, and raise no alarms"
+        return text
