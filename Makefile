@@ -1,5 +1,5 @@
 # Everything runs in .venv, made on first use from the index that pip is set up for.
-PYTHON ?= python3
+# It gets the newest supported Python that is found, or the one that PYTHON=... names.
 BIN := .venv/bin
 
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
@@ -8,8 +8,7 @@ unexport PYTHONDONTWRITEBYTECODE
 .PHONY: demo test test-long test-nightly test-kubernetes test-times coverage check lint benchmark protos clean
 
 define install
-	@$(PYTHON) -c 'import sys; sys.exit(0 if (3, 11) <= sys.version_info[:2] <= (3, 14) else "python3 is %d.%d; Python 3.11 to 3.14 is needed (make PYTHON=python3.12 ...)" % sys.version_info[:2])'
-	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
+	@./scripts/make-venv.sh .venv
 	$(BIN)/pip install --quiet --disable-pip-version-check --constraint constraints.txt --editable '$(1)'
 endef
 

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 out=${1:-.}
 env=.venv-codegen
 if [ ! -x $env/bin/protoc-gen-mypy ]; then
-    python3 -m venv $env
+    ./scripts/make-venv.sh $env
     $env/bin/pip install --quiet --disable-pip-version-check grpcio-tools==1.80.0 mypy-protobuf==5.1.0 protobuf==6.33.6
 fi
 PATH="$PWD/$env/bin:$PATH" $env/bin/python -m grpc_tools.protoc -I protos \

@@ -1,13 +1,85 @@
-"""The project, its introduction and the Makefile name the same versions of Python."""
+"""The versions of Python that the project names, and the one that ``make`` chooses."""
 
 from __future__ import annotations
 
+import shutil
+import subprocess
+import sys
 import tomllib
 from pathlib import Path
 
+import pytest
 from packaging.specifiers import SpecifierSet
 
 ROOT = Path(__file__).parents[2]
+SCRIPT = ROOT / "scripts" / "make-venv.sh"
+
+#: Runs the code of ``-c`` in a real Python with a changed identity, and only marks a new ``venv``.
+FAKE = """#!{python} -IS
+import os, sys, sysconfig, types
+if sys.argv[1:3] == ["-m", "venv"]:
+    os.makedirs(sys.argv[-1] + "/bin", exist_ok=True)
+    if not {makes_venv}:
+        sys.exit(1)
+    for name in ("pip", "python"):
+        os.symlink(sys.argv[0], sys.argv[-1] + "/bin/" + name)
+    sys.exit()
+for name in ("ctypes", "ensurepip", "sqlite3", "ssl", "venv"):
+    sys.modules[name] = None if name == {lacks!r} else types.ModuleType(name)
+sysconfig.get_config_var = {{"Py_GIL_DISABLED": {free_threaded}}}.get
+sys.implementation.name = {implementation!r}
+sys.version_info = (3, {minor}, 0, {level!r}, 0)
+exec(sys.argv[2])
+"""
+USUAL = {
+    "makes_venv": True,
+    "lacks": "",
+    "free_threaded": 0,
+    "implementation": "cpython",
+    "level": "final",
+}
+
+
+class Machine:
+    """A clone's folder, and a PATH of two folders with fake interpreters."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.places = [folder / "first place", folder / "second"]
+        for place in self.places:
+            place.mkdir()
+        (self.places[1] / "sort").symlink_to(shutil.which("sort") or "sort")
+
+    def install(self, name: str, minor: int, place: int = 0, **changes: object) -> Path:
+        file = self.places[place] / name
+        file.write_text(FAKE.format(python=sys.executable, minor=minor, **USUAL | changes))
+        file.chmod(0o755)
+        return file
+
+    def install_failing_shim(self, name: str) -> None:
+        (self.places[0] / name).write_text("#!/bin/sh\necho 'pyenv: not found' >&2\nexit 127\n")
+        (self.places[0] / name).chmod(0o755)
+
+    def make(self, **variables: str) -> subprocess.CompletedProcess[str]:
+        environment = {"PATH": ":".join(map(str, self.places)), **variables}
+        return subprocess.run(
+            [SCRIPT, ".venv"],
+            cwd=self.folder,
+            env=environment,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+
+    def chosen(self, **variables: str) -> Path:
+        made = self.make(**variables)
+        assert made.returncode == 0, made.stderr
+        return (self.folder / ".venv/bin/python").readlink()
+
+
+@pytest.fixture
+def machine(tmp_path: Path) -> Machine:
+    return Machine(tmp_path)
 
 
 def test_all_name_the_same_versions() -> None:
@@ -15,6 +87,78 @@ def test_all_name_the_same_versions() -> None:
     allowed = SpecifierSet(project["requires-python"])
     first, *_, last = [minor for minor in range(100) if f"3.{minor}" in allowed]
     assert f"Python 3.{first} to 3.{last}" in (ROOT / "README.md").read_text(encoding="utf-8")
-    makefile = (ROOT / "Makefile").read_text(encoding="utf-8")
-    assert f"(3, {first}) <= sys.version_info[:2] <= (3, {last})" in makefile
-    assert f"Python 3.{first} to 3.{last} is needed" in makefile
+    assert f"oldest={first} newest={last}" in SCRIPT.read_text(encoding="utf-8")
+
+
+def test_the_newest_supported_one_is_chosen_under_any_name(machine: Machine) -> None:
+    machine.install("python3", 15)
+    machine.install("python3.12", 12)
+    newest = machine.install("python", 14, place=1)
+    assert machine.chosen() == newest
+
+
+def test_the_path_decides_between_equal_versions(machine: Machine) -> None:
+    machine.install("python3", 11, place=1)
+    first = machine.install("python3.11", 11)
+    assert machine.chosen() == first
+
+
+def test_a_failing_shim_hides_nothing(machine: Machine) -> None:
+    machine.install("python3", 11)
+    for name in ("python3.13", "python3.12"):
+        machine.install_failing_shim(name)
+    hidden = machine.install("python3.12", 12, place=1)
+    assert machine.chosen() == hidden
+
+
+@pytest.mark.parametrize(
+    "defect",
+    [
+        {"lacks": "ensurepip"},
+        {"lacks": "sqlite3"},
+        {"makes_venv": False},
+        {"free_threaded": 1},
+        {"level": "candidate"},
+        {"implementation": "pypy"},
+    ],
+    ids=lambda defect: "-".join(map(str, *defect.items())),
+)
+def test_an_unsuitable_one_is_passed_over(machine: Machine, defect: dict) -> None:
+    machine.install("python3.14", 14, **defect)
+    older = machine.install("python3", 11)
+    assert machine.chosen() == older
+
+
+def test_the_variable_wins(machine: Machine) -> None:
+    machine.install("python3.14", 14)
+    named = machine.install("python3.12", 12)
+    assert machine.chosen(PYTHON="python3.12") == named
+
+
+@pytest.mark.parametrize(("name", "why"), [("python3", "is 3.9"), ("absent", "does not run")])
+def test_a_wrong_variable_is_refused(machine: Machine, name: str, why: str) -> None:
+    machine.install("python3", 9)
+    machine.install("python3.14", 14)
+    made = machine.make(PYTHON=name)
+    assert made.returncode == 1
+    assert f"PYTHON={name} {why}; Python 3.11 to 3.14 is needed" in made.stderr
+    assert not (machine.folder / ".venv").exists()
+
+
+def test_an_existing_environment_is_kept(machine: Machine) -> None:
+    older = machine.install("python3", 11)
+    assert machine.chosen() == older
+    machine.install("python3.14", 14)
+    assert machine.make().stderr == ""
+    assert ".venv keeps its Python 3.11" in machine.make(PYTHON="python3.14").stderr
+    assert machine.chosen() == older
+
+
+def test_the_message_without_any_names_what_was_found(machine: Machine) -> None:
+    assert machine.make().stderr.startswith("Python 3.11 to 3.14 is needed")
+    machine.install("python3", 10)
+    without_venv = machine.install("python3.12", 12, lacks="ensurepip")
+    made = machine.make()
+    assert made.returncode == 1
+    assert str(without_venv) in made.stderr
+    assert "make PYTHON=" in made.stderr
