@@ -27,6 +27,9 @@ TESTING = ("pytest", "pytest-timeout", "pytest-xdist", "hypothesis")
 #: Tests that reach dependencies which the commands do not: tables, compression, the REST interface.
 TESTS = ("files/importers", "frontends/rest", "files/datacenter", "roles/agent/test_migration.py")
 
+#: Tests of the private parts of Ray that make a launch fast. A launch works without them, slowly.
+OF_RAY = "tests/live/test_ray_shortcuts.py"
+
 
 def main() -> None:
     """Check the sets that the arguments name; the exit code tells whether all work."""
@@ -93,6 +96,7 @@ def try_out(folder: Path, python: Path) -> None:
         run([fusion, "down"])
     tests = [ROOT / "tests" / "cluster" / each for each in TESTS]
     run([python, "-m", "pytest", "-q", "-m", "not long and not live", "-n", "auto", *tests])
+    run([python, "-m", "pytest", "-q", OF_RAY])
 
 
 def run(command: Sequence[str | Path]) -> None:

@@ -3,14 +3,17 @@
 import re
 import time
 from collections.abc import Iterator
+from statistics import median
 
 import grpc
 import pytest
 
+from cluster.live.launch.ray_shortcuts import PLAIN_RAY
 from cluster.live.run.progress import LaunchStep
 from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
 from tests.benchmarks.launched import Measured, bare_ray_s, launched
 
+SHARE_REQUIRED = 0.55
 PACKED_REQUIRED_S = 60.0
 WATCHED_S = 60.0
 CORES_REQUIRED = 1.0
@@ -41,6 +44,21 @@ def test_launch_of_one_actor_per_host() -> None:
         told(f"{hosts} hosts up", demo.complete_s[LaunchStep.HOSTS], required_s)
         told("and all their VMs running", up_s, required_s)
         print(f"  {up_s / calibration_s:.1f} times a bare ray.init() of {calibration_s:.1f} s")
+
+
+def test_launch_beside_the_usual_start_of_ray(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Three pairs in turn. Both launches wait 4 s for the guests to boot."""
+    wall_s: dict[str, list[float]] = {"0": [], "1": []}
+    used_s: dict[str, list[float]] = {"0": [], "1": []}
+    for plain in ("1", "0") * 3:
+        monkeypatch.setenv(PLAIN_RAY, plain)
+        with launched("demo") as demo:
+            wall_s[plain].append(demo.complete_s[LaunchStep.UP])
+            used_s[plain].append(sum(demo.cpu_s().values()))
+    print("\nlaunch of demo with the fork server, and with the usual start of Ray:")
+    for what, times_s in (("processor time", used_s), ("wall time", wall_s)):
+        print(f"  {what}: {median(times_s['0']):.1f} s and {median(times_s['1']):.1f} s")
+    told("wall time", median(wall_s["0"]), SHARE_REQUIRED * median(wall_s["1"]))
 
 
 def test_launch_of_packed_hosts(thousand: Measured) -> None:
