@@ -1,7 +1,7 @@
-"""Processor time of a survey of many hosts, from a few of its runs.
+"""Processor time of a whole survey of many hosts, beside that of one without shortcuts.
 
-``python -m tests.benchmarks.bench_survey`` surveys 200 hosts with 25 services of one form. It tries
-some of the single failures and pairs, evenly spread over all, and multiplies.
+``python -m tests.benchmarks.bench_survey`` surveys 200 hosts with 25 services of one form. The
+exact survey would take most of an hour, so some of its runs stand for all, evenly spread.
 """
 
 from __future__ import annotations
@@ -15,9 +15,12 @@ from pathlib import Path
 import yaml
 
 from cluster.files import datacenter as datacenter_file
-from cluster.tools.survey.harm import Case
+from cluster.tools.survey.confirmation import agree, confirmed_weak_spots
+from cluster.tools.survey.harm import Case, Method
+from cluster.tools.survey.result import surveyed
+from cluster.tools.survey.shortcuts import deviation_s
 from cluster.tools.survey.survey import Survey
-from cluster.tools.survey.trials import trials
+from cluster.tools.survey.trials import Trials, trials
 
 #: Each service: web servers, applications and a pair of databases.
 TIERS = {"web": (4, "4GiB", "5s"), "app": (2, "8GiB", "10s"), "db": (2, "16GiB", "20s")}
@@ -62,35 +65,54 @@ def cpu_s() -> float:
     return sum(each.ru_utime + each.ru_stime for each in used)
 
 
-def _cpu_of(survey: Survey, cases: Sequence[Case]) -> float:
-    """Return the mean processor time of a few of ``cases``."""
-    began_s, known = cpu_s(), len(survey.run.known)
-    for result in survey.run.run(cases):
-        assert not result.problem, result.problem
-    return (cpu_s() - began_s) / max(len(survey.run.known) - known, 1)
+def _exact_s(run: Trials, cases: Sequence[Case], runs: int) -> float:
+    """Return the processor time of exact trials of all ``cases``, from about ``runs`` of them."""
+    some = cases[:: max(len(cases) // runs, 1)]
+    began_s = cpu_s()
+    for quick, exact in run.repeat(dict.fromkeys(some, Method.EXACT)):
+        assert agree(quick, exact, deviation_s(run.datacenter, quick.method)), exact.case
+    return (cpu_s() - began_s) * len(cases) / len(some)
+
+
+def measure(hosts: int, services: int, runs: int) -> float:
+    """Print the time of each part of a survey, and return its ratio to that of an exact one."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder) / "large.yaml"
+        file.write_text(large_file(hosts, services), encoding="utf-8")
+        datacenter = datacenter_file.load(str(file))
+    parts_s: dict[str, float] = {}
+    began_s = cpu_s()
+
+    def note(part: str, text: str = "") -> None:
+        parts_s[part] = cpu_s() - began_s - sum(parts_s.values())
+        print(f"{parts_s[part]:7.1f} s  {text}{part}", flush=True)
+
+    with trials(datacenter, str(file), 1) as run:
+        survey = Survey(run)
+        note("launch")
+        survey.try_singles()
+        note("single failures", f"{len(run.known)} ")
+        survey.try_pairs()
+        note("pairs", f"{survey.pairs} ")
+        findings = confirmed_weak_spots(survey)
+        note("weak spots", f"{len({each.result.case for each in findings})} confirmed ")
+        assert not surveyed(survey, findings).result.refuted_runs
+        note("forecast")
+        exact_s = parts_s["launch"] + parts_s["forecast"]
+        for count in (1, 2):
+            cases = [case for case in run.known if len(case.failures) == count]
+            exact_s += _exact_s(run, cases, runs) if cases else 0.0
+    print(f"{sum(parts_s.values()):7.1f} s in all; without shortcuts about {exact_s:.0f} s")
+    return sum(parts_s.values()) / exact_s
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--hosts", type=int, default=200)
     parser.add_argument("--services", type=int, default=25)
-    parser.add_argument("--runs", type=int, default=6, help="pairs that are tried")
+    parser.add_argument("--runs", type=int, default=12, help="exact runs of singles, and of pairs")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        file = Path(folder) / "large.yaml"
-        file.write_text(large_file(options.hosts, options.services), encoding="utf-8")
-        with trials(datacenter_file.load(str(file)), str(file), 1) as run:
-            survey = Survey(run)
-            singles = len(survey.classes)
-            print(f"{len(survey.failures)} single failures, {singles} differ", flush=True)
-            deaths = [survey.alone(group[0]) for group in survey.classes if group[0].deadly]
-            single_s = _cpu_of(survey, deaths)
-            print(f"{single_s:.2f} s for each of {len(deaths)} deaths", flush=True)
-            pairs = survey.planned_pairs()
-            print(f"{len(pairs)} pairs differ", flush=True)
-            pair_s = _cpu_of(survey, pairs[:: len(pairs) // options.runs + 1])
-            total_s = singles * single_s + len(pairs) * pair_s
-            print(f"{pair_s:.2f} s for a pair; {total_s / 60:.0f} min in all", flush=True)
+    print(f"ratio {measure(options.hosts, options.services, options.runs):.2f}")
 
 
 if __name__ == "__main__":

@@ -17,6 +17,9 @@ from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
 from cluster.cli.terminal.time_limit import without_interrupts
 from fusion.errors import InvalidInput
 
+#: Bounds of the simulated years; the lower one is about an hour.
+LEAST_YEARS, MOST_YEARS = 0.0001, 10_000
+
 chaos_survey = typer.Typer(no_args_is_help=True)
 
 
@@ -48,6 +51,14 @@ def survey(
             metavar="DIR", help="Folder for a page, survey.json, and the weak spots as experiments."
         ),
     ] = None,
+    verify: Annotated[
+        bool,
+        typer.Option("--verify", help="Also simulate years, and compare them with the forecast."),
+    ] = False,
+    years: Annotated[
+        float | None,
+        typer.Option(metavar="N", help="Years for --verify; default: enough for 100 failures."),
+    ] = None,
     exact: Annotated[
         bool,
         typer.Option("--exact", help="Send every message in all runs, not only for weak spots."),
@@ -60,26 +71,28 @@ def survey(
     """Find the failures that break services, alone and in pairs, and what they cost in a year.
 
     Every single failure is simulated first, then pairs, the most harmful first. Exits 1 if a
-    service misses its objective, and 3 if the time ended before all single failures were tried.
+    service misses its objective, and 3 if the time ended before all single failures were tried, or
+    if --verify has no year.
     """
     from cluster.cli.chaos.survey_now import file_of_now
     from cluster.cli.chaos.survey_output import deliver_surveys
-    from cluster.cli.chaos.survey_runs import Design, survey_designs
+    from cluster.cli.chaos.survey_runs import Design, Options, survey_designs
     from cluster.cli.terminal.nodes import ray_nodes
     from cluster.tools.survey.report.page import CHANGED
 
     if bool(source) == bool(now):
         raise InvalidInput("FILE: write a datacenter file, or else --now and a running datacenter")
     limit_s = _limit_s(within)
+    _check_years(years, verify)
     check_folder(report, "--report")
     if report is not None and compare:
         check_folder(report / CHANGED, "--report")
-    options = {"--within": within, "--compare": compare}
-    given = [word for option in options.items() if option[1] for word in option]
-    given += ["--exact"] * exact
+    options = {"--within": within, "--compare": compare, "--years": f"{years:g}" if years else ""}
+    given = [word for name, value in options.items() if value for word in (name, value)]
+    given += ["--verify"] * verify + ["--exact"] * exact
     with file_of_now(now, report) if now else nullcontext(source) as first:
         sources = [first, compare] if compare else [first]
-        designs = [Design.of(each, datasets, exact=exact) for each in sources]
+        designs = [Design.of(each, datasets, Options(exact, verify, years)) for each in sources]
         began_s = time.monotonic()
         with ray_nodes(ray_address, jobs) as nodes:
             limit_s -= time.monotonic() - began_s
@@ -93,6 +106,13 @@ def survey(
                 report=report,
                 json=json,
             )
+
+
+def _check_years(years: float | None, verify: bool) -> None:
+    if years is not None and not verify:
+        raise InvalidInput("--years: only together with --verify")
+    if years is not None and not LEAST_YEARS <= years <= MOST_YEARS:
+        raise InvalidInput(f"--years: write a number from {LEAST_YEARS:g} to {MOST_YEARS:,}")
 
 
 def _limit_s(within: str) -> float:

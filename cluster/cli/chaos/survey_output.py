@@ -20,6 +20,7 @@ from cluster.tools.survey.report.page import CHANGED, PAGE, page
 from cluster.tools.survey.result import Surveyed
 from cluster.tools.survey.survey import Finding
 from cluster.tools.survey.text import Line, lines
+from cluster.tools.survey.verification_text import verification_lines
 
 _FINDING = re.compile(r"finding-([0-9]+)\.yaml")
 
@@ -48,8 +49,10 @@ def deliver_surveys(
             output.document(document)
             return
         print_lines(lines(first.result, str(report or "")))
+        print_lines(verification_lines(first.result.verification))
         if comparison is not None:
             print_lines(comparison_lines(comparison))
+            print_lines(verification_lines(comparison.changed.verification, comparison.name))
 
     def write(folder: Path) -> None:
         with reported(folder):

@@ -5,10 +5,11 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 
+from cluster.cli.chaos.survey_years import check_years, verify
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
@@ -38,28 +39,38 @@ _FORECAST_SHARE, _LAST_SHARE = 0.05, 0.25
 #: Share of the time after pairs that the weak spots may take.
 _SPOTS_SHARE = 0.7
 
+#: Share of the time for a survey that simulated years follow.
+_VERIFIED_SHARE = 0.5
+
 #: Time after the limit in which runs end in good order.
 _GRACE_S = 2.0
 
 
 @dataclass(frozen=True, slots=True)
+class Options:
+    """Options of surveys: no shortcuts if ``exact``, and so many ``years`` if it ``verifies``."""
+
+    exact: bool = False
+    verifies: bool = False
+    years: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class Design:
-    """A datacenter with services, and the file or scenario that describes it. Its survey takes no
-    shortcuts if it is ``exact``.
-    """
+    """A datacenter with services, the file or scenario that describes it, and its options."""
 
     source: str
     datacenter: Datacenter
     origin: files.Origin
     basis: Basis = Basis.FILE
-    exact: bool = False
+    options: Options = field(default_factory=Options)
 
     @property
     def title(self) -> str:
         return title_of(Path(Path(self.source).name))
 
     @staticmethod
-    def of(source: str, datasets: Path | None, *, exact: bool = False) -> Design:
+    def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         loaded = datacenter_file.load(source, datasets=datasets)
         datacenter = services_of(loaded)
@@ -68,7 +79,7 @@ class Design:
         if homeless := sentences(vms_without_room(datacenter), "will not start"):
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets)
-        return Design(source, datacenter, origin, basis_of(loaded), exact)
+        return Design(source, datacenter, origin, basis_of(loaded), options)
 
 
 def survey_designs(
@@ -84,6 +95,9 @@ def survey_designs(
         limit = TimeLimit(interrupted, began_s + limit_s)
         at_once = jobs if nodes is None else nodes.jobs
         progress, found = RunProgress(at_once, limit=limit, logged=True), []
+        for design in designs:
+            if design.options.verifies:
+                check_years(design.datacenter, design.title, limit, progress)
         for number, design in enumerate(designs):
             progress.title = design.title if len(designs) > 1 else ""
             part = limit.part(1.0 / (len(designs) - number))
@@ -98,13 +112,15 @@ def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
         return ExitCode.INTERRUPTED
     if any(each.verdict is Verdict.MISSED for result in results for each in result.services):
         return 1
-    return 0 if all(result.complete for result in results) else 3
+    unverified = any(each.verification and not each.verification.years for each in results)
+    return 0 if all(result.complete for result in results) and not unverified else 3
 
 
 def _surveyed(
     design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: RunProgress
 ) -> Surveyed:
     """Survey ``design``; after an interruption, or the end of its time, return what there is."""
+    whole, limit = limit, limit.part(_VERIFIED_SHARE if design.options.verifies else 1.0)
     try:
         with ExitStack() as stack:
             progress.begin("launch")
@@ -114,7 +130,7 @@ def _surveyed(
                 jobs,
                 nodes,
                 interrupted=limit.ended,
-                exact=design.exact,
+                exact=design.options.exact,
             )
             run = stack.enter_context(launched)
             with enforced(limit):
@@ -130,7 +146,12 @@ def _surveyed(
                     survey.revise(lambda: True)
                 findings = weak_spots(survey, lambda: True)
             with without_interrupts(limit):
-                return surveyed(survey, findings, design.basis)
+                found = surveyed(survey, findings, design.basis)
+        if not design.options.verifies:
+            return found
+        years = design.options.years
+        verification = verify(survey, years, jobs=jobs, nodes=nodes, limit=whole, progress=progress)
+        return replace(found, result=replace(found.result, verification=verification))
     except KeyboardInterrupt:
         return nothing_tried(design.datacenter, design.basis)
     except Refused as problem:

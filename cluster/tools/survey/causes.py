@@ -7,7 +7,7 @@ fail together. Independent failures hardly ever meet.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
 from functools import cache
 from itertools import product
@@ -63,31 +63,39 @@ def causes_of(
     used = Outlook(datacenter).usable_hosts()
     for each in measured:
         if len(each.failures) == 1:
-            found += _single(datacenter, each, shifts.get(each.failures[0], {}))
+            found += _single(datacenter, each, shifts)
         else:
             found += _pair(datacenter, each, used)
     return [cause for cause in found if cause.seconds]
 
 
-def _single(
-    datacenter: Datacenter, measured: Measured, shifts: Mapping[str, Shift]
-) -> Iterator[Cause]:
+def _single(datacenter: Datacenter, measured: Measured, shifts: Shifts) -> Iterator[Cause]:
     [failure] = measured.failures
-    heals_within_s = _heals_within_s(datacenter, failure)
     for rate in rates_of(datacenter, failure):
-        repair_s = _repairs(rate)
-        for service, harm in measured.harms.items():
-            often = rate.a_year * measured.equal
-            shift = shifts.get(service, NO_SHIFT)
-            if shift is NO_SHIFT and not (harm.lost_s or harm.stuck):
-                continue
-            if rate.kind == FaultKind.GUEST_CRASH and not harm.stuck:
-                # It is detected at once, unlike a guest that hangs.
-                boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
-                each_s = _costs(harm, boots_s, math.inf, shift)
-            else:
-                each_s = _costs(harm, repair_s, heals_within_s, shift)
-            yield Cause(service, str(failure), often, each_s, (rate,), harm.reason)
+        often = rate.a_year * measured.equal
+        for service, each_s in costs_of(datacenter, measured, shifts, rate, _repairs(rate)).items():
+            yield Cause(
+                service, str(failure), often, each_s, (rate,), measured.harms[service].reason
+            )
+
+
+def costs_of(
+    datacenter: Datacenter, measured: Measured, shifts: Shifts, rate: Rate, repair_s: Floats | float
+) -> dict[str, Floats]:
+    """Return possible costs of a single failure at ``rate``, for each service that it can harm."""
+    [failure] = measured.failures
+    heals_within_s, found = _heals_within_s(datacenter, failure), {}
+    for service, harm in measured.harms.items():
+        shift = shifts.get(failure, {}).get(service, NO_SHIFT)
+        if shift is NO_SHIFT and not (harm.lost_s or harm.stuck):
+            continue
+        if rate.kind == FaultKind.GUEST_CRASH and not harm.stuck:
+            # It is detected at once, unlike a guest that hangs.
+            boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
+            found[service] = _costs(harm, boots_s, math.inf, shift)
+        else:
+            found[service] = _costs(harm, np.full(REPAIRS, repair_s), heals_within_s, shift)
+    return found
 
 
 def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) -> Floats:
@@ -147,6 +155,10 @@ def _pair(datacenter: Datacenter, measured: Measured, used: Set[str]) -> Iterato
             yield Cause(service, text, meet, chance_s, (one, other), harm.reason)
             common_s = harm.lost_s + harm.stuck * np.minimum(a, b)
             yield Cause(service, text, together, common_s, (one,), harm.reason)
+
+
+def mean_repair_s(rate: Rate) -> float:
+    return float(_repairs(rate).mean())
 
 
 @cache

@@ -19,6 +19,7 @@ from cluster.tools.survey.remedies import REMEDIES
 from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sources import FailureRate, sources_of
 from cluster.tools.survey.survey import Finding, Survey
+from cluster.tools.survey.verification import Verification
 from cluster.tools.survey.year import Year, year_of
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import ServiceSpec
@@ -168,6 +169,7 @@ class SurveyResult:
     quick_runs: int = 0
     packed_runs: int = 0
     refuted_runs: int = 0
+    verification: Verification | None = None
 
     def to_json(self) -> dict[str, Any]:
         return asdict(self)

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from cluster.tools.survey.failures import Failure
-from cluster.tools.survey.rates import HARDWARE, rates_of
+from cluster.tools.survey.rates import HARDWARE, Rate, rates_of
 from fusion.chaos.faults.distributions import Duration, Exponential, Fixed, LogNormal, Uniform
 from fusion.chaos.faults.kinds import FaultKind as Kind
 from fusion.spec import Datacenter
@@ -54,11 +54,16 @@ def sources_of(datacenter: Datacenter, failures: Iterable[Failure]) -> list[Fail
     ]
 
 
+def name_of(failure: Failure, rate: Rate) -> str:
+    """Return the words for such failures of any part at ``rate``."""
+    return f"{failure.part.role} {_WORDS.get(rate.kind, failure.words)}"
+
+
 def _rates(datacenter: Datacenter, failure: Failure) -> list[FailureRate]:
     role = failure.part.role
     found = [
         FailureRate(
-            f"{role} {_WORDS.get(rate.kind, failure.words)}",
+            name_of(failure, rate),
             rate.a_year,
             _median_s(rate.repair),
             rate.factor,

@@ -69,9 +69,14 @@ def difference(service: str, before: Sequence[Cause], after: Sequence[Cause]) ->
 
 
 def lost_within(
-    service: str, causes: Sequence[Cause], lasts_s: float, *, exact_rates: bool = False
+    service: str,
+    causes: Sequence[Cause],
+    lasts_s: float,
+    *,
+    exact_rates: bool = False,
+    outside: float = 0.1,
 ) -> tuple[float, float]:
-    """Return the bounds of the downtime in a period of ``lasts_s``, which hold with 90 %.
+    """Return the bounds of the downtime in a period of ``lasts_s``; a share is ``outside``.
 
     Failures occur by chance, and some last longer than others. In addition, rates are as uncertain
     as for an average year, unless they are ``exact_rates``.
@@ -86,7 +91,7 @@ def lost_within(
         wrong = np.ones(DRAWS) if exact_rates else _wrong(rates)
         counts = rng.poisson(often.sum() * wrong)
         lost_s += _sums(rng, counts, often / often.sum(), group)
-    low_s, high_s = np.percentile(np.minimum(lost_s, lasts_s), (5, 95))
+    low_s, high_s = np.percentile(np.minimum(lost_s, lasts_s), (50 * outside, 100 - 50 * outside))
     return float(low_s), float(high_s)
 
 

@@ -8,10 +8,12 @@ from importlib.resources import files
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.survey import verification_text
 from cluster.tools.survey.comparison import Comparison
 from cluster.tools.survey.report.comparison import changes
 from cluster.tools.survey.report.failures import failures, failures_of_vms
 from cluster.tools.survey.report.services import causes, services
+from cluster.tools.survey.report.verification import simulated_years
 from cluster.tools.survey.report.weak_spots import weak_spots
 from cluster.tools.survey.result import SurveyResult
 from cluster.tools.survey.services import Basis
@@ -49,6 +51,9 @@ def page(
         if comparison
         else None,
         section("Downtime in a year", services(result.services)),
+        section(verification_text.title(result.verification), simulated_years(result.verification))
+        if result.verification
+        else None,
         section("Assumptions", [element("p", each) for each in result.assumptions]),
         section(
             "Weak spots",
