@@ -106,6 +106,16 @@ class SettledDatacenter:
         vms = facts.vms() if facts is not None else ()
         return {vm.spec.name: vm.host for vm in vms if vm.host}
 
+    def standbys(self) -> dict[str, str]:
+        """Return the host of the standby of each VM that has one."""
+        facts = self._world.vrm_facts
+        pairs = facts.pairs() if facts is not None else ()
+        return {
+            pair.vm.spec.name: pair.standby.name
+            for pair in pairs
+            if pair.under_way and pair.standby is not None
+        }
+
     def restarts(self) -> bool:
         """Return whether a VM is being restarted.
 

@@ -41,7 +41,7 @@ def _repetitions(survey: Survey, findings: list[Finding]) -> Mapping[Case, Metho
     doubted = {case: run.quickest for case, each in run.known.items() if each.method > run.quickest}
     close = dict.fromkeys(survey.close_pairs, Method.SPARED)
     spots = {each.result.case: Method.EXACT for each in findings if each.result.method}
-    return doubted or close or spots  # the first two decide which findings are weak spots
+    return doubted or spots or close
 
 
 def agree(quick: Result, exact: Result, within_s: float) -> bool:

@@ -130,6 +130,7 @@ class Result:
     ``silent`` are the VMs that answered nobody just before the repair. ``waits`` has the last
     reason for which no host could take a VM. ``lost_entries`` were acknowledged as durable, and are
     missing at the end. ``problem`` names a violated invariant, or the reason for a missing result.
+    It is ``rearranged`` if a VM migrated, or lost or got a standby.
     """
 
     case: Case
@@ -139,6 +140,7 @@ class Result:
     waits: Mapping[str, str] = field(default_factory=dict)
     lost_entries: float = 0.0
     problem: str = ""
+    rearranged: bool = False
     method: Method = Method.EXACT
 
     @staticmethod
@@ -157,6 +159,7 @@ class Result:
             dict(_waits(run)),
             run.outcomes.get("lost_durable_entries", 0.0),
             run.aborted or "; ".join(run.violations[:1]),
+            bool(run.migrations) or any(each.from_s for each in run.protection),
         )
 
 

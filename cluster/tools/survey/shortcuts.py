@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.tools.survey.harm import Method
+from cluster.runtime.policies.loading import references
+from cluster.tools.survey.harm import Method, Result
 from fusion.availability.services.clients import EVERY_S
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
@@ -14,6 +15,9 @@ MANY_PROCESSES = 16
 #: failure of a pair could meet another phase of the recovery.
 LONGEST_HEARTBEAT_S = 1.0
 
+#: Time between the fence and the start of a VM from which it has waited for other restarts.
+_QUEUED_S = 1.0
+
 
 def quickest_method(datacenter: Datacenter) -> Method:
     """Return the method with most shortcuts that leave the harms in ``datacenter`` as they are."""
@@ -22,6 +26,8 @@ def quickest_method(datacenter: Datacenter) -> Method:
     packs = (
         len(chassis_of(datacenter)) >= MANY_PROCESSES
         and datacenter.heartbeat_interval_s <= LONGEST_HEARTBEAT_S
+        # Only packaged policies can be made to repeat the choices of another run.
+        and not any(map(references, datacenter.clusters))
         # Hosts of one process share their firewalls.
         and not (datacenter.network is not None and any(datacenter.network.firewalls.values()))
     )
@@ -33,3 +39,18 @@ def deviation_s(datacenter: Datacenter, method: Method) -> float:
     if method is Method.PACKED:
         return datacenter.heartbeat_interval_s + datacenter.renewal_s
     return 2 * EVERY_S if method else 0.0
+
+
+def depends_on_order(result: Result, datacenter: Datacenter) -> bool:
+    """Return whether VMs competed for hosts in a trial, so that packed hosts cannot stand for it.
+
+    Those of a packed rack are found dead at one instant, and the others one after another. That
+    decides which VM gets the last room or the first turn, and where VMs and standbys move.
+    """
+    pinned = {each.spec.name for each in datacenter.vms if each.spec.pinned_to}
+    phases = (dict(each.phases) for each in result.recoveries if each.vm not in pinned)
+    return (
+        result.rearranged
+        or not pinned.issuperset(result.waits)
+        or any(each.get("queue", 0.0) + each.get("place", 0.0) >= _QUEUED_S for each in phases)
+    )

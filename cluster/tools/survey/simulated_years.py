@@ -131,7 +131,7 @@ def simulate_year(
 
         def is_too_slow() -> bool:
             allowed_s = (1 + len(world.faults)) * (EXACT_S + 2 * restart_s)
-            return world.loop.now_s > allowed_s or interrupted()
+            return world.loop.now_s - world.loop.skipped_s > allowed_s or interrupted()
 
         running.interrupted = is_too_slow
         running.advance(START_S)
@@ -147,6 +147,7 @@ def _problem(outcome: RunOutcome) -> str:
         return f"the simulated world failed {after}: {outcome.failure.text}"
     if outcome.violations:
         return f"invariant {outcome.violations[0].invariant} {after}: {outcome.violations[0].text}"
-    if outcome.interrupted:
-        return f"a year would take days, since its time cannot be skipped: {outcome.quiet}"
+    if outcome.interrupted and outcome.quiet is not None:
+        causes = "; ".join(each.why for each in outcome.quiet.not_skipped[:1])
+        return f"a year would take days: time is not skipped, since {causes}"
     return ""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import cached_property
@@ -12,22 +12,16 @@ from cluster.simulated.runs.campaign import Campaign, Nodes
 from cluster.simulated.runs.outcome import RunFailure
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import never_interrupted
-from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
-from cluster.tools.survey.bystanders import Bystanders
 from cluster.tools.survey.harm import FIRST_S, Case, Method, Result
 from cluster.tools.survey.restart_time import longest_restart_s
-from cluster.tools.survey.run_monitor import RunMonitor
-from cluster.tools.survey.shortcuts import quickest_method
+from cluster.tools.survey.shortcuts import depends_on_order, quickest_method
+from cluster.tools.survey.trial import Order, Trial, Worlds, launched
 from fusion.availability.services.clients import with_service_clients
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import Refused
 from fusion.spec import Datacenter
 
 SETTLE_S = 5.0
-
-
-#: A case, and the way in which it is tried.
-_Order = tuple[Case, Method]
 
 
 class Trials:
@@ -38,7 +32,7 @@ class Trials:
     """
 
     def __init__(
-        self, worlds: _Worlds, jobs: int, nodes: Nodes | None = None, *, exact: bool = False
+        self, worlds: Worlds, jobs: int, nodes: Nodes | None = None, *, exact: bool = False
     ) -> None:
         datacenter = self.datacenter = worlds.loaded.datacenter
         self.services = datacenter.services
@@ -67,7 +61,7 @@ class Trials:
         Only these are remembered, so nothing depends on the number of processes.
         """
         new = [case for case in dict.fromkeys(cases) if case not in self.known]
-        orders = [] if new and interrupted() else [(case, self._method_of(case)) for case in new]
+        orders = [] if new and interrupted() else [self._order_of(case) for case in new]
         for result in in_order(cases, self.known, self._results(orders, interrupted)):
             self.known[result.case] = result
             yield result
@@ -77,39 +71,51 @@ class Trials:
     ) -> Iterator[tuple[Result, Result]]:
         """Try known cases again by their ``methods``; yield each result and its replacement."""
         # Results have the time for which their failures lasted, which a new trial finds itself.
-        orders = [(replace(case, lasted_s=0.0), method) for case, method in methods.items()]
+        orders = [Order(replace(case, lasted_s=0.0), method) for case, method in methods.items()]
         for result in in_order(methods, {}, self._results(orders, interrupted)):
             before, self.known[result.case] = self.known[result.case], result
             yield before, result
 
-    def _method_of(self, case: Case) -> Method:
-        if len(case.failures) == 1 or not all(failure.deadly for _, failure in case.failures):
-            return min(self.quickest, Method.SPARED)
-        return self.quickest if self.quickest < Method.PACKED or self._packs else Method.SPARED
+    def _order_of(self, case: Case) -> Order:
+        """Pack a pair of deaths if the restarts after its first one are known, and independent."""
+        failures = [failure for _, failure in case.failures]
+        first = self.known.get(Case.of(failures[0], case.restart_s))
+        if (
+            self.quickest is Method.PACKED
+            and first is not None
+            and all(failure.deadly for failure in failures)
+            and not depends_on_order(first, self.datacenter)
+            and self._packs
+        ):
+            restarts = tuple((each.vm, each.to_host) for each in first.recoveries)
+            return Order(case, Method.PACKED, restarts)
+        return Order(case, min(self.quickest, Method.SPARED))
 
     @cached_property
     def _packs(self) -> bool:
-        """Whether the packed datacenter settles with the same placement."""
-        packed = self._worlds.settled(Method.PACKED)
-        return packed.has_settled and packed.placement() == self.placement
+        """Whether the packed datacenter settles with VMs and standbys on the same hosts."""
+        exact, packed = map(self._worlds.settled, (Method.EXACT, Method.PACKED))
+        same = packed.placement() == self.placement and packed.standbys() == exact.standbys()
+        return packed.has_settled and same
 
     def _results(
-        self, orders: Sequence[_Order], interrupted: Callable[[], bool]
+        self, orders: Sequence[Order], interrupted: Callable[[], bool]
     ) -> Iterator[Result]:
         def lost(number: int, failure: RunFailure) -> Result:
-            case, method = orders[number]
+            case, method, _ = orders[number]
             return Result(case, problem=failure.text, method=method)
 
         if orders:
-            trial = _Trial(self._worlds.loaded, {method for _, method in orders}, self._worlds)
-            campaign: Campaign[_Order, Result] = Campaign(
+            packs = any(order.method is Method.PACKED for order in orders)
+            trial = Trial(self._worlds.loaded, packs, self._worlds)
+            campaign: Campaign[Order, Result] = Campaign(
                 _Orders(orders),
                 range(len(orders)),
                 self._jobs,
                 trial,
                 lost,
                 copies=True,
-                prepare=_launched,
+                prepare=launched,
                 nodes=self._nodes,
             )
             yield from campaign.outcomes(interrupted)
@@ -134,82 +140,11 @@ def in_order(
 class _Orders:
     """Returns orders by their number; unlike a method of a list, it can be sent to a process."""
 
-    def __init__(self, orders: Sequence[_Order]) -> None:
+    def __init__(self, orders: Sequence[Order]) -> None:
         self._orders = orders
 
-    def __call__(self, number: int) -> _Order:
+    def __call__(self, number: int) -> Order:
         return self._orders[number]
-
-
-class _Worlds:
-    """The datacenter as its file has it, and with packed hosts; each is launched when needed."""
-
-    def __init__(
-        self, loaded: Loaded, stack: ExitStack, interrupted: Callable[[], bool] = never_interrupted
-    ) -> None:
-        self.loaded = loaded
-        self.interrupted = interrupted
-        self._stack = stack
-        self._settled: dict[bool, SettledDatacenter] = {}
-
-    def settled(self, method: Method) -> SettledDatacenter:
-        packed, loaded = method is Method.PACKED, self.loaded
-        if packed not in self._settled:
-            if packed:
-                hosts = len(loaded.datacenter.all_hosts)
-                loaded = replace(
-                    loaded, datacenter=replace(loaded.datacenter, hosts_per_actor=hosts)
-                )
-            launch = settled_datacenter(loaded, interrupted=self._is_interrupted)
-            self._settled[packed] = self._stack.enter_context(launch)
-        return self._settled[packed]
-
-    def _is_interrupted(self) -> bool:
-        return self.interrupted()
-
-
-class _Trial:
-    """Tries a case by one of ``methods`` in ``worlds``. Those cannot be sent to a new process,
-    which launches its own.
-    """
-
-    def __init__(
-        self, loaded: Loaded, methods: Collection[Method], worlds: _Worlds | None = None
-    ) -> None:
-        self.loaded, self.methods, self.worlds = loaded, methods, worlds
-
-    def __reduce__(self) -> tuple[type[_Trial], tuple[Loaded, Collection[Method]]]:
-        return _Trial, (self.loaded, self.methods)
-
-    def __call__(self, order: _Order) -> Result:
-        case, method = order
-        with ExitStack() as stack:
-            worlds = self.worlds or _Worlds(self.loaded, stack)
-            return self._run(case, method, worlds.settled(method))
-
-    def _run(self, case: Case, method: Method, settled: SettledDatacenter) -> Result:
-        experiment = replace(self.loaded.experiment, faults=case.faults(), duration_s=case.end_s)
-        course, world = RunMonitor(case, self.loaded.datacenter, settled.restarts), settled.world
-        packed = method is Method.PACKED
-        bystanders = Bystanders(world, case, settled.placement(), rough=packed)
-        if method and bystanders and settled.has_settled and world.gateway is not None:
-            world.gateway.spare_requests(bystanders)
-        elif not packed:
-            method = Method.EXACT
-        run = settled.run(
-            experiment, disturbed=True, repaired=course.repaired, finished=course.finished
-        ).run
-        return replace(Result.of(case, run), method=method)
-
-
-@contextmanager
-def _launched(trial: _Trial) -> Iterator[_Trial]:
-    """Yield ``trial`` with its settled datacenters, which it lacks on another machine."""
-    with ExitStack() as stack:
-        worlds = trial.worlds or _Worlds(trial.loaded, stack)
-        for method in sorted(trial.methods):
-            worlds.settled(method)
-        yield _Trial(trial.loaded, trial.methods, worlds)
 
 
 def watched(datacenter: Datacenter) -> Datacenter:
@@ -237,7 +172,7 @@ def trials(
         "survey", "", source, FIRST_S, (), settle_s=SETTLE_S, seed=datacenter.seed
     )
     with ExitStack() as stack:
-        worlds = _Worlds(Loaded(source, experiment, watched(datacenter)), stack, interrupted)
+        worlds = Worlds(Loaded(source, experiment, watched(datacenter)), stack, interrupted)
         worlds.settled(Method.EXACT)
         if interrupted():
             raise KeyboardInterrupt

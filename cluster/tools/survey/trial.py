@@ -1,0 +1,105 @@
+"""One trial of a case, in the datacenter as its file has it or in one with packed hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from typing import NamedTuple
+
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.runner import never_interrupted
+from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
+from cluster.tools.survey.bystanders import Bystanders
+from cluster.tools.survey.harm import Case, Method, Result
+from cluster.tools.survey.run_monitor import RunMonitor
+from cluster.tools.survey.shortcuts import depends_on_order
+from fusion.policy.recorded_hosts import NEAR_S, ChosenHost
+
+
+class Order(NamedTuple):
+    """A case, and the way in which it is tried.
+
+    A packed trial repeats the ``restarts`` after its first failure alone: each VM with its host.
+    """
+
+    case: Case
+    method: Method
+    restarts: tuple[tuple[str, str], ...] = ()
+
+
+class Worlds:
+    """The datacenter as its file has it, and with packed hosts; each is launched when needed."""
+
+    def __init__(
+        self, loaded: Loaded, stack: ExitStack, interrupted: Callable[[], bool] = never_interrupted
+    ) -> None:
+        self.loaded = loaded
+        self.interrupted = interrupted
+        self._stack = stack
+        self._settled: dict[bool, SettledDatacenter] = {}
+
+    def settled(self, method: Method) -> SettledDatacenter:
+        packed, loaded = method is Method.PACKED, self.loaded
+        if packed not in self._settled:
+            if packed:
+                hosts = len(loaded.datacenter.all_hosts)
+                loaded = replace(
+                    loaded, datacenter=replace(loaded.datacenter, hosts_per_actor=hosts)
+                )
+            launch = settled_datacenter(loaded, interrupted=self._is_interrupted)
+            self._settled[packed] = self._stack.enter_context(launch)
+        return self._settled[packed]
+
+    def _is_interrupted(self) -> bool:
+        return self.interrupted()
+
+
+class Trial:
+    """Tries a case in ``worlds``. Those cannot be sent to a new process, which launches its own:
+    the packed one only if it ``packs``.
+    """
+
+    def __init__(self, loaded: Loaded, packs: bool, worlds: Worlds | None = None) -> None:
+        self.loaded, self.packs, self.worlds = loaded, packs, worlds
+
+    def __reduce__(self) -> tuple[type[Trial], tuple[Loaded, bool]]:
+        return Trial, (self.loaded, self.packs)
+
+    def __call__(self, order: Order) -> Result:
+        with ExitStack() as stack:
+            worlds = self.worlds or Worlds(self.loaded, stack)
+            settled = worlds.settled(order.method)
+            if order.restarts:
+                at_s = settled.world.loop.now_s + NEAR_S  # so they hold for twice that time
+                chosen = [ChosenHost(at_s, vm, host) for vm, host in order.restarts]
+                settled.world.policies.follow_choices(chosen)
+            result = self._run(order.case, order.method, settled)
+            if order.method is Method.PACKED and depends_on_order(result, self.loaded.datacenter):
+                return self._run(order.case, Method.SPARED, worlds.settled(Method.SPARED))
+            return result
+
+    def _run(self, case: Case, method: Method, settled: SettledDatacenter) -> Result:
+        experiment = replace(self.loaded.experiment, faults=case.faults(), duration_s=case.end_s)
+        course, world = RunMonitor(case, self.loaded.datacenter, settled.restarts), settled.world
+        packed = method is Method.PACKED
+        bystanders = Bystanders(world, case, settled.placement(), rough=packed)
+        if method and bystanders and settled.has_settled and world.gateway is not None:
+            world.gateway.spare_requests(bystanders)
+        elif not packed:
+            method = Method.EXACT
+        run = settled.run(
+            experiment, disturbed=True, repaired=course.repaired, finished=course.finished
+        ).run
+        return replace(Result.of(case, run), method=method)
+
+
+@contextmanager
+def launched(trial: Trial) -> Iterator[Trial]:
+    """Yield ``trial`` with its settled datacenters, which it lacks on another machine."""
+    with ExitStack() as stack:
+        worlds = trial.worlds or Worlds(trial.loaded, stack)
+        worlds.settled(Method.EXACT)
+        if trial.packs:
+            worlds.settled(Method.PACKED)
+        yield Trial(trial.loaded, trial.packs, worlds)
