@@ -122,12 +122,15 @@ class Targets:
         self._outlook_of = list(compress(self._outlook_of, chosen.tolist()))
         self._list()
 
-    def room(self) -> tuple[Floats, Floats]:
-        """Return the processors and the memory ``[N]`` that the hosts have left for more VMs."""
+    def room_mhz(self) -> Floats:
+        """Return what the processors of the hosts ``[N]`` have left for more VMs."""
         held_mhz = self._used if self._looks_back else self._wanted
         room_mhz = np.maximum(min(self._limit, 1.0) * self._capacity - held_mhz, 0.0)
-        closed = self._core <= 0
-        return np.where(closed, 0.0, room_mhz), np.where(closed, 0.0, np.maximum(self._free, 0.0))
+        return np.where(self._core <= 0, 0.0, room_mhz)
+
+    def room_of_memory(self) -> Floats:
+        """Return the memory that the hosts ``[N]`` have left for more VMs."""
+        return np.where(self._core <= 0, 0.0, np.maximum(self._free, 0.0))
 
     def close(self, place: int) -> None:
         """Let the host at ``place`` take no more VMs."""
