@@ -19,7 +19,7 @@ def carry_out(
     """Advance ``state`` to the last instant before ``before_s`` at which a migration ends.
 
     ``vm_host`` ``[V]`` are the hosts that serve the VMs now. Return where the VMs were, and the
-    number of migrations that began at the end of each step.
+    number of all migrations that have begun until each step.
     """
     served = places(vm_host >= 0)
     source = vm_host[served]
@@ -27,6 +27,7 @@ def carry_out(
     began_at, ended_at = dict.fromkeys(packing_mhz, 0), dict[int, int]()
     edges_s, counts = [state.now_s], list[int]()
     while migrations.next_s < before_s and len(counts) < MOST_STEPS:
+        counts.append(sum(migrations.begun))
         state.now_s, step = migrations.next_s, len(edges_s)
         ended, begun = migrations.end(state)
         for vm in ended:
@@ -34,7 +35,6 @@ def carry_out(
         for vm in begun:
             began_at[vm], packing_mhz[vm] = step, migrations.packing_mhz[vm]
         edges_s.append(state.now_s)
-        counts.append(len(begun))
 
     steps, vms = len(counts), len(vm_host)
     moving, moved = (np.array(list(each), dtype=np.int64) for each in (began_at, ended_at))

@@ -57,9 +57,9 @@ class HostMeter:
         self.serving_s = np.zeros(estate.hosts)
         self.full_s = np.zeros(estate.hosts)
 
-    def shares(self, used_mhz: Floats, on: Bools) -> Floats:
-        """Return the use of hosts ``[…, H]`` as shares of their processors; NaN unless ``on``."""
-        return np.where(on, used_mhz * self._per_mhz, np.nan)
+    def shares(self, used_mhz: Floats) -> Floats:
+        """Return the use of hosts ``[…, H]`` as shares of their processors."""
+        return used_mhz * self._per_mhz
 
     def add(self, lasting_s: Floats, *, on: Bools, serving: Bools, used_mhz: Floats) -> Floats:
         """Let times ``[K]`` pass with ``used_mhz`` ``[K, H]``, and return the joules ``[K]`` of all

@@ -29,32 +29,6 @@ class Steps:
     utilisation: NDArray[np.float32]
 
 
-class StepColumns:
-    """Columns of ``Steps`` in the making, one entry per stretch of time."""
-
-    def __init__(self) -> None:
-        self.columns: tuple[list[Floats], ...] = ([], [], [], [], [], [], [], [])
-
-    def add(self, *values: Floats) -> None:
-        for column, value in zip(self.columns, values, strict=True):
-            column.append(value)
-
-    def steps(self, kwh_per_joule: float, hosts: int) -> Steps:
-        at_s, lasting_s, on, demand, granted, joules, migrations, shares = (
-            np.concatenate(column) for column in self.columns
-        )
-        return Steps(
-            at_s=at_s,
-            lasting_s=lasting_s,
-            hosts_on=on.astype(np.int64),
-            demand_mhz=demand,
-            granted_mhz=granted,
-            energy_kwh=joules * kwh_per_joule,
-            migrations=migrations.astype(np.int64),
-            utilisation=shares.astype(np.float32).reshape(-1, hosts),
-        )
-
-
 @dataclass(frozen=True, slots=True)
 class Result:
     """Measures of each cluster ``[C]``, of VMs ``[V]`` and hosts ``[H]``, and the timeline.
