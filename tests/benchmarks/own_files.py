@@ -31,3 +31,31 @@ def own_planetlab(folder: Path) -> Path:
     file = folder / "mine.yaml"
     file.write_text(text.replace(_TRACES, traces.name), encoding="utf-8")
     return file
+
+
+def own_estate(folder: Path, hosts: int = 200, vms: int = 5_000) -> Path:
+    """Return a file as ``fusion import --loads`` writes it: four clusters, a line for each host and
+    VM, and a day of loads with fractions for each VM.
+    """
+    rng = np.random.default_rng(1)
+    (folder / "loads").mkdir()
+    lines = ["datacenter: mine", "clusters: [{name: c0}, {name: c1}, {name: c2}, {name: c3}]"]
+    lines.append("hosts:")
+    lines += [
+        f"  - {{name: esx-{host}, cluster: c{host % 4}, sockets: 2, cores: 16, mhz: 2400, "
+        f"memory: 512GiB, dom0: none, power: {list(range(120, 361, 24))}}}"
+        for host in range(hosts)
+    ]
+    lines.append("vms:")
+    for vm, trace in enumerate(synthetic_traces(vms, 288, rng)):
+        percents = np.minimum(np.frombuffer(trace, np.uint8) + rng.random(len(trace)), 100.0)
+        (folder / f"loads/{vm}.txt").write_text("".join(f"{each:.2f}\n" for each in percents))
+        host, vcpus = vm % hosts, rng.choice([1, 2, 2, 4, 4, 8])
+        lines.append(
+            f"  - {{name: vm-{vm}, cluster: c{host % 4}, initial_host: esx-{host}, vcpus: {vcpus}, "
+            f"mhz: 2400, memory: {vcpus * rng.integers(1, 5)}GiB, "
+            f"workload: {{kind: trace, file: loads/{vm}.txt, interval: 300s}}}}"
+        )
+    file = folder / "mine.yaml"
+    file.write_text("\n".join(lines), encoding="utf-8")
+    return file

@@ -1,4 +1,4 @@
-"""Speed of studies: the PlanetLab day, and one step of up to a million hosts."""
+"""Speed of studies: the PlanetLab day, a comparison, and one step of up to a million hosts."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from fusion.studies.engine import run
 from fusion.studies.estate import NO_HOST, Estate, Names, Series
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.load import Load, Samples
-from tests.benchmarks.own_files import own_planetlab
+from tests.benchmarks.own_files import own_estate, own_planetlab
 
 DAY_S = 86_400.0
 VMS_PER_HOST = 10
@@ -31,14 +31,27 @@ CLOUDSIM = ["--policy", "thr-mmt", "--rules", "cloudsim"]
 @pytest.mark.parametrize("options", [STATIC, CLOUDSIM], ids=" ".join)
 def test_the_planetlab_day(options: list[str], tmp_path: Path) -> None:
     """The whole command, with its start."""
-    command = [str(Path(sys.executable).with_name("fusion")), "study", own_planetlab(tmp_path)]
+    taken_s = study_s(own_planetlab(tmp_path), options, rounds=5)
+    print(f"\nthe PlanetLab day, {' '.join(options)}: {taken_s:.2f} s of processor time")
+
+
+def test_three_policies_on_a_day_of_5000_vms(tmp_path: Path) -> None:
+    """The whole command, which reads a line and a trace for each VM."""
+    options = [*STATIC, "--policy", "thr-mmt", "--policy", "lr-mmt", "--repeats", "0"]
+    taken_s = study_s(own_estate(tmp_path), options, rounds=3)
+    print(f"\na day of 5,000 VMs, {' '.join(options)}: {taken_s:.1f} s of processor time")
+
+
+def study_s(file: Path, options: list[str], rounds: int) -> float:
+    """Return the median processor time of ``fusion study``, with that of its processes."""
+    command = [str(Path(sys.executable).with_name("fusion")), "study", file, *options]
     taken_s = []
-    for _ in range(5):
+    for _ in range(rounds):
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        subprocess.run([*command, *options], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         taken_s.append(after.ru_utime - before.ru_utime + after.ru_stime - before.ru_stime)
-    print(f"\nthe PlanetLab day, {' '.join(options)}: {median(taken_s):.2f} s of processor time")
+    return median(taken_s)
 
 
 @pytest.mark.parametrize("hosts", [1_000, 1_000_000])
