@@ -70,8 +70,13 @@ def plant():
 
     reporter._report = broken_report
 
-if any("default_worker" in word for word in sys.orig_argv):
+def start():
     threading.Thread(target=plant, daemon=True).start()
+
+if any("default_worker" in word for word in sys.orig_argv):
+    start()
+elif any("fork_server" in word for word in sys.orig_argv):
+    os.register_at_fork(after_in_child=start)
 """
 
 _PASSWORD = "k3Vq-planted-Xw9"

@@ -6,7 +6,7 @@ lease ends, every response and write is sent, and newer epochs in responses to r
 
 import sys
 
-if any("default_worker" in word for word in sys.orig_argv):
+if any("default_worker" in word or "fork_server" in word for word in sys.orig_argv):
     from cluster.roles.agent.vms import leases
     from cluster.roles.agent.vms.vm_copy import VmCopy
 

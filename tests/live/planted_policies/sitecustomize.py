@@ -5,7 +5,7 @@ Python imports this module at its start if its folder is on the path.
 
 import sys
 
-if any("default_worker" in word for word in sys.orig_argv):
+if any("default_worker" in word or "fork_server" in word for word in sys.orig_argv):
     from cluster.live.policies import policies
     from cluster.runtime.policies.in_process import DirectPolicies
     from cluster.runtime.policies.loading import all_sources
