@@ -15,6 +15,7 @@ import pytest
 
 from cluster.files import datacenter as datacenter_file
 from cluster.simulated.runs.changes import AddedFault
+from cluster.tools.survey import simulated_years
 from cluster.tools.survey.causes import Cause
 from cluster.tools.survey.drawn_failures import DrawnFailure, changes_of, draw_failures
 from cluster.tools.survey.failures import failures_of
@@ -205,7 +206,10 @@ def test_bad_years_are_refused(fusion: Fusion, file: str, options: list[str], wo
     assert words in done.err
 
 
-def test_time_that_cannot_be_skipped_is_refused_before_the_survey(fusion: Fusion) -> None:
+def test_time_that_cannot_be_skipped_is_refused_before_the_survey(
+    fusion: Fusion, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(simulated_years, "EXACT_S", 30.0)
     done = fusion("chaos", "survey", "two-sites", "--verify")
     assert done.code == 2
     assert "--verify: a year would take days" in done.err
