@@ -39,3 +39,12 @@ class Clock(Protocol):
 def calendar_s(clock: Clock) -> float:
     """Return the instant by which something is dated for users."""
     return clock.now() + clock.skipped_s
+
+
+def rest_of_interval_s(clock: Clock, began_s: float, interval_s: float) -> float:
+    """Return the pause after regular work, so that short calls in it do not shift its instants.
+
+    After long work, such as a call without an answer, that is a whole interval.
+    """
+    lasted_s = clock.now() - began_s
+    return interval_s - lasted_s if lasted_s < interval_s / 2 else interval_s

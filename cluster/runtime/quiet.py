@@ -49,11 +49,15 @@ class Outlook:
 
 @dataclass(frozen=True, slots=True)
 class Skip:
-    """Time from ``at_s`` that is left out. All regular work took place in the ``calm_s`` before."""
+    """Time from ``at_s`` that is left out. All regular work took place in the ``calm_s`` before.
+
+    ``messages`` are those that each link would have carried, if they were counted.
+    """
 
     at_s: float
     lasting_s: float
     calm_s: float
+    messages: tuple[int, ...] = ()
 
     def moved(self, instants_s: Instants) -> Instants:
         """Return instants of the calendar after the skip: those of regular work move with it."""

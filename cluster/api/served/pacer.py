@@ -101,7 +101,7 @@ class Pacer:
         try:
             with simulation.turn():
                 until_s = simulation.now() + duration_s
-                quiet = QuietTime(simulation.world) if skips_quiet else None
+                quiet = QuietTime(simulation.world, until_s) if skips_quiet else None
             while True:
                 status = replace(self.status(), quiet=quiet.account() if quiet else None)
                 yield status

@@ -150,7 +150,8 @@ class Simulation(Driver):
 
     def run_skipping(self, duration_s: float) -> SkippedTime:
         with self.turn():
-            until_s, quiet = self.now() + duration_s, QuietTime(self.world)
+            until_s = self.now() + duration_s
+            quiet = QuietTime(self.world, until_s)
         self.run_slice(until_s, quiet)
         while self.now() < until_s:
             self.run_slice(until_s, quiet)
@@ -164,7 +165,7 @@ class Simulation(Driver):
         with self.turn():
             self._raise_failure()
             self._advance(until_s)
-            if quiet is not None and not self._due and (skip := quiet.find(until_s)):
+            if quiet is not None and not self._due and (skip := quiet.find()):
                 if not self._alone:
                     self.steps.append(skip)
                 with self._checking():

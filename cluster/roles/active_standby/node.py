@@ -335,7 +335,7 @@ class PairNode:
         replica.begin()
         # At the launch, the first node is to get the role if it runs.
         yields = self._names.node > self._names.other
-        self.since_s, self._disk_error = self._clock.now(), ""
+        self.since_s, self._disk_error = calendar_s(self._clock), ""
         try:
             while node_states.node_state.role not in ACTIVE:
                 if node_states.node_state.asked:

@@ -15,7 +15,7 @@ from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, rest_of_interval_s
 from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
@@ -181,6 +181,7 @@ class Replication:
         # Records collect behind a copy, so that is not kept for a node that has fallen silent.
         if self._copy is None or self._clock.now() - self._part_answered_s >= self._lease_s:
             self._drop_copy()
+        sent_s = self._clock.now()
         reply = await self._send(
             replicas_pb2.StoreRequest(term=self._node_states.node_state.term + 1)
         )
@@ -190,7 +191,7 @@ class Replication:
             or not self.gate.records
             or self._node_states.node_state.asked
         ):
-            await self._clock.sleep(self._interval_s)
+            await self._clock.sleep(rest_of_interval_s(self._clock, sent_s, self._interval_s))
         elif self._copy is not None and self._copy.start == reply.start:
             self._node_states.set(active_standby.arm(self._node_states.node_state))
             self._answered_s = self._clock.now()
@@ -268,7 +269,9 @@ class Replication:
         if self._missing or not self._stores_records():
             return
         with suppress(TimeoutError):
-            async with self._clock.timeout(self._interval_s):
+            async with self._clock.timeout(
+                rest_of_interval_s(self._clock, sent_s, self._interval_s)
+            ):
                 await self._wanted.wait()
 
     async def _satisfy(self, start: str) -> None:

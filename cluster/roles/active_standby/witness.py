@@ -10,7 +10,7 @@ import grpc
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import ARBITER
 from fusion.policy import active_standby
@@ -83,8 +83,10 @@ class WitnessClient:
 
         A healthy pair needs no witness, and would miss it only at the next failure.
         """
+        asked_s = self._clock.now()
         while True:
-            await self._clock.sleep(every_s)
+            await self._clock.sleep(rest_of_interval_s(self._clock, asked_s, every_s))
+            asked_s = self._clock.now()
             self._misses = self._misses + 1 if await self._ask() is None else 0
 
     async def _ask(self) -> replicas_pb2.Term | None:

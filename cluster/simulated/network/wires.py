@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import math
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
+from operator import length_hint
 
 import numpy as np
 
@@ -66,6 +68,7 @@ class Wire:
     quality: Quality
     clear: bool = False
     delays: Iterator[float] = field(default_factory=lambda: iter(()))
+    drawn: int = 0  # delays so far, with those that are still to be used
     delay_source: np.random.Generator | None = None
     chance_source: np.random.Generator | None = None
     cuts: int = 0
@@ -198,10 +201,24 @@ class Wires:
             link.clear = _is_clear(link)
         return link
 
-    def _draw_delays(self, link: Wire) -> None:
+    def messages(self) -> list[int]:
+        """Return the number of messages that each link has carried, in the order of first use."""
+        return [link.drawn - length_hint(link.delays) for link in self._links.values()]
+
+    def skip_delays(self, messages: Sequence[int]) -> None:
+        """Use up the delays of a number of ``messages`` on each link, which are not sent."""
+        for link, count in zip(self._links.values(), messages, strict=False):
+            blocks, rest = divmod(count - length_hint(link.delays), DRAWN_AT_ONCE)
+            if blocks >= 0:
+                self._draw_delays(link, unused=blocks * DRAWN_AT_ONCE)
+            deque(islice(link.delays, count if blocks < 0 else rest), maxlen=0)
+
+    def _draw_delays(self, link: Wire, unused: int = 0) -> None:
         if link.delay_source is None:
             link.delay_source = self._source("delays", link)
-        link.delays = iter(link.delay_source.standard_exponential(DRAWN_AT_ONCE).tolist())
+        delays = link.delay_source.standard_exponential(unused + DRAWN_AT_ONCE)
+        link.delays = iter(delays[unused:].tolist())
+        link.drawn += len(delays)
 
     def _source(self, purpose: str, link: Wire) -> np.random.Generator:
         return seeds.generator(self._seed, "network", purpose, *link.key)

@@ -1,7 +1,6 @@
 """Virtual time, as one incarnation of a role uses it."""
 
 import asyncio
-import math
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 
@@ -29,10 +28,7 @@ class SimulatedClock:
         if duration_s <= 0.0 and asyncio._get_running_loop() is None:
             return  # a reader beside the run has nobody to give a turn to
         awake = loop.create_future()
-        wake_s = loop.now_s + duration_s if duration_s > 0.0 else loop.now_s
-        if loop.skipped_s:
-            wake_s = _not_early(loop.now_s, duration_s, wake_s)
-        timer = loop.call_at(wake_s, _wake, awake)
+        timer = loop.call_later(duration_s, _wake, awake)
         try:
             await awake
         except BaseException:  # otherwise it was the timer that ended the wait
@@ -45,11 +41,7 @@ class SimulatedClock:
     def call_later(self, duration_s: float, callback: Callable[[], object]) -> asyncio.TimerHandle:
         if self._cut:
             raise asyncio.CancelledError
-        loop = self._loop
-        wake_s = loop.now_s + duration_s if duration_s > 0.0 else loop.now_s
-        if loop.skipped_s:
-            wake_s = _not_early(loop.now_s, duration_s, wake_s)
-        return loop.call_at(wake_s, callback)
+        return self._loop.call_later(duration_s, callback)
 
     def cut(self) -> None:
         """Refuse waits from now on: the incarnation that used this clock is dead."""
@@ -66,13 +58,6 @@ class SteadyClock(SimulatedClock):
     @property
     def skipped_s(self) -> float:
         return self._loop.skipped_s
-
-
-def _not_early(now_s: float, duration_s: float, wake_s: float) -> float:
-    """Round ``wake_s`` up: a steady clock has finer instants than the loop, and might never reach
-    one.
-    """
-    return math.nextafter(wake_s, math.inf) if wake_s - now_s < duration_s else wake_s
 
 
 class _Timeout:
@@ -92,7 +77,7 @@ class _Timeout:
         self._task = task
         self._cancelling = task.cancelling()
         if self._duration_s is not None:
-            self._timer = self._loop.call_later(max(0.0, self._duration_s), self._expire)
+            self._timer = self._loop.call_later(self._duration_s, self._expire)
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, _: object

@@ -132,7 +132,13 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         *args: Any,
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
-        return self.call_at(self.now_s + delay, callback, *args, context=context)
+        when = self.now_s + delay if delay > 0.0 else self.now_s
+        if self.skipped_s and when - self.now_s < delay:
+            # Clocks that stood still have finer instants, which they might never reach otherwise.
+            when = math.nextafter(when, math.inf)
+        handle = Timer(when, (callback, args, copy_context() if context is None else context), self)
+        self.schedule(when, handle)
+        return handle
 
     def _timer_handle_cancelled(self, _: asyncio.TimerHandle) -> None:
         self._sweep_in -= 1

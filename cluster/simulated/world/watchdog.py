@@ -22,8 +22,8 @@ CHECKS = 4
 class Watchdog:
     """Fails the run with ``Stuck`` where an operation takes longer than its limit.
 
-    A call with a stream of responses may stay open without end, and a task that waits for its
-    resources is pending; neither is stuck. Emulated time in method the VRM is down counts.
+    A call with a stream of responses may stay open without end. A task may wait for as long as it
+    names a reason, or a fault lasts.
     """
 
     def __init__(
@@ -32,6 +32,7 @@ class Watchdog:
         self._world = world
         self._call_s = call_s
         self._task_s = task_s
+        self._since_s: dict[str, float] = {}  # first check that found each task at work
         self._schedule_check()
 
     def _schedule_check(self) -> None:
@@ -57,12 +58,17 @@ class Watchdog:
         ]
 
     def _stuck_tasks(self) -> list[str]:
-        facts = self._world.vrm_facts
+        world, facts = self._world, self._world.vrm_facts
         if facts is None:
             return []
-        started_before_s = self._world.loop.now_s - self._task_s
+        now_s = world.loop.now_s - world.loop.skipped_s
+        may_wait = any(span.ended_s is None for span in world.faults)
+        running = (
+            [] if may_wait else [t for t in facts.tasks() if t.status == "running" and not t.reason]
+        )
+        self._since_s = {task.id: self._since_s.get(task.id, now_s) for task in running}
         return [
             f"task {task.id} ({task.kind} of {task.entity}) is running since {task.started_s:.3f} s"
-            for task in facts.tasks()
-            if task.status == "running" and task.started_s < started_before_s
+            for task in running
+            if now_s - self._since_s[task.id] >= self._task_s
         ]

@@ -284,6 +284,7 @@ def test_commands_find_it_and_cannot_end_its_program(paused, told):
     status = told("status")
     assert (status["world"], status["time"]["paused"]) == ("simulated", True)
     assert told("time advance 1m")["now_s"] == paused.now
+    assert told("time advance 30d --skip-quiet")["skipped_s"] > 29 * 86_400
     assert told("time").keys() == paused.time.to_dict().keys()
     assert "within a Python program" in told("down", code=2)
     with Datacenter.simulate(FILE) as twin, pytest.raises(Refused, match="running already"):

@@ -42,6 +42,7 @@ class VmTraffic:
 
     def judge_quiet(self, outlook: Outlook) -> None:
         outlook.intervals_s.update(self.results.intervals_s(calendar_s(self.context.clock)))
+        outlook.intervals_s.add(INTERVALS * self.context.interval_s)
         # Skipped requests have to reach the VRM before their host may die.
         outlook.need_lead((INTERVALS + 1) * self.context.interval_s)
 

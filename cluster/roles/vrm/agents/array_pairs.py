@@ -11,6 +11,7 @@ from cluster.roles.vrm.agents.storage_alarms import ObjectAlarm
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
+from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
 from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
@@ -45,8 +46,11 @@ class ArrayPairWatch:
         self._alone = set(self._alarm.raised)  # by their last answers
 
     async def run(self) -> None:
+        clock = self._core.clock
+        asked_s = clock.now()
         while True:
-            await self._core.clock.sleep(self._interval_s)
+            await clock.sleep(rest_of_interval_s(clock, asked_s, self._interval_s))
+            asked_s = clock.now()
             before = set(self._alone)
             await asyncio.gather(*map(self._look_at, self._arrays))
             self._alarm.update(

@@ -9,6 +9,7 @@ from cluster.roles.vrm.agents.array_pairs import role_of
 from cluster.roles.vrm.agents.storage_alarms import ObjectAlarm
 from cluster.roles.vrm.core import Core
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
+from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM, VRM_NODES
 from fusion.spec import Datacenter
@@ -33,8 +34,11 @@ class WitnessWatch:
         self._alarm = ObjectAlarm(core, "witness.away")
 
     async def run(self) -> None:
+        clock = self._core.clock
+        asked_s = clock.now()
         while True:
-            await self._core.clock.sleep(EVERY * self._core.interval_s)
+            await clock.sleep(rest_of_interval_s(clock, asked_s, EVERY * self._core.interval_s))
+            asked_s = clock.now()
             found = await asyncio.gather(*map(self._lacks_witness, self._pairs))
             self._alarm.update(
                 (pair for pair, lacks in zip(self._pairs, found, strict=True) if lacks),

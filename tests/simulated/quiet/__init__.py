@@ -1,0 +1,1 @@
+"""Skipping of quiet time, compared with exact runs."""

@@ -1,0 +1,119 @@
+"""Runs that skip their quiet time have the events and results of exact ones."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from cluster.roles.gateway.silences import Silences
+from cluster.simulated.network.wires import Wires
+from cluster.simulated.runs.run import RunRequest
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.faults.distributions import Exponential, LogNormal
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.plan import FaultPlan, random_plan
+from tests.support.quiet_runs import (
+    BALANCED,
+    FULL,
+    PAIRED,
+    PROTECTED,
+    SHOP,
+    compare,
+    described,
+    request_with,
+)
+
+OF_NODES = [kind for kind in FaultKind if "_node_" in kind]
+ELSEWHERE = (*OF_NODES, FaultKind.NODE_LOSS, FaultKind.SITE_LOSS, FaultKind.SITE_PARTITION)
+KINDS = [kind for kind in FaultKind if kind not in ELSEWHERE]
+
+
+def with_fault(tree, kind, lasts_s=171, target=None):
+    """Return a run with one long fault, and quiet time before, during and after it."""
+    parties = Parties.of(described(tree))
+    target = target or ("" if kind.spec.only_target else parties.all_of(kind.spec.targets)[0])
+    given = [f"{key} {value}" for key, value in kind.spec.example.items()]
+    lasts = [f"for {lasts_s}s"] if kind.spec.has_duration else []
+    text = " ".join(["fault", kind.upper(), target, *given, *lasts])
+    return request_with(tree, lasts_s + 230.0, {127.3: text})
+
+
+# Numbered as seeds, so that all but the first wait for the night.
+@pytest.mark.parametrize("seed", range(len(KINDS)), ids=KINDS)
+def test_every_kind_of_fault(seed):
+    outcome, differences = compare(with_fault(SHOP, KINDS[seed]))
+    assert differences == []
+    assert outcome.skipped_s >= 60
+
+
+@pytest.mark.parametrize("seed", range(len(OF_NODES)), ids=OF_NODES)
+def test_faults_of_pairs(seed):
+    outcome, differences = compare(with_fault(PAIRED, OF_NODES[seed]))
+    assert differences == []
+    assert outcome.skipped_s >= 120
+
+
+def test_random_latencies_are_those_of_the_exact_run():
+    outcome, differences = compare(with_fault(SHOP, FaultKind.SLOW_LINK, 40))
+    assert differences == []
+    assert outcome.skipped_s >= 60
+    assert "a fault slow_link lasts" in [each.why for each in outcome.quiet.not_skipped]
+
+
+def test_vms_wait_for_a_repair():
+    outcome, differences = compare(with_fault(FULL, FaultKind.HOST_CRASH, 600, "h3"))
+    assert differences == []
+    assert outcome.availability.failover_s[0] > 600
+    assert outcome.services[0].lost_s > 600
+    assert outcome.skipped_s >= 360
+
+
+def test_a_protected_vm_loses_its_host():
+    outcome, differences = compare(with_fault(PROTECTED, FaultKind.HOST_CRASH, target="h3"))
+    assert differences == []
+    assert outcome.skipped_s >= 120
+
+
+def test_balancing_moves_vms_to_a_host_that_returns():
+    request = with_fault(BALANCED, FaultKind.HOST_CRASH)
+    outcome, differences = compare(replace(request, for_s=900.0))
+    assert differences == []
+    assert outcome.clusters[0].migrations.moves > 0
+    assert outcome.skipped_s >= 300
+
+
+def rare_faults(per_hour, datacenter):
+    """Return the usual kinds of faults, some of them long, about ``per_hour`` in all."""
+    kinds = random_plan().kinds
+    after = Exponential(3600.0 * len(kinds) * len(datacenter.hosts) / 1.5 / per_hour)
+    return FaultPlan(
+        {
+            kind: replace(its, after=after, lasts=its.lasts and LogNormal(60.0, 1.2))
+            for kind, its in kinds.items()
+        },
+        heal_s=180.0,
+    )
+
+
+@pytest.mark.parametrize("seed", range(1, 101))
+def test_an_hour_of_random_faults(seed):
+    datacenter = described([SHOP, FULL, PAIRED, BALANCED, PROTECTED][seed % 5])
+    request = RunRequest(replace(datacenter, faults=rare_faults(4, datacenter)), 3600.0)
+    outcome, differences = compare(request.with_seed(seed))
+    assert differences == []
+    assert outcome.skipped_s >= 1800
+
+
+@pytest.mark.parametrize(
+    ("part", "kind", "found"),
+    [
+        ((Silences, "skip"), FaultKind.REBOOT, "time lost by services"),
+        ((Wires, "skip_delays"), FaultKind.SLOW_LINK, "heartbeat to the VRM failed"),
+    ],
+    ids=["silences", "latencies"],
+)
+def test_the_comparison_finds_a_part_that_misses_the_skip(part, kind, found, monkeypatch):
+    monkeypatch.setattr(*part, lambda *_: None)
+    _, differences = compare(with_fault(SHOP, kind, 40))
+    assert any(found in each for each in differences)
