@@ -12,7 +12,7 @@ from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.harm import Case, Method, Result
 from cluster.tools.survey.shortcuts import deviation_s
 from cluster.tools.survey.survey import Finding, Survey
-from cluster.tools.survey.weak_spots import weak_spots
+from cluster.tools.survey.weak_spots import close_calls, weak_spots
 
 #: Difference of two shares of users that counts as none.
 _SAME_SHARE = 0.01
@@ -39,7 +39,7 @@ def _repetitions(survey: Survey, findings: list[Finding]) -> Mapping[Case, Metho
     """Return the cases to try again, each with its method."""
     run = survey.run
     doubted = {case: run.quickest for case, each in run.known.items() if each.method > run.quickest}
-    close = dict.fromkeys(survey.close_pairs, Method.SPARED)
+    close = dict.fromkeys(close_calls(survey), Method.SPARED)
     spots = {each.result.case: Method.EXACT for each in findings if each.result.method}
     return doubted or spots or close
 

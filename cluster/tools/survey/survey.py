@@ -108,8 +108,8 @@ class Survey:
 
     def _clear(self) -> None:
         self.tried = self.pairs = self.pairs_tried = 0
-        #: Pairs from packed trials that might interact, or not, with other phases of heartbeats.
-        self.close_pairs: dict[Case, None] = {}
+        #: Losses in packed trials that other phases of heartbeats could make findings, or none.
+        self.close: list[Finding] = []
         #: Whether all pairs were tried that count for the forecast.
         self.pairs_measured = False
         self.findings: list[Finding] = []
@@ -273,7 +273,7 @@ class Survey:
             stuck = max(stuck, 0.0)
             packed = result.method is Method.PACKED
             if packed and harm.lost_s and not stuck and abs(more_s - MORE_S) < close_s:
-                self.close_pairs[result.case] = None
+                self.close.append(Finding(result, service, pair.equal, more_s, self.tried))
             if stuck or more_s > MORE_S or result.lost_entries or result.problem:
                 self.findings.append(Finding(result, service, pair.equal, more_s, self.tried))
                 base_s = max(more_s - stuck * harm.lasted_s, 0.0) + harm.after_s

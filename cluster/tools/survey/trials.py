@@ -77,17 +77,19 @@ class Trials:
             yield before, result
 
     def _order_of(self, case: Case) -> Order:
-        """Pack a pair of deaths if the restarts after its first one are known, and independent."""
+        """Pack a pair of deaths unless the restarts after its first one could go another way."""
         failures = [failure for _, failure in case.failures]
         first = self.known.get(Case.of(failures[0], case.restart_s))
+        # All VMs of one host are lost at one instant in either datacenter.
+        is_host = failures[0].part.role == "host"
         if (
             self.quickest is Method.PACKED
-            and first is not None
+            and len(failures) > 1
             and all(failure.deadly for failure in failures)
-            and not depends_on_order(first, self.datacenter)
+            and (is_host if first is None else not depends_on_order(first, self.datacenter))
             and self._packs
         ):
-            restarts = tuple((each.vm, each.to_host) for each in first.recoveries)
+            restarts = tuple((each.vm, each.to_host) for each in first.recoveries) if first else ()
             return Order(case, Method.PACKED, restarts)
         return Order(case, min(self.quickest, Method.SPARED))
 

@@ -73,6 +73,21 @@ def weak_spots(
     return [each.finding for spot in ordered for each in spot]
 
 
+def close_calls(survey: Survey) -> list[Case]:
+    """Return the packed pairs that other phases of heartbeats could add to the weak spots, or take
+    from them.
+    """
+    reasons = _reasons(survey)
+
+    def matter(findings: Iterable[Finding]) -> list[_Explained]:
+        explained = (_Explained(each, reasons.of(each.result, each.service)) for each in findings)
+        return [each for each in explained if _matters(survey, each)]
+
+    singles = (each for each in survey.findings if len(each.result.case.failures) == 1)
+    shown = {each.weakness for each in matter(singles)}
+    return [each.finding.result.case for each in matter(survey.close) if each.weakness not in shown]
+
+
 def explain(survey: Survey, finding: Finding) -> str:
     """Return why the service is down, from what its VMs stood on and what became of them."""
     return _reasons(survey).of(finding.result, finding.service).text
