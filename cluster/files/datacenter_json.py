@@ -28,6 +28,7 @@ from fusion.errors import InvalidInput
 from fusion.hosts.changes import HostHistory
 from fusion.hosts.gpus.spec import HostGpus
 from fusion.networks.switching.config import NetworkConfig
+from fusion.programs.spec import Programs
 from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.tariff import Tariff
 
@@ -44,16 +45,21 @@ _FORMER: dict[Any, frozenset[str]] = {ClusterSpec: frozenset({"drs"})}
 _PLAIN = frozenset({str, int, bool, types.NoneType})
 
 
-def to_json(datacenter: Datacenter) -> dict[str, Any]:
-    """Return ``datacenter`` as mappings, lists, text and numbers that JSON represents exactly."""
+def to_json(datacenter: Datacenter, *, with_programs: bool = False) -> dict[str, Any]:
+    """Return ``datacenter`` as mappings, lists, text and numbers that JSON represents exactly.
+
+    Records are passed on, and must not name programs. So these are written only on request.
+    """
     written = _write(datacenter, Datacenter)
     assert isinstance(written, dict)
+    if with_programs and datacenter.programs is not None:
+        written["programs"] = _write(datacenter.programs, Programs)
     return written
 
 
 def to_text(datacenter: Datacenter) -> str:
     """Return the content of a file with ``datacenter``, and with the version of its format."""
-    tree = {"format": FORMAT, **to_json(datacenter)}
+    tree = {"format": FORMAT, **to_json(datacenter, with_programs=True)}
     return json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n"
 
 
@@ -92,6 +98,8 @@ def _write(value: Any, hint: Any) -> Any:
     if _is_record(kind):
         fields = _hints(kind).items()
         record = {name: _write(getattr(value, name), inner) for name, inner in fields}
+        if kind is Datacenter:
+            del record["programs"]
         return {"kind": kind.__name__, **record} if _has_several(hint) else record
     if isinstance(value, tuple):
         hints_of = get_args(hint)
@@ -341,7 +349,7 @@ _RARE = {
     kind.__name__: kind
     for kind in (
         *(Datacenter, FaultPlan, HostGpus, NetworkConfig, PairSettings, Tariff),
-        *(GuestClusterSpec, HostHistory, SecondSite, SiteGroup),
+        *(GuestClusterSpec, HostHistory, Programs, SecondSite, SiteGroup),
     )
 }
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 import numpy as np
@@ -13,6 +13,7 @@ from fusion.fleet.disks import FleetDisks
 from fusion.fleet.domains import Domains
 from fusion.fleet.frames import FleetFrames
 from fusion.fleet.guest_faults import FleetGuestFaults
+from fusion.fleet.guest_states import HostedGuest, hosted_guests
 from fusion.fleet.hibernation import FleetHibernation
 from fusion.fleet.memories import FleetMemories
 from fusion.fleet.migrations import FleetMigrations
@@ -89,6 +90,10 @@ class Fleet:
         if boots or (domains.faulty and state in _EXECUTING and self._is_faulty(host, number)):
             state = VmState.FAULT_RESUMING
         return state, vms.boot.item(row)
+
+    def guests(self) -> Iterator[HostedGuest]:
+        """Yield all guests, with the states that programs within them would experience."""
+        return hosted_guests(self._domains)
 
     def booted_s(self, host: str, number: int) -> float:
         """Return the end of the last boot of a VM's guest on ``host``.

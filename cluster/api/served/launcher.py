@@ -166,7 +166,7 @@ class SimulatedLaunch:
                 await each.wait_for_pages()
                 record.update(phase="up")
             self._report(report_of_up(shortfall, time.monotonic() - began_s))
-            await world.forward_alarms()
+            await first_failure(world.forward_alarms(), world.watch_programs())
 
         await first_failure(
             *(each.keep_console() for each in programs),

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from cluster.api.errors import Closed
 from cluster.api.worlds.simulation import Simulation
@@ -15,10 +16,17 @@ from cluster.live.timing.page import RECENT_S, STALL_S
 from cluster.runtime.hooks import Event
 from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
+from fusion.errors import Refused
+
+if TYPE_CHECKING:
+    from cluster.simulated.world.programs import WorldPrograms
 
 #: Wall time between two steps, and the most that one step makes up for. So a stall of the machine
 #: is no jump in time.
 STEP_S, LONGEST_STEP_S = 0.02, 0.25
+
+#: Wall time between two steps with real programs, whose pauses are that exact.
+_FINE_STEP_S = 0.004
 
 #: Wall time between two reports of an advance.
 _REPORT_S = 0.2
@@ -38,6 +46,8 @@ class Pacer:
         self.asked_to_pause = Event[[]]()
         #: Wall time in which time has passed.
         self.passed_s = 0.0
+        #: Real programs, which tie the time to the wall clock; set before the start.
+        self.programs: WorldPrograms | None = None
         self._simulation = simulation
         self._waited_s = dict.fromkeys(("paused", "disk", "behind", "stalled"), 0.0)
         self._lost_s = 0.0  # recent wall time in which the machine was behind
@@ -74,17 +84,21 @@ class Pacer:
     def pause(self) -> None:
         with self._simulation.turn():
             self.paused = True
+            self._hold_programs()
             self.ticked()
             self.asked_to_pause()
 
     def resume(self) -> None:
         with self._simulation.turn():
             self.paused = False
+            self._hold_programs()
             self.ticked()
 
     def set_speed(self, speed: float) -> None:
-        """Raises ``InvalidInput``."""
+        """Raises ``InvalidInput``, and ``Refused``."""
         check_new_speed(speed)
+        if self.programs is not None and speed != 1:
+            raise Refused("real programs need real time, so the speed stays 1")
         with self._simulation.turn():
             self.speed, self._lost_s = speed, 0.0
             self.ticked()
@@ -94,8 +108,10 @@ class Pacer:
     ) -> Generator[TimeStatus, None, None]:
         """Let time pass as fast as it can, also in a pause, and yield its status now and then.
 
-        Raises ``SimulationFailed``, and ``Closed``.
+        Raises ``SimulationFailed``, ``Refused``, and ``Closed``.
         """
+        if self.programs is not None:
+            raise Refused("real programs need real time, so it cannot be advanced; wait instead")
         simulation, key = self._simulation, object()
         self._advances.append(key)
         try:
@@ -115,11 +131,33 @@ class Pacer:
 
     def _run(self) -> None:
         with suppress(Closed):
+            if self.programs is not None:
+                self._follow_wall_clock(self.programs)
             last_wall_s, last_s = time.monotonic(), self._simulation.now()
             while not self._ended.wait(STEP_S):
                 wall_s = time.monotonic()
                 self._step(wall_s - last_wall_s, last_s)
                 last_wall_s, last_s = wall_s, self._simulation.now()
+
+    def _follow_wall_clock(self, programs: WorldPrograms) -> None:
+        """Keep the world at the instant that is due, in fine steps. Others may run it, too."""
+        simulation, pace = self._simulation, programs.pace
+        counted_s, waited_s = time.monotonic(), pace.waited_s
+        while not self._ended.wait(_FINE_STEP_S):
+            with simulation.turn():
+                if simulation.has_due_steps or not pace.paused:
+                    pace.keep(simulation.now())
+                    simulation.pace(pace.due_s())
+                if (elapsed_s := time.monotonic() - counted_s) >= STEP_S:
+                    self._count(elapsed_s, elapsed_s - (pace.waited_s - waited_s))
+                    counted_s, waited_s = counted_s + elapsed_s, pace.waited_s
+                    self._is_full = not self.has_room()
+                    self._hold_programs()
+                    self.ticked()
+
+    def _hold_programs(self) -> None:
+        if self.programs is not None:
+            self.programs.set_paused(self.paused or self._is_full)
 
     def _step(self, elapsed_s: float, from_s: float) -> None:
         """Make up for wall time. Time that others have let pass since ``from_s`` counts too."""

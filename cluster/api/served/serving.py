@@ -5,6 +5,8 @@ from __future__ import annotations
 import logging
 import threading
 from contextlib import ExitStack
+from pathlib import Path
+from typing import TYPE_CHECKING
 
 from cluster.api.served.entrance import SiteEntrance
 from cluster.api.served.pacer import Pacer
@@ -14,6 +16,9 @@ from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.simulation import Simulation
 from cluster.frontends.log import log
 from fusion.base.time_status import TimeStatus
+
+if TYPE_CHECKING:
+    from cluster.simulated.world.programs import WorldPrograms
 
 #: Loggers of libraries that write from the event loop of the ports.
 _LOGGERS = ("asyncio", "uvicorn.access", "uvicorn.error")
@@ -49,6 +54,15 @@ class Serving:
                 if self._is_silent:
                     self._silence(self._loop)
             return self._loop
+
+    def run_programs(self, run_folder: Path) -> WorldPrograms:
+        """Run the real programs until the end, before the pacer starts. Raises ``Refused``."""
+        from cluster.simulated.world.programs import running_programs
+
+        with self.simulation.turn():
+            programs = running_programs(self.simulation.world, run_folder)
+            self.pacer.programs = self.held.enter_context(programs)
+        return self.pacer.programs
 
     def time_status(self) -> TimeStatus:
         return self.pacer.status()

@@ -110,3 +110,11 @@ SkipQuiet = Annotated[
         "--skip-quiet", help="Skip time in which nothing happens; see 'fusion docs quiet-time'."
     ),
 ]
+
+RunPrograms = Annotated[
+    bool,
+    typer.Option(
+        "--run-programs",
+        help="Run the real programs that the file names, with your rights, in their VMs.",
+    ),
+]

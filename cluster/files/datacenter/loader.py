@@ -100,6 +100,7 @@ class CheckedFile:
     file: DatacenterFile
     hosts: Sequence[HostPlan]
     vms: Sequence[VmPlan]
+    folder: Path = Path()
 
     def expand(self) -> Datacenter:
         """Return the datacenter. Raises ``DatacenterFileError`` if its VMs leave too little room
@@ -111,6 +112,11 @@ class CheckedFile:
         check_admission(datacenter, mistakes)
         if mistakes.sentences:
             raise DatacenterFileError(mistakes.sentences)
+        if self.file.has_programs:
+            from cluster.files.datacenter.expansion.program_expansion import programs
+
+            found = programs(self.file.probes, self.vms, self.folder)
+            datacenter = replace(datacenter, programs=found)
         return replace(datacenter, notes=(*datacenter.notes, *unprotected(datacenter)))
 
 
@@ -142,7 +148,9 @@ def check_file(
         file = with_policies(file, folder or Path(), policy, mistakes)
     if mistakes.sentences:
         raise DatacenterFileError(mistakes.sentences)
-    return CheckedFile(file, hosts, vms)
+    if folder is None and source != NO_FILE:
+        return CheckedFile(file, hosts, vms, Path(str(resources.files("cluster.files.scenarios"))))
+    return CheckedFile(file, hosts, vms, folder or Path())
 
 
 def _validate(text: str, source: str, replaced: Mapping[str, Any]) -> DatacenterFile:

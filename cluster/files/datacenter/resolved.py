@@ -20,7 +20,7 @@ def resolved_text(datacenter: Datacenter) -> str:
     """Return ``datacenter`` as a file that ``load`` reads."""
     from cluster.files.datacenter_json import to_json
 
-    facts = json.dumps(to_json(datacenter), ensure_ascii=False, allow_nan=False)
+    facts = json.dumps(to_json(datacenter, with_programs=True), ensure_ascii=False, allow_nan=False)
     return f"{_BEGINNING} {facts}}}\n"
 
 

@@ -67,7 +67,7 @@ def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
 
 def _equal_site(first: Datacenter, name: str) -> Datacenter:
     """Return a datacenter with the hosts and arrays of ``first``, and no VMs."""
-    first = without_guest_clusters(first)
+    first = replace(without_guest_clusters(first), programs=None)
     return replace(
         first, name=name, vms=(), clients=(), services=(), traffic=Traffic(), faults=None, notes=()
     )

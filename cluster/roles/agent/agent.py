@@ -34,6 +34,7 @@ from cluster.roles.agent.snapshots.taking import SnapshotTaker
 from cluster.roles.agent.vms import build as vm_storage
 from cluster.roles.agent.vms.build import VmStorage
 from cluster.roles.agent.vms.client_exchanges import ClientExchanges
+from cluster.roles.agent.vms.guest_facts import GuestFacts
 from cluster.roles.agent.vms.guest_service import GuestService
 from cluster.roles.agent.vms.leases import LeaseRenewals
 from cluster.roles.agent.vms.slow_guests import SlowGuests
@@ -116,6 +117,8 @@ class Agent:
         self._vm_network = vm_network.build(core, self.copies, firewall)
         #: The distributed switch on these hosts; read-only.
         self.switches = self._vm_network.switches
+        #: States of the guests, for real programs.
+        self.guest_facts = GuestFacts(core, self.copies, self.switches)
         #: Bandwidth, captures, counters and links of these hosts.
         self.networks = self._vm_network.ports
         #: Requests between VMs, in datacenters that have any; read-only.

@@ -85,6 +85,8 @@ class SimulatedPowerSupply:
         self.powered: dict[str, bool] = dict.fromkeys(self._chassis, False)
         self.requested: dict[str, bool] = dict.fromkeys(self._chassis, False)
         self.agents: dict[str, Agent] = {}
+        #: Called with every new agent and its process, before it runs.
+        self.agent_started = Event[[SimulatedProcess, Agent]]()
         #: Called with every host that has come on.
         self.came_on = Event[[str]]()
         #: Called with the datacenter after each addition or removal of a host, and with its name.
@@ -218,6 +220,7 @@ class SimulatedPowerSupply:
             first_heartbeat_s=self._delays[process.name].heartbeat_s,
             box_files=process.box_files,
         )
+        self.agent_started(process, agent)
         return agent
 
     async def _request_switch(

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Callable
 from contextvars import copy_context
 
+from cluster.runtime.hooks import Event
 from cluster.runtime.role import Role
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
@@ -32,6 +33,8 @@ class SimulatedProcess:
         self.box_files = SimulatedBoxFiles(name, disk, self.clock)
         #: Further networks, which end with the process.
         self.networks: list[SimulatedNetwork] = []
+        #: Called after it hangs, wakes or dies.
+        self.changed = Event[[]]()
         self._fabric = fabric
         self._loop: VirtualLoop = fabric.loop
         self._serving: asyncio.Future[bool] = fabric.loop.create_future()
@@ -76,12 +79,14 @@ class SimulatedProcess:
         self._loop.freeze(self.party)
         self._fabric.population += 1
         self._fabric.watch_silence()
+        self.changed()
 
     def wake(self) -> None:
         """Act as SIGCONT: the process continues with everything that it had queued."""
         self.box_files.wake()
         self._loop.thaw(self.party)
         self._fabric.population += 1
+        self.changed()
 
     def kill(self) -> None:
         """Act as SIGKILL: close all seams first, then end the tasks without effect."""
@@ -98,3 +103,4 @@ class SimulatedProcess:
         self._fabric.end_party(self.party, self.name)
         self._loop.end_party(self.party)
         self._set_serving(False)
+        self.changed()

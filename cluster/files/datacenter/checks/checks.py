@@ -143,6 +143,10 @@ def _check_rare_keys(
         from cluster.files.datacenter.checks.service_checks import check_services
 
         check_services(file, vms, mistakes)
+    if file.has_programs:
+        from cluster.files.datacenter.checks.program_checks import check_programs
+
+        check_programs(file, vms, mistakes)
     if file.guest_clusters or any(client.guest_cluster for client in file.clients):
         from cluster.files.datacenter.checks.guest_cluster_checks import check_guest_clusters
 

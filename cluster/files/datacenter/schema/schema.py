@@ -59,6 +59,7 @@ if TYPE_CHECKING:  # files load what they have keys for
         network_schema,
         numa_schema,
         processor_schema,
+        program_schema,
         service_schema,
         site_schema,
         storage_schema,
@@ -312,6 +313,7 @@ class VmGroup(Entry):
     guest: hot_plug_schema.Guest = "linux"
     auto_scale: hot_plug_schema.AutoScale = None
     on_guest_fault: Literal["restart", "stop", "leave", "failover"] = "restart"
+    program: Annotated[program_schema.Program | None, Before(given)] = None
 
 
 class Vrm(Entry):
@@ -341,6 +343,7 @@ class DatacenterFile(Entry):
     security_groups: list[network_schema.SecurityGroup] = []
     traffic: list[traffic_schema.Traffic] = []
     services: list[service_schema.Service] = []
+    probes: list[program_schema.Probe] = []
     faults: Annotated[fault_schema.Faults | None, Before(given)] = None
     failure_rates: Annotated[fault_schema.Faults | None, Before(given)] = None
     alarms: alarm_schema.AlarmReceivers = like({})
@@ -352,3 +355,8 @@ class DatacenterFile(Entry):
     def has_switch(self) -> bool:
         """Whether there is a distributed switch, which traffic needs, too."""
         return self.networks is not None or bool(self.security_groups or self.traffic)
+
+    @property
+    def has_programs(self) -> bool:
+        """Whether anything real would run."""
+        return bool(self.probes) or any(group.program is not None for group in self.vms)

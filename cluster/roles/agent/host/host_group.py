@@ -23,6 +23,7 @@ from fusion.fleet.disks import DiskTotals, FleetDisks
 from fusion.fleet.fleet import Fleet
 from fusion.fleet.frames import FleetFrames, MemoryUse
 from fusion.fleet.guest_faults import FleetGuestFaults
+from fusion.fleet.guest_states import HostedGuest
 from fusion.fleet.numa import NumaUse
 from fusion.fleet.paces import GuestPaces
 from fusion.fleet.sharing import SharedMemory, shared_memory
@@ -197,6 +198,10 @@ class HostGroup:
     def guest(self, host: str, number: int) -> tuple[VmState, int]:
         """Return the present state of a VM and the number of its guest's boot; see ``Fleet``."""
         return self._fleet.guest(host, number)
+
+    def guests(self) -> Iterator[HostedGuest]:
+        """Yield all guests as they are now; see ``Fleet``."""
+        return self._fleet.guests()
 
     def spec_of(self, host: str, number: int) -> VmSpec | None:
         """Return the present specification of a VM, if it is there; callable from any thread."""

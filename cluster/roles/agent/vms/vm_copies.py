@@ -10,6 +10,7 @@ from cluster.roles.agent.host.notices import DatedNotices
 from cluster.roles.agent.vms.output_gate import OutputGate
 from cluster.roles.agent.vms.vm_copy import CopyTable, FreezeCause, VmCopy
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from fusion.arrays import Codes
 from fusion.fleet.fleet import Fleet
 from fusion.spec import VolumeSpec
@@ -32,6 +33,8 @@ class VmCopies:
         self._undecided: dict[VmCopy, asyncio.Event] = {}  # copies during a hand-over
         #: Hosts whose copies got other epochs or arrays, with the instant; the black box clears it.
         self.revised: dict[str, float] = {}
+        #: Called when a copy gets another epoch or gate, which no view shows.
+        self.changed = Event[[]]()
 
     def add(self, copy: VmCopy) -> None:
         """Add the copy of a VM that a host received, within the change that makes its domain."""
@@ -186,6 +189,7 @@ class VmCopies:
         """Let the output of a copy wait in ``gate`` from now on; ``None``: it waits no longer."""
         if copy.gate is not gate:
             copy.gate, self._version = gate, object()
+            self.changed()
 
     # Hand-overs
 
@@ -201,6 +205,7 @@ class VmCopies:
         self._states = None  # compute the newest epochs again
         if copy.leased(self._clock.now()):
             self.unfreeze([copy], FreezeCause.LEASE, "its lease was renewed")
+        self.changed()
 
     def drop_handed_over(self, copy: VmCopy) -> None:
         """Drop a copy after its hand-over to another host; no effect if it is gone."""

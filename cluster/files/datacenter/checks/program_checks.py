@@ -1,0 +1,51 @@
+"""Rules for programs and probes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from ipaddress import IPv4Address
+from urllib.parse import urlsplit
+
+from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.units import format_duration
+
+#: Each has a link and two helper processes, and all share the kernel's table of neighbours.
+MOST_VMS = 250
+
+
+def check_programs(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    """Add all violations to ``mistakes``."""
+    for index, group in enumerate(file.vms):
+        timeout_s = None if group.program is None else group.program.stop_timeout
+        if timeout_s is not None and timeout_s > group.shutdown:
+            mistakes.add(
+                f"vms[{index}].program.stop_timeout",
+                f"{format_duration(timeout_s)} is longer than the shutdown of the VM, which takes "
+                f"{format_duration(group.shutdown)}; write a longer shutdown, too",
+            )
+    names = [name for plan in vms if plan.group.program is not None for name in plan.names]
+    if len(names) > MOST_VMS:
+        mistakes.add("vms", f"{len(names):,} VMs have a program; at most {MOST_VMS} can")
+    places: dict[str, str] = {}
+    for index, probe in enumerate(file.probes):
+        place = f"probes[{index}]"
+        if (first := places.setdefault(probe.name, place)) != place:
+            mistakes.add(
+                f"{place}.name",
+                f"{probe.name!r} is also the name of {first}; give one of them another name",
+            )
+        if probe.run is None and len(vms) == len(file.vms):
+            host = urlsplit(probe.http or f"//{probe.tcp}").hostname or ""
+            _check_target(host, names, f"{place}.{'http' if probe.http else 'tcp'}", mistakes)
+
+
+def _check_target(host: str, names: Sequence[str], place: str, mistakes: Mistakes) -> None:
+    with suppress(ValueError):
+        IPv4Address(host)
+        return
+    if host not in map(str.lower, names):
+        hint = did_you_mean(host, names, "there is")
+        mistakes.add(place, f"{host!r} is no VM with a program; {hint}")

@@ -1,0 +1,47 @@
+"""Expansion of programs to the VMs of their groups, and of probes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from cluster.files.datacenter.expansion.plan import VmPlan
+from cluster.files.datacenter.schema.program_schema import Probe, Program, Ready
+from fusion.programs.spec import Contact, ProbeSpec, Programs, ProgramSpec, Restart
+
+
+def programs(probes: Sequence[Probe], vms: Sequence[VmPlan], folder: Path) -> Programs:
+    """Return all that a file in ``folder`` would run."""
+    return Programs(
+        tuple(
+            _program(name, plan.group.program, plan.group.shutdown)
+            for plan in vms
+            if plan.group.program is not None
+            for name in plan.names
+        ),
+        tuple(map(_probe, probes)),
+        str(folder.absolute()),
+    )
+
+
+def _program(vm: str, entry: Program, shutdown_s: float) -> ProgramSpec:
+    return ProgramSpec(
+        vm=vm,
+        run=tuple(entry.run),
+        ready=None if entry.ready is None else _ready(entry.ready),
+        restart=Restart(entry.restart),
+        restart_delay_s=entry.restart_delay,
+        stop_timeout_s=shutdown_s if entry.stop_timeout is None else entry.stop_timeout,
+        environment=tuple(entry.environment.items()),
+        files=tuple(entry.files.items()),
+    )
+
+
+def _ready(entry: Ready) -> Contact:
+    tcp = f"${{ADDRESS}}:{entry.tcp}" if entry.tcp else ""
+    return Contact(tuple(entry.run or ()), tcp, entry.http or "")
+
+
+def _probe(entry: Probe) -> ProbeSpec:
+    contact = Contact(tuple(entry.run or ()), entry.tcp or "", entry.http or "")
+    return ProbeSpec(entry.name, contact, entry.every, entry.timeout)

@@ -1,0 +1,139 @@
+"""Schema of real programs and of their probes."""
+
+from __future__ import annotations
+
+import re
+from pathlib import PurePosixPath
+from typing import Annotated, Literal
+from urllib.parse import urlsplit
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.mistakes import shown
+from cluster.files.datacenter.schema.readers import After, Before, Limits, Parsed
+from cluster.files.datacenter.schema.values import Duration, DurationOrZero, Name, Whole
+from fusion.errors import InvalidInput
+from fusion.programs import words
+
+#: Least interval of a probe.
+LEAST_INTERVAL_S = 0.01
+
+_VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*", re.ASCII)
+_TARGET = re.compile(r"[A-Za-z0-9_.-]+:([0-9]{1,5})", re.ASCII)
+_PORT_AND_PATH = re.compile(r":?([0-9]{1,5})(/[!-~]*)?", re.ASCII)
+
+
+def _text(value: object) -> object:
+    """Return a whole number as text. Other values may have lost the form in which they stood."""
+    if isinstance(value, bool | float):
+        raise InvalidInput(f"{shown(value)} is not text; put it in quotes")
+    return str(value) if isinstance(value, int) else value
+
+
+def _list(value: object) -> object:
+    if isinstance(value, str):
+        raise InvalidInput(
+            "a command is a list, since no shell reads it; write for example [etcd, --name, a]"
+        )
+    return value
+
+
+def _named(command: list[str]) -> list[str]:
+    if not command[0]:
+        raise InvalidInput("the first word names the program, and is empty")
+    return command
+
+
+def _variable(name: str) -> str:
+    if not _VARIABLE.fullmatch(name):
+        raise InvalidInput(f"{shown(name)} is no name of a variable; use letters, digits and _")
+    return name
+
+
+def _path(path: str) -> str:
+    parts = PurePosixPath(path).parts
+    if not parts or path.startswith("/") or ".." in parts or "\0" in path:
+        raise InvalidInput(f"{shown(path)} is no path within DATA; write for example redis.conf")
+    return path
+
+
+def _target(value: object) -> str:
+    found = _TARGET.fullmatch(value) if isinstance(value, str) else None
+    if found is None or not 0 < int(found[1]) < 65536:
+        raise InvalidInput(f"{shown(value)} is no VM with a port; write for example db-1:5432")
+    return found[0]
+
+
+def _url(value: object) -> str:
+    try:
+        parts = urlsplit(value if isinstance(value, str) else "")
+        is_url = parts.scheme == "http" and parts.hostname and parts.port != 0
+    except ValueError:
+        is_url = False
+    if not is_url or not re.fullmatch("[!-~]+", str(value)):
+        raise InvalidInput(
+            f"{shown(value)} is no URL of plain HTTP; write for example http://web-1:8080/health"
+        )
+    return str(value)
+
+
+def _own_url(value: object) -> str:
+    """Return the URL of a port and a path of the VM itself."""
+    text = str(value).removeprefix("http://${ADDRESS}").removeprefix("http://${VM}")
+    found = _PORT_AND_PATH.fullmatch(text)
+    if found is None or not 0 < int(found[1]) < 65536:
+        raise InvalidInput(f"{shown(value)} is no port with a path; write for example 8008/health")
+    return words.check(f"http://${{ADDRESS}}:{found[1]}{found[2] or '/'}", words.OF_VMS)
+
+
+VmText = Annotated[str, Before(_text), After(lambda text: words.check(text, words.OF_VMS))]
+ClientText = Annotated[str, Before(_text), After(lambda text: words.check(text, words.OF_CLIENTS))]
+VmCommand = Annotated[list[VmText], Before(_list), Limits(1), After(_named)]
+#: Command that runs among the clients.
+ClientCommand = Annotated[list[ClientText], Before(_list), Limits(1), After(_named)]
+
+
+def _check_one_way(entry: Ready | Probe, example: str) -> None:
+    ways = [key for key in ("run", "tcp", "http") if getattr(entry, key) is not None]
+    if len(ways) > 1:
+        raise InvalidInput(f"{' and '.join(ways)} exclude each other; keep one")
+    if not ways:
+        raise InvalidInput(f"run, tcp or http is missing; write for example {example}")
+
+
+class Ready(Entry):
+    """Sign that a program serves."""
+
+    run: VmCommand | None = None
+    tcp: Annotated[Whole, Limits(1, 65535)] | None = None
+    http: Annotated[str, Parsed(_own_url)] | None = None
+
+    def check(self) -> None:
+        _check_one_way(self, "{tcp: 2379}")
+
+
+class Program(Entry):
+    """Program of each VM of a group."""
+
+    run: VmCommand
+    ready: Ready | None = None
+    restart: Literal["always", "on-failure", "never"] = "on-failure"
+    restart_delay: DurationOrZero = 1.0
+    stop_timeout: DurationOrZero | None = None
+    environment: dict[Annotated[str, After(_variable)], VmText] = {}
+    files: dict[Annotated[str, After(_path)], VmText] = {}
+
+
+class Probe(Entry):
+    """Command, connection or request from among the clients."""
+
+    name: Name
+    run: ClientCommand | None = None
+    tcp: Annotated[str, Parsed(_target)] | None = None
+    http: Annotated[str, Parsed(_url)] | None = None
+    every: Duration = 1.0
+    timeout: Duration = 1.0
+
+    def check(self) -> None:
+        _check_one_way(self, "tcp: db-1:5432")
+        if self.every < LEAST_INTERVAL_S:
+            raise InvalidInput(f"every {self.every:g} s is too often; write 10ms or more")

@@ -1,0 +1,196 @@
+"""Real side of one VM: a machine that is off, stopped or running, as its guest is."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from typing import TYPE_CHECKING, Any
+
+from cluster.programs.links import Link
+from cluster.programs.machine import Machine
+from cluster.programs.output import Output
+from cluster.programs.program import Program
+from fusion.errors import Refused
+from fusion.programs.facts import GuestState, GuestStatus, MergedFacts
+from fusion.programs.spec import ProgramSpec
+
+if TYPE_CHECKING:
+    from cluster.programs.supervisor import Supervisor
+
+
+class Guest:
+    """Follows ``facts``. ``machine`` exists from the end of a boot until the guest is off."""
+
+    def __init__(self, supervisor: Supervisor, spec: ProgramSpec, link: Link) -> None:
+        self.name = spec.vm
+        self.spec = spec
+        self.link = link
+        #: Number of its VM, or 0 while that is unknown.
+        self.number = 0
+        self.data = supervisor.places.data(spec.vm)
+        self.output = Output(supervisor.places.log(spec.vm), supervisor.clock.now)
+        self.facts = MergedFacts()
+        #: State of the guest as its host has it.
+        self.status = GuestStatus()
+        self.machine: Machine | None = None
+        #: Whether the processes of ``machine`` are stopped.
+        self.is_paused = False
+        self.program = Program(supervisor, self)
+        self._supervisor = supervisor
+        self._life = 0  # of ``machine``
+        self._holds: list[str] = []
+        self._last_machine: Machine | None = None
+        self._working = asyncio.Lock()  # on the link
+        self._is_booting = False
+        self._changed = asyncio.Event()
+
+    @property
+    def address(self) -> str:
+        """Its address; empty while its port has none yet."""
+        return self._supervisor.addresses.by_vm.get(self.name, "")
+
+    @property
+    def executes(self) -> bool:
+        return self.machine is not None and not self.is_paused
+
+    def running_machine(self) -> Machine:
+        """Return the machine, for a further process. Raises ``Refused`` unless it executes."""
+        if self.machine is None:
+            state = "off" if self.status.state is GuestState.OFF else "booting"
+            raise Refused(f"VM {self.name} is {state}, so nothing can run in it")
+        if self.is_paused:
+            raise Refused(f"VM {self.name} is paused, because {self._pause_cause()}")
+        return self.machine
+
+    def describe(self) -> dict[str, Any]:
+        """Return its state as JSON."""
+        return {
+            "vm": self.name,
+            "guest": self.status.state.value,
+            "cause": self.status.cause,
+            "host": self.status.host,
+            "address": self.address,
+            "data": str(self.data),
+            "run": [*self.spec.run],
+            **self.program.describe(),
+        }
+
+    async def until(self, condition: Callable[[], object]) -> None:
+        """Return once ``condition`` holds; it is tested after each change of this guest."""
+        while not condition():
+            await self._changed.wait()
+
+    @asynccontextmanager
+    async def held(self, cause: str) -> AsyncIterator[None]:
+        """Keep all its processes stopped or gone within the block, whatever its guest does."""
+        self._holds.append(cause)
+        try:
+            self.follow()
+            if self.machine is not None:
+                await self.machine.settle()
+            elif self._last_machine is not None:
+                await self._last_machine.gone.wait()
+            yield
+        finally:
+            self._holds.remove(cause)
+            self.follow()
+
+    def note(self, kind: str, text: str, **details: object) -> None:
+        """Log an event of this guest, and call its followers."""
+        self._supervisor.log_event(kind, self.name, text, **details)
+        self._note_change()
+
+    def follow(self) -> None:
+        """Bring the processes into the state that the facts demand."""
+        before, status = self.status, self.facts.status
+        self.status = status
+        if self.machine and (status.life != self._life or not status.state.has_processes):
+            self.power_off(status.cause or "its VM has booted again")
+        if self.machine is not None:
+            self._set_paused(self.machine, bool(self._pause_cause()))
+            if status.state is GuestState.STOPPING and not self.is_paused:
+                self.program.stop()
+            if self.address != self.link.address:
+                self._supervisor.spawn(self._change_address())
+        elif self._may_boot() and not self._is_booting:
+            self._is_booting = True
+            self._supervisor.spawn(self._boot())
+        if status != before:
+            self._note_change()
+
+    def power_off(self, cause: str) -> None:
+        """Kill all processes. They begin anew at the next ``follow``, if the guest executes."""
+        machine, self.machine, self.is_paused = self.machine, None, False
+        if machine is not None:
+            self.link.connect(False)  # first: a dead machine is silent, and sends no reset
+            machine.kill()
+            self.program.cut()
+            self.note("off", f"is off, because {cause}")
+
+    def _note_change(self) -> None:
+        changed, self._changed = self._changed, asyncio.Event()
+        changed.set()
+        self._supervisor.guest_changed(self)
+
+    def _pause_cause(self) -> str:
+        if self.status.state is GuestState.PAUSED:
+            return self.status.cause or "its guest is paused"
+        if self._supervisor.clock.paused:
+            return "the datacenter is paused"
+        return next(iter(self._holds), "")
+
+    def _may_boot(self) -> bool:
+        executes = self.status.state is GuestState.EXECUTING
+        return executes and not self._pause_cause() and not self._supervisor.is_ending
+
+    def _set_paused(self, machine: Machine, paused: bool) -> None:
+        if paused == self.is_paused:
+            return
+        self.is_paused = paused
+        if paused:
+            machine.signal(signal.SIGSTOP)
+            self.link.connect(False)  # its kernel would go on answering
+            self.note("paused", f"is paused, because {self._pause_cause()}")
+        else:
+            self.link.connect(True)
+            machine.signal(signal.SIGCONT)
+            self.note("continued", "goes on")
+
+    async def _boot(self) -> None:
+        supervisor, life = self._supervisor, self.status.life
+        if self._last_machine is not None:
+            await self._last_machine.gone.wait()
+        self.data.mkdir(parents=True, exist_ok=True)
+        values = {"VM": self.name, "DATA": str(self.data), "ADDRESS": self.address}
+        values["FOLDER"] = supervisor.programs.folder
+        machine = Machine(self.name, values, self.spec.environment)
+        await machine.start(supervisor.files)
+        async with self._working:
+            await self.link.move_to(machine, values["ADDRESS"])
+        for prepare in supervisor.before_start:
+            await prepare(self, machine)
+        self._is_booting, self._last_machine = False, machine
+        if self.status.life == life and self._may_boot():
+            self.machine, self._life = machine, life
+            self.link.connect(True)
+            self.note("booted", f"has booted on host {self.status.host}")
+            self.program.start(machine)
+            supervisor.spawn(self._watch(machine))
+        else:
+            machine.kill()
+        self.follow()
+
+    async def _watch(self, machine: Machine) -> None:
+        await machine.gone.wait()
+        if self.machine is machine:
+            self.power_off("its first process was killed")
+            self.follow()
+
+    async def _change_address(self) -> None:
+        async with self._working:
+            if self.machine is not None and (address := self.address) != self.link.address:
+                self.machine.values["ADDRESS"] = address
+                await self.link.change_address(address)
+                self.note("address", f"has the address {address}")

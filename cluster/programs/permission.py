@@ -1,0 +1,117 @@
+"""Checks before anything starts: the user's consent, the machine, and the programs themselves."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from cluster.programs.tools import find_tool
+from fusion.errors import Refused
+from fusion.programs import words
+from fusion.programs.spec import Programs
+from fusion.spec import Datacenter
+
+OPTION = "--run-programs"
+
+_HOW_TO_ALLOW = (
+    "on Ubuntu 24.04, allow them with 'sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0'"
+    "; elsewhere, user.max_user_namespaces and kernel.unprivileged_userns_clone must not be 0; a "
+    "container needs '--security-opt seccomp=unconfined --security-opt apparmor=unconfined "
+    "--security-opt systempaths=unconfined'"
+)
+
+
+def check_programs(datacenter: Datacenter, *, allowed: bool, option: str = OPTION) -> None:
+    """Raise ``Refused`` unless the programs of ``datacenter``, if it has any, may and can run.
+
+    ``option`` is the way in which the user gives the consent.
+    """
+    programs = datacenter.programs
+    if programs is None:
+        return
+    if not allowed:
+        lines = "".join(f"\n  {line}" for line in command_lines(programs))
+        raise Refused(
+            f"datacenter {datacenter.name} has programs, which would run with your rights; add "
+            f"{option} if you trust the file. It would run:{lines}"
+        )
+    if datacenter.speed != 1:
+        raise Refused(f"speed: real programs need real time; write 1, not {datacenter.speed:g}")
+    _check_installed(programs)
+    check_machine()
+
+
+def command_lines(programs: Programs) -> Iterator[str]:
+    """Yield all that would run, safe for terminals; VMs with equal programs share their lines."""
+    owners: dict[tuple[str, ...], list[str]] = {}
+    for spec in programs.vms:
+        variables = [f"{name}={value}" for name, value in spec.environment]
+        lines = [quoted([*variables, *spec.run])]
+        if spec.ready is not None and spec.ready.run:
+            lines.append(f"(ready) {quoted(spec.ready.run)}")
+        lines += [f"(writes) {quoted([name])}" for name, _ in spec.files]
+        owners.setdefault(tuple(lines), []).append(spec.vm)
+    for texts, vms in owners.items():
+        names = ", ".join(vms) if len(vms) <= 3 else f"{vms[0]} and {len(vms) - 1} more"
+        yield from (f"{names}: {text}" for text in texts)
+    for probe in programs.probes:
+        contact = probe.contact
+        yield f"probe {probe.name}: {quoted(contact.run) or contact.tcp or contact.http}"
+
+
+def quoted(command: Sequence[str]) -> str:
+    """Return a command as one line, without characters that control terminals."""
+    return "".join(it if it.isprintable() else ascii(it)[1:-1] for it in shlex.join(command))
+
+
+def is_installed(command: Sequence[str], folder: str, path: str | None = None) -> bool:
+    """Return whether the program of a command exists, or may exist once its VM has booted."""
+    if words.words_in(command[0] + (path or "")) - {"FOLDER"}:
+        return True
+    program = words.expand(command[0], {"FOLDER": folder})
+    path = path and words.expand(path, {"FOLDER": folder})
+    return shutil.which(Path(folder, program) if "/" in program else program, path=path) is not None
+
+
+def _check_installed(programs: Programs) -> None:
+    commands = [(f"probe {it.name}", it.contact.run, None) for it in programs.probes]
+    with_paths: list[tuple[str, tuple[str, ...], str | None]] = [
+        (f"VM {spec.vm}", command, dict(spec.environment).get("PATH"))
+        for spec in programs.vms
+        for command in (spec.run, spec.ready.run if spec.ready else ())
+    ]
+    missing: dict[str, str] = {}
+    for owner, command, path in (*with_paths, *commands):
+        if command and not is_installed(command, programs.folder, path):
+            missing.setdefault(command[0], f"{owner} needs the program {quoted(command[:1])}")
+    if missing:
+        raise Refused(
+            f"{'; '.join(missing.values())}, which is missing or not executable; install it, or "
+            "write its path"
+        )
+
+
+def check_machine() -> None:
+    """Raise ``Refused`` if this machine cannot run programs in namespaces."""
+    if sys.platform != "linux":
+        raise Refused("real programs need the namespaces of Linux; run them in a VM with Linux")
+    if find_tool("ip") is None:
+        raise Refused("real programs need the program 'ip', which is missing; install iproute2")
+    trial = subprocess.run(
+        [sys.executable, "-P", "-m", "cluster.programs.trial"],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    if trial.returncode != os.EX_OK:
+        reason = (trial.stdout or trial.stderr).strip().rpartition("\n")[2]
+        raise Refused(
+            f"real programs need user namespaces, which this system forbids ({reason}); "
+            f"{_HOW_TO_ALLOW}"
+        )

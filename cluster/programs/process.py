@@ -1,0 +1,103 @@
+"""Supervisor as its owner has it: a launcher, a simulation of the library, or an experiment."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+from cluster.files.datacenter_json import to_text
+from cluster.programs.client import SupervisorClient, SupervisorGone
+from fusion.base.names import some_of
+from fusion.errors import Refused
+from fusion.spec import Datacenter
+
+#: Time for which a launch waits until its programs are ready.
+READY_WITHIN_S = 60.0
+
+_END_S, _LOOK_S = 10.0, 0.25
+
+
+class SupervisorProcess:
+    """Child process, which ends with this one. ``check_programs`` comes first.
+
+    Raises ``Refused`` if it cannot start.
+    """
+
+    def __init__(self, datacenter: Datacenter, run_folder: Path) -> None:
+        self.client = SupervisorClient(run_folder)
+        places = self.places = self.client.places
+        places.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        places.datacenter.write_text(to_text(datacenter), encoding="utf-8")
+        with places.errors.open("wb") as errors:
+            self._process = subprocess.Popen(
+                [sys.executable, "-P", "-m", "cluster.programs.main", str(places.run_folder)],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=errors,
+                text=True,
+                process_group=0,  # Ctrl-C is for the owner
+            )
+        self.pid = self._process.pid
+        try:
+            assert self._process.stdout is not None
+            if (line := self._process.stdout.readline().strip()) != "ready":
+                raise Refused(f"the program supervisor cannot start: {line or self._last_error()}")
+            self._time = self.client.open("time")
+        except BaseException:
+            self._end()
+            raise
+
+    def set_time(self, at_s: float, *, paused: bool, waited_s: float, ago_s: float = 0.0) -> None:
+        """Send the emulated instant, and the time for which it has waited for the machine."""
+        wall_s = time.monotonic() - ago_s
+        with suppress(SupervisorGone):  # ``check`` reports that
+            self._time.send(
+                {"at_s": at_s, "wall_s": wall_s, "paused": paused, "waited_s": waited_s}
+            )
+
+    def check(self) -> None:
+        """Raise ``SupervisorGone`` if it has ended."""
+        if (code := self._process.poll()) is not None:
+            how = f"signal {-code}" if code < 0 else self._last_error() or f"exit code {code}"
+            raise SupervisorGone(f"the program supervisor has ended ({how}), and all programs too")
+
+    def close(self) -> None:
+        """End it, and return once all programs are gone."""
+        self._end()
+        self._time.close()
+
+    def _end(self) -> None:
+        if self._process.stdout is None or self._process.stdout.closed:
+            return
+        self._process.terminate()
+        try:
+            self._process.communicate(timeout=_END_S)
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+            self._process.communicate()
+
+    def _last_error(self) -> str:
+        with suppress(OSError):
+            return self.places.errors.read_text(errors="replace").strip().rpartition("\n")[2]
+        return ""
+
+
+async def watch(supervisor: SupervisorProcess) -> None:
+    """Raise ``SupervisorGone`` once ``supervisor`` has ended."""
+    while True:
+        supervisor.check()
+        await asyncio.sleep(_LOOK_S)
+
+
+async def wait_until_ready(supervisor: SupervisorProcess) -> str:
+    """Wait for the programs of VMs that are on; return a message on those that are not ready."""
+    ask = partial(supervisor.client.ask, "wait-until-ready", timeout_s=_LOOK_S)
+    until_s = time.monotonic() + READY_WITHIN_S
+    while (unready := await asyncio.to_thread(ask)) and time.monotonic() < until_s:
+        pass
+    return f"the programs of {some_of(unready)} are not ready" if unready else ""

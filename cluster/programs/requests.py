@@ -1,0 +1,55 @@
+"""Tables of the parts of the supervisor, and of the requests at its socket."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from typing import Any
+
+from cluster.programs.server import Request
+from cluster.programs.sources import Sources
+from cluster.programs.supervisor import Supervisor
+from fusion.programs.facts import GuestState
+
+
+async def _status(supervisor: Supervisor, _: Request) -> dict[str, Any]:
+    clock = supervisor.clock
+    return {
+        "now_s": clock.now(),
+        "paused": clock.paused,
+        "pauses": clock.pauses,
+        "waited_s": clock.waited_s,
+        "longest_delay_s": supervisor.longest_delay_s,
+        "guests": [guest.describe() for guest in supervisor.guests.values()],
+    }
+
+
+async def _wait_until_ready(supervisor: Supervisor, request: Request) -> list[str]:
+    """Return the VMs that are on, and whose programs are not ready after ``timeout_s``."""
+    guests = [it for it in supervisor.guests.values() if it.status.state is not GuestState.OFF]
+    with suppress(TimeoutError):
+        async with asyncio.timeout(request.arguments["timeout_s"]):
+            for guest in guests:
+                await guest.until(lambda guest=guest: guest.program.is_ready)  # type: ignore[misc]
+    return [guest.name for guest in guests if not guest.program.is_ready]
+
+
+async def _follow_time(supervisor: Supervisor, request: Request) -> None:
+    while (message := await request.receive()) is not None:
+        supervisor.clock.set(**message)
+
+
+#: Classes that are made before any program starts; ``supervisor.part`` returns their objects. If
+#: one has a coroutine ``start``, that is awaited, and its ``FusionError`` refuses the launch.
+PARTS: list[Callable[[Supervisor], object]] = [
+    Sources,
+]
+
+#: Answers by the name of their request. They return JSON, or raise ``FusionError``.
+REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
+    "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
+    "status": _status,
+    "time": _follow_time,
+    "wait-until-ready": _wait_until_ready,
+}

@@ -1,0 +1,51 @@
+"""Programs of the system with which the supervisor configures its networks."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import subprocess
+from collections.abc import Sequence
+from contextlib import nullcontext
+from typing import TYPE_CHECKING
+
+from fusion.errors import FusionError
+
+if TYPE_CHECKING:
+    from cluster.programs.machine import Machine
+
+
+def find_tool(name: str) -> str | None:
+    """Return the path of a program such as ``ip``, which users often lack in their PATH."""
+    return shutil.which(name) or shutil.which(name, path="/usr/sbin:/sbin:/usr/bin:/bin")
+
+
+async def run_tool(command: Sequence[str], text: str = "", inside: Machine | None = None) -> str:
+    """Run a tool with ``text`` as its input, in the network of the bridge or ``inside`` a machine.
+
+    Return its output. Raises ``FusionError``.
+    """
+    name, *arguments = command
+    if (path := find_tool(name)) is None:
+        raise FusionError(f"the program {name!r} is missing")
+    with open(os.memfd_create("in"), "w+") as given, open(os.memfd_create("out"), "w+") as output:  # noqa: ASYNC230, PTH123
+        given.write(text)
+        given.seek(0)
+        with nullcontext() if inside is None else inside.in_network():
+            process = subprocess.Popen(  # noqa: ASYNC220 - it has to start within the block
+                [path, *arguments], stdin=given, stdout=output, stderr=output
+            )
+        loop, ended, exit_ = asyncio.get_running_loop(), asyncio.Event(), os.pidfd_open(process.pid)
+        loop.add_reader(exit_, ended.set)
+        try:
+            await ended.wait()
+        finally:
+            loop.remove_reader(exit_)
+            os.close(exit_)
+            process.kill()
+            process.wait()
+        output.seek(0)
+        if process.returncode:
+            raise FusionError(f"{name} has failed: {' '.join(output.read().split())}")
+        return output.read()

@@ -1,0 +1,56 @@
+"""Facts about the guests of a process, for a follower outside the emulated network."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from cluster.roles.agent.host.core import AgentCore
+from cluster.roles.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from fusion.programs.facts import GuestFact, GuestState
+
+
+class GuestFacts:
+    """Source of one fact for each guest. It does nothing while nobody follows it."""
+
+    def __init__(self, core: AgentCore, copies: VmCopies, switches: HostSwitches) -> None:
+        self._core = core
+        self._copies = copies
+        self._switches = switches
+
+    def follow(self, changed: Callable[[], None]) -> None:
+        """Call ``changed`` whenever ``now`` may return something else."""
+        self._core.host_group.viewed.follow(lambda _: changed())
+        self._copies.changed.follow(changed)
+        self._switches.changed.follow(changed)
+
+    def now(self) -> list[GuestFact]:
+        """Return the facts of all copies of VMs on these hosts."""
+        now_s, facts = self._core.clock.now(), []
+        for guest in self._core.host_group.guests():
+            if (copy := self._copies.get(guest.host, guest.number)) is None:
+                continue
+            state, cause = guest.state, guest.cause
+            if state.executes and not copy.leased(now_s):  # the host is about to freeze it
+                state, cause = GuestState.PAUSED, "its lease has ended"
+            ports = self._switches.messages(guest.number)
+            facts.append(
+                GuestFact(
+                    vm=copy.name,
+                    number=guest.number,
+                    host=guest.host,
+                    epoch=copy.epoch,
+                    boot=guest.boot,
+                    state=state,
+                    cause=cause,
+                    arrived=guest.arrived,
+                    kept=guest.leaves or copy.gate is not None,
+                    address=next(iter(ports[0].addresses), "") if ports else "",
+                )
+            )
+        return facts
+
+    def report(self, host: str, number: int, kind: str, predicate: str, *, severe: bool) -> None:
+        """Send an event about a guest to the VRM, if ``host`` still has it."""
+        if (copy := self._copies.get(host, number)) is not None:
+            self._core.dated.add_about_vm(kind, copy, predicate, severe=severe)

@@ -1,0 +1,123 @@
+"""Real programs in the VMs of a simulated world, whose time then keeps to the wall clock."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from contextvars import Context
+from functools import partial
+from pathlib import Path
+
+from cluster.programs.client import SupervisorGone
+from cluster.programs.feed import FactFeed
+from cluster.programs.pace import WallPace
+from cluster.programs.process import SupervisorProcess
+from cluster.roles.agent.agent import Agent
+from cluster.runtime.hooks import Event
+from cluster.simulated.time.guard import off_guard
+from cluster.simulated.world.process import SimulatedProcess
+from cluster.simulated.world.world import SimulatedWorld
+
+#: Emulated time between two looks at the wall clock, and so the most that a world is ahead of it.
+STEP_S = 0.004
+
+#: Steps between two exchanges with the supervisor.
+_EXCHANGE_STEPS = 10
+
+
+@contextmanager
+def running_programs(world: SimulatedWorld, run_folder: Path) -> Iterator[WorldPrograms]:
+    """Run the programs of ``world`` within the block; ``check_programs`` comes first.
+
+    Enter and leave it while the world does not run, before or after its launch. Whoever runs the
+    world meanwhile is slowed down to speed 1, and has to keep it running. Raises ``Refused``.
+    """
+    with (
+        closing(SupervisorProcess(world.datacenter, run_folder)) as supervisor,
+        closing(WorldPrograms(world, supervisor)) as programs,
+    ):
+        yield programs
+
+
+class WorldPrograms:
+    """Feeds the facts of all agents to a supervisor. Its end fails the world."""
+
+    def __init__(self, world: SimulatedWorld, supervisor: SupervisorProcess) -> None:
+        self.supervisor = supervisor
+        self.client = supervisor.client
+        self.pace = WallPace(world.loop.now_s)
+        #: Called within the world, off its guard, 25 times a second.
+        self.exchanged = Event[[]]()
+        self._world = world
+        self._feeds: dict[SimulatedProcess, FactFeed] = {}
+        self._steps = 0
+        self._is_closed = False
+        self._send_time()
+        supply = world.supply
+        supply.agent_started.follow(self._follow)
+        for process in dict.fromkeys(filter(None, map(supply.process, supply.powered))):
+            self._follow(process, supply.agents[process.name])
+        self._timer = world.loop.call_later(STEP_S, self._step, context=Context())
+
+    def set_paused(self, paused: bool) -> None:
+        """Stop all programs while the time of the world stands still, or let them go on."""
+        if paused != self.pace.paused:
+            self.pace.set_paused(paused, self._world.loop.now_s)
+            self._send_time()
+
+    def close(self) -> None:
+        """End all programs; no effect if that is done."""
+        if self._is_closed:
+            return
+        self._is_closed = True
+        self._timer.cancel()
+        self._world.supply.agent_started.unfollow(self._follow)
+        self.supervisor.close()  # first, or it would log the death of all hosts
+        for feed in self._feeds.values():
+            feed.close()
+
+    def _follow(self, process: SimulatedProcess, agent: Agent) -> None:
+        try:
+            with off_guard():
+                call = self.client.open("facts")
+        except SupervisorGone:  # the next step reports that
+            return
+        feed = self._feeds[process] = FactFeed(call, agent.guest_facts, self._world.clock.now)
+        process.changed.follow(partial(self._follow_process, process, feed))
+        if process.party.frozen:
+            feed.hang()
+
+    def _follow_process(self, process: SimulatedProcess, feed: FactFeed) -> None:
+        if process.party.dead:
+            self._feeds.pop(process).close()
+        elif process.party.frozen:
+            feed.hang()
+        else:
+            feed.publish(everything=True)
+
+    def _step(self) -> None:
+        loop = self._world.loop
+        self._timer = loop.call_later(STEP_S, self._step, context=Context())
+        self._steps += 1
+        with off_guard():
+            waited_s = self.pace.waited_s
+            self.pace.keep(loop.now_s)
+            if waited_s != self.pace.waited_s or not self._steps % _EXCHANGE_STEPS:
+                self._exchange()
+
+    def _exchange(self) -> None:
+        try:
+            self.supervisor.check()
+        except SupervisorGone as error:
+            self._timer.cancel()
+            self._world.loop.fail(error)
+            return
+        self._send_time()
+        for process, feed in self._feeds.items():
+            if not process.party.frozen:
+                feed.receive()
+        self.exchanged()
+
+    def _send_time(self) -> None:
+        pace = self.pace
+        self.supervisor.set_time(pace.due_s(), paused=pace.paused, waited_s=pace.waited_s)

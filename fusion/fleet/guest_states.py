@@ -1,0 +1,70 @@
+"""States of the guests of a fleet, as programs within them would experience them."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from fusion.fleet.domains import Domains
+from fusion.hosts.compute.processors import Guest
+from fusion.programs.facts import GuestState
+from fusion.vms.guest_faults.faults import GuestFault
+from fusion.vms.states import VmState
+
+_BOOTS = {
+    VmState.REBOOTING: "its VM reboots",
+    VmState.FAULT_RESUMING: "its guest has failed",
+    VmState.MIGRATING: "its guest has failed",
+}
+_LEAVING = (VmState.MIGRATING, VmState.HIBERNATING)
+
+
+class HostedGuest(NamedTuple):
+    """Guest on a host; see ``GuestFact``. The memory of one that ``leaves`` goes elsewhere."""
+
+    host: str
+    number: int
+    boot: int
+    state: GuestState
+    cause: str
+    arrived: bool
+    leaves: bool
+
+
+def hosted_guests(domains: Domains) -> Iterator[HostedGuest]:
+    """Yield the guests of all VMs, including those that have just stopped."""
+    vms = domains.vms
+    for host_row, rows in enumerate(domains.rows):
+        for number, row in rows.items():
+            suspension = domains.suspended.get((host_row, number))
+            yield HostedGuest(
+                domains.names[host_row],
+                number,
+                vms.boot.item(row),
+                *_state_of(domains, (host_row, number), row),
+                arrived=vms.booted_s.item(row) == math.inf,
+                leaves=bool(suspension and suspension.handed_over and suspension.state in _LEAVING),
+            )
+
+
+def _state_of(domains: Domains, key: tuple[int, int], row: int) -> tuple[GuestState, str]:
+    suspension, faulty = domains.suspended.get(key), domains.faulty.get(key)
+    state = domains.state_of(row) if suspension is None else suspension.state
+    phase = domains.vms.guest.item(row) if suspension is None else suspension.guest
+    if state is VmState.STOPPED:
+        return GuestState.OFF, "its VM has stopped"
+    if phase == Guest.BOOTING:
+        return GuestState.BOOTING, _BOOTS.get(state, "its VM boots")
+    if faulty is not None and faulty.fault is GuestFault.CRASH:
+        return GuestState.OFF, "its guest has crashed"
+    if faulty is not None:
+        return GuestState.PAUSED, "its guest hangs"
+    if suspension is not None:
+        hibernates = state is VmState.HIBERNATING
+        return GuestState.PAUSED, "its VM hibernates" if hibernates else suspension.why
+    if state is VmState.PAUSED:
+        return GuestState.PAUSED, "its VM is paused"
+    if state in (VmState.STOPPING, VmState.REBOOTING):
+        return GuestState.STOPPING, "its guest shuts down"
+    return GuestState.EXECUTING, ""

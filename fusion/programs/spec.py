@@ -1,0 +1,72 @@
+"""Specifications of programs and probes. Their words are explained in ``fusion.programs.words``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class Restart(StrEnum):
+    """Response to a program that ends by itself."""
+
+    ALWAYS = "always"
+    ON_FAILURE = "on-failure"
+    NEVER = "never"
+
+    def follows(self, exit_code: int) -> bool:
+        """Return whether a program starts again after ``exit_code``."""
+        return self is Restart.ALWAYS or (self is Restart.ON_FAILURE and exit_code != 0)
+
+
+@dataclass(frozen=True, slots=True)
+class Contact:
+    """One attempt to reach a program, by exactly one of three ways.
+
+    It succeeds if the command ``run`` exits with 0, the connection to ``tcp`` (``host:port``)
+    opens, or the request for the URL ``http`` gets a status below 400.
+    """
+
+    run: tuple[str, ...] = ()
+    tcp: str = ""
+    http: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ProgramSpec:
+    """Program of the VM called ``vm``.
+
+    ``ready`` is tried inside the VM. ``files`` are paths within ``DATA`` with their texts, which
+    are written before a start if they are missing.
+    """
+
+    vm: str
+    run: tuple[str, ...]
+    ready: Contact | None = None  # None: it serves once it has started
+    restart: Restart = Restart.ON_FAILURE
+    restart_delay_s: float = 1.0
+    stop_timeout_s: float = 5.0  # from SIGTERM to SIGKILL
+    environment: tuple[tuple[str, str], ...] = ()
+    files: tuple[tuple[str, str], ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ProbeSpec:
+    """Contact from among the clients, at an interval."""
+
+    name: str
+    contact: Contact
+    every_s: float = 1.0
+    timeout_s: float = 1.0
+
+
+@dataclass(frozen=True, slots=True)
+class Programs:
+    """All that a datacenter file would run. ``folder`` is that of the file, as an absolute path."""
+
+    vms: tuple[ProgramSpec, ...] = ()
+    probes: tuple[ProbeSpec, ...] = ()
+    folder: str = ""
+
+    def of(self, vm: str) -> ProgramSpec | None:
+        """Return the program of a VM, if it has one."""
+        return next((program for program in self.vms if program.vm == vm), None)

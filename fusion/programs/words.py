@@ -1,0 +1,44 @@
+"""Words such as ``${VM}`` in commands, which get their values at each start.
+
+``$${`` stands for a plain ``${``. Every other dollar sign is plain text.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping
+
+from fusion.base.names import suggestion
+from fusion.errors import InvalidInput
+
+#: Name of the VM, its folder, its address, and the folder of the datacenter file.
+OF_VMS = ("VM", "DATA", "ADDRESS", "FOLDER")
+#: Clients have a folder and an address, too.
+OF_CLIENTS = ("DATA", "ADDRESS", "FOLDER")
+
+_WORD = re.compile(r"\$\$\{|\$\{(?:([^{}]*)\})?")
+
+
+def check(text: str, possible: Collection[str]) -> str:
+    """Return ``text``. Raises ``InvalidInput`` if it has other words than the ``possible`` ones."""
+    if "\0" in text:
+        raise InvalidInput("it has a null character, which no program can receive")
+    for found in _WORD.finditer(text):
+        if found[0] == "$${" or found[1] in possible:
+            continue
+        if found[1] is None:
+            raise InvalidInput("a ${ is not closed; write $${ for a plain ${")
+        words = [f"${{{word}}}" for word in possible]
+        hint = suggestion(found[0].upper(), words, f"possible here: {', '.join(words)}")
+        raise InvalidInput(f"{found[0][:40]!r} has no value; {hint} ($${{ is a plain ${{)")
+    return text
+
+
+def expand(text: str, values: Mapping[str, str]) -> str:
+    """Return a checked ``text`` with the values of its words."""
+    return _WORD.sub(lambda found: "${" if found[1] is None else values[found[1]], text)
+
+
+def words_in(text: str) -> set[str]:
+    """Return the words of a checked ``text``."""
+    return {found[1] for found in _WORD.finditer(text) if found[1]}
