@@ -7,14 +7,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cluster.programs.guest import Guest
 from cluster.programs.server import Request
+from cluster.programs.supervisor import Supervisor
 from fusion.programs.facts import GuestFact, GuestState
-
-if TYPE_CHECKING:
-    from cluster.programs.supervisor import Supervisor
 
 #: Time between two looks at the process of a host. Nothing announces that it was stopped.
 WATCH_S = 0.005
@@ -27,8 +25,9 @@ class Sources:
         self._supervisor = supervisor
         self._numbers = count(1)
         self._feeds: dict[str, Request] = {}  # the last one of each host
+        supervisor.reported.follow(self._report)
 
-    def report(self, guest: Guest, kind: str, text: str, *, severe: bool) -> None:
+    def _report(self, guest: Guest, kind: str, text: str, severe: bool) -> None:
         """Have the host of ``guest`` send an event to the VRM."""
         host = guest.status.host
         if (feed := self._feeds.get(host)) is not None:

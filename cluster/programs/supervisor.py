@@ -13,7 +13,6 @@ from cluster.programs.links import Link, make_bridge
 from cluster.programs.logs import BoundedLog, Entry
 from cluster.programs.machine import Machine
 from cluster.programs.places import ProgramPlaces
-from cluster.programs.sources import Sources
 from cluster.programs.system_files import SystemFiles
 from cluster.runtime.hooks import Event
 from fusion.base.names import suggestion
@@ -54,6 +53,8 @@ class Supervisor:
         self.addresses_changed = Event[[]]()
         #: Called with each entry of the log of events.
         self.logged = Event[[Entry]]()
+        #: Called with each event for the VRM: its guest, kind and text, and whether it is severe.
+        self.reported = Event[[Guest, str, str, bool]]()
         #: Awaited at each boot, before the link is connected and the program starts.
         self.before_start: list[Callable[[Guest, Machine], Awaitable[None]]] = []
         #: Longest delay between a change of a guest and that of its processes.
@@ -155,7 +156,7 @@ class Supervisor:
 
     def report(self, guest: Guest, kind: str, text: str, *, severe: bool = False) -> None:
         """Add to the events of the VRM. Records have these, so ``text`` names no program."""
-        self.part(Sources).report(guest, kind, text, severe=severe)
+        self.reported(guest, kind, text, severe)
 
     def note_delay(self, guest: Guest, due_s: float) -> None:
         """Note that a change of ``guest``, which was due at an instant, is made now."""

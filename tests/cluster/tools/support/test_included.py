@@ -18,6 +18,7 @@ from cluster.rpc.networks import KINDS
 from cluster.tools.support.collection import included, parties
 from cluster.tools.support.collection.messages import all_types
 from cluster.tools.support.databases import tables_of
+from fusion.programs.spec import Programs
 from fusion.spec import Datacenter
 
 DECIDED = included.TEXTS | included.LEFT_OUT_TEXTS
@@ -37,7 +38,7 @@ def test_all_columns_are_decided(incident):
 
 
 def test_all_texts_of_the_datacenter_are_decided():
-    texts, seen = set(), set()
+    texts, seen = set(), {Programs}  # they are never part of a collection
 
     def visit(name, hint):
         if hint in (str, bytes) or (isinstance(hint, type) and issubclass(hint, Enum)):
@@ -50,7 +51,9 @@ def test_all_texts_of_the_datacenter_are_decided():
             visit(name, inner)
 
     visit("", Datacenter)
-    assert {field.name for field in dataclasses.fields(Datacenter)} == included.DATACENTER_FIELDS
+    fields = {field.name for field in dataclasses.fields(Datacenter)}
+    assert fields - included.DATACENTER_FIELDS == {"programs"}
+    assert fields >= included.DATACENTER_FIELDS
     assert sorted(texts - DECIDED) == []
 
 
