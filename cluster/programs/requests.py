@@ -7,6 +7,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any
 
+from cluster.programs.checks import run_check
+from cluster.programs.probes import Probes
 from cluster.programs.server import Request
 from cluster.programs.sources import Sources
 from cluster.programs.supervisor import Supervisor
@@ -44,11 +46,15 @@ async def _follow_time(supervisor: Supervisor, request: Request) -> None:
 #: one has a coroutine ``start``, that is awaited, and its ``FusionError`` refuses the launch.
 PARTS: list[Callable[[Supervisor], object]] = [
     Sources,
+    Probes,
 ]
 
 #: Answers by the name of their request. They return JSON, or raise ``FusionError``.
 REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
+    "check": run_check,
     "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
+    "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),
+    "probes": lambda supervisor, request: supervisor.part(Probes).figures(request),
     "status": _status,
     "time": _follow_time,
     "wait-until-ready": _wait_until_ready,
