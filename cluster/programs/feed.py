@@ -8,6 +8,7 @@ from dataclasses import asdict
 from typing import TYPE_CHECKING
 
 from cluster.programs.client import Call, SupervisorGone
+from cluster.programs.network.messages import SwitchChanges
 from fusion.programs.facts import GuestFact
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ class FactFeed:
         self._facts = facts
         self._now = now
         self._sent: dict[tuple[str, int], GuestFact] = {}
+        self._switch = SwitchChanges(facts)
         facts.follow(self.publish)
         self.publish()
 
@@ -37,6 +39,8 @@ class FactFeed:
         self._sent = {(fact.host, fact.number): fact for fact in self._facts.now()}
         new = [it for key, it in self._sent.items() if everything or before.get(key) != it]
         gone = [key for key in before if key not in self._sent]
+        if switch := self._switch.take():
+            self._send({"switch": switch})
         if new or gone:
             self._send({"facts": [asdict(fact) for fact in new], "gone": gone})
 

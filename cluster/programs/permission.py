@@ -100,8 +100,11 @@ def check_machine() -> None:
     """Raise ``Refused`` if this machine cannot run programs in namespaces."""
     if sys.platform != "linux":
         raise Refused("real programs need the namespaces of Linux; run them in a VM with Linux")
-    if find_tool("ip") is None:
-        raise Refused("real programs need the program 'ip', which is missing; install iproute2")
+    for tool, package in (("ip", "iproute2"), ("tc", "iproute2"), ("nft", "nftables")):
+        if find_tool(tool) is None:
+            raise Refused(
+                f"real programs need the program {tool!r}, which is missing; install {package}"
+            )
     trial = subprocess.run(
         [sys.executable, "-P", "-m", "cluster.programs.trial"],
         stdin=subprocess.DEVNULL,

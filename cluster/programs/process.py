@@ -6,7 +6,9 @@ import asyncio
 import subprocess
 import sys
 import time
+from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 
@@ -14,6 +16,7 @@ from cluster.files.datacenter_json import to_text
 from cluster.programs.client import SupervisorClient, SupervisorGone
 from fusion.base.names import some_of
 from fusion.errors import Refused
+from fusion.programs.lanes import Lane
 from fusion.spec import Datacenter
 
 #: Time for which a launch waits until its programs are ready.
@@ -48,6 +51,7 @@ class SupervisorProcess:
             if (line := self._process.stdout.readline().strip()) != "ready":
                 raise Refused(f"the program supervisor cannot start: {line or self._last_error()}")
             self._time = self.client.open("time")
+            self._lanes = self.client.open("lanes")
         except BaseException:
             self._end()
             raise
@@ -60,6 +64,11 @@ class SupervisorProcess:
                 {"at_s": at_s, "wall_s": wall_s, "paused": paused, "waited_s": waited_s}
             )
 
+    def set_lanes(self, lanes: Iterable[Lane], at_s: float) -> None:
+        """Send all faults of the service plane, as they are since an instant."""
+        with suppress(SupervisorGone):
+            self._lanes.send({"at_s": at_s, "lanes": [asdict(lane) for lane in lanes]})
+
     def check(self) -> None:
         """Raise ``SupervisorGone`` if it has ended."""
         if (code := self._process.poll()) is not None:
@@ -70,6 +79,7 @@ class SupervisorProcess:
         """End it, and return once all programs are gone."""
         self._end()
         self._time.close()
+        self._lanes.close()
 
     def _end(self) -> None:
         if self._process.stdout is None or self._process.stdout.closed:

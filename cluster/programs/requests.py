@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from cluster.programs.checks import run_check
+from cluster.programs.network.switch import Switch
 from cluster.programs.probes import Probes
 from cluster.programs.server import Request
 from cluster.programs.sources import Sources
@@ -47,6 +48,7 @@ async def _follow_time(supervisor: Supervisor, request: Request) -> None:
 PARTS: list[Callable[[Supervisor], object]] = [
     Sources,
     Probes,
+    Switch,
 ]
 
 #: Answers by the name of their request. They return JSON, or raise ``FusionError``.
@@ -55,7 +57,9 @@ REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
     "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
     "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),
     "probes": lambda supervisor, request: supervisor.part(Probes).figures(request),
+    "lanes": lambda supervisor, request: supervisor.part(Switch).follow_lanes(request),
     "status": _status,
+    "switch": lambda supervisor, request: supervisor.part(Switch).describe(request),
     "time": _follow_time,
     "wait-until-ready": _wait_until_ready,
 }

@@ -12,6 +12,7 @@ from typing import Any
 from cluster.programs.guest import Guest
 from cluster.programs.server import Request
 from cluster.programs.supervisor import Supervisor
+from cluster.runtime.hooks import Event
 from fusion.programs.facts import GuestFact, GuestState
 
 #: Time between two looks at the process of a host. Nothing announces that it was stopped.
@@ -23,6 +24,8 @@ class Sources:
 
     def __init__(self, supervisor: Supervisor) -> None:
         self._supervisor = supervisor
+        #: Called with each message and its source, before guests follow it.
+        self.received = Event[[str, dict[str, Any]]]()
         self._numbers = count(1)
         self._feeds: dict[str, Request] = {}  # the last one of each host
         supervisor.reported.follow(self._report)
@@ -50,6 +53,7 @@ class Sources:
 
     def _take(self, source: str, message: dict[str, Any], feed: Request) -> None:
         supervisor = self._supervisor
+        self.received(source, message)
         moved = False
         for fields in message.get("facts", ()):
             fact = GuestFact(**fields | {"state": GuestState(fields["state"])})

@@ -165,3 +165,11 @@ class Supervisor:
         if delay_s > LATE_S:
             text = f"followed its guest {1000 * delay_s:.0f} ms late"
             self.log_event("late", guest.name, text, delay_s=round(delay_s, 4))
+
+    def note_network_delay(self, due_s: float) -> None:
+        """Note that a change of the network, which was due at an instant, is made now."""
+        delay_s = self.clock.now() - due_s
+        self.longest_delay_s = max(self.longest_delay_s, delay_s)
+        if delay_s > LATE_S:
+            text = f"the network of the programs followed a change {1000 * delay_s:.0f} ms late"
+            self.log_event("late", "", text, delay_s=round(delay_s, 4))

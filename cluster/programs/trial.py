@@ -1,13 +1,14 @@
 """Trial of all namespaces that programs need, in a process of its own.
 
-    python -m cluster.programs.trial
+    python -m cluster.programs.trial [TOOL ARGUMENTS]
 
-It prints the reason of a failure, and exits with 1.
+It prints the reason of a failure, and exits with 1. With a tool, it tries that in a new network.
 """
 
 from __future__ import annotations
 
 import os
+import sys
 
 from cluster.programs import kernel
 
@@ -16,6 +17,8 @@ def main() -> int:
     try:
         kernel.become_user(0, 0)
         kernel.unshare(kernel.NETWORK | kernel.PROCESSES | kernel.MOUNTS | kernel.HOST_NAME)
+        if sys.argv[1:]:
+            os.execv(sys.argv[1], sys.argv[1:])
         if child := os.fork():
             return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
         flags = kernel.NO_SETUID | kernel.NO_DEVICES | kernel.NO_EXECUTION

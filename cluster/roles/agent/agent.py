@@ -117,10 +117,10 @@ class Agent:
         self._vm_network = vm_network.build(core, self.copies, firewall)
         #: The distributed switch on these hosts; read-only.
         self.switches = self._vm_network.switches
-        #: States of the guests, for real programs.
-        self.guest_facts = GuestFacts(core, self.copies, self.switches)
         #: Bandwidth, captures, counters and links of these hosts.
         self.networks = self._vm_network.ports
+        #: States of the guests, for real programs.
+        self.guest_facts = GuestFacts(core, self.copies, self.switches, self.networks.links)
         #: Requests between VMs, in datacenters that have any; read-only.
         self.traffic = self._vm_network.traffic
         if self.switches.enabled:

@@ -66,13 +66,7 @@ class FaultService:
 
     async def offer(self) -> Offer:
         parties = self._world.parties()
-        kinds = (
-            kind
-            for kind in FaultKind
-            if self._world.offers(kind)
-            and (parties.switched or not kind.spec.of_network)
-            and parties.all_of(kind.spec.targets)
-        )
+        kinds = (it for it in FaultKind if self._world.offers(it) and parties.can_suffer(it))
         return Offer(tuple(kinds), parties.names)
 
     async def plan(self, wanted: Fault) -> Fault:

@@ -93,6 +93,8 @@ class Wires:
         self.are_instant = False
         #: Called whenever a link was cut or restored.
         self.changed = Event[[]]()
+        #: Called whenever a link got another quality.
+        self.shaped = Event[[]]()
 
     # --- faults
 
@@ -137,6 +139,16 @@ class Wires:
         link.clear = _is_clear(link)
         if link.share is not None:
             link.share.change(link.quality.bandwidth_bps)
+        self.shaped()
+
+    def faulty(self, plane: Plane) -> list[Wire]:
+        """Return the links of a plane that are cut, or differ from the ``usual`` quality."""
+        links = (link for link in self._links.values() if link.key[2] is plane)
+        return [link for link in links if link.cuts or link.quality != self._quality]
+
+    @property
+    def usual(self) -> Quality:
+        return self._quality
 
     def quality(self, source: str, target: str, plane: Plane) -> Quality:
         return self.link((source, target, plane)).quality

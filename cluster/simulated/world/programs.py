@@ -10,13 +10,16 @@ from pathlib import Path
 
 from cluster.programs.client import SupervisorGone
 from cluster.programs.feed import FactFeed
+from cluster.programs.network.features import check_fault
 from cluster.programs.pace import WallPace
 from cluster.programs.process import SupervisorProcess
 from cluster.roles.agent.agent import Agent
 from cluster.runtime.hooks import Event
 from cluster.simulated.time.guard import off_guard
 from cluster.simulated.world.process import SimulatedProcess
+from cluster.simulated.world.program_lanes import WorldLanes
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.faults.schedule import Fault
 
 #: Emulated time between two looks at the wall clock, and so the most that a world is ahead of it.
 STEP_S = 0.004
@@ -51,6 +54,8 @@ class WorldPrograms:
         self._world = world
         self._feeds: dict[SimulatedProcess, FactFeed] = {}
         self._steps = 0
+        self._lanes = WorldLanes(world, supervisor)
+        world.fault_proposed.follow(self._check_fault)
         self._is_closed = False
         self._send_time()
         supply = world.supply
@@ -72,9 +77,15 @@ class WorldPrograms:
         self._is_closed = True
         self._timer.cancel()
         self._world.supply.agent_started.unfollow(self._follow)
+        self._world.fault_proposed.unfollow(self._check_fault)
+        self._lanes.close()
         self.supervisor.close()  # first, or it would log the death of all hosts
         for feed in self._feeds.values():
             feed.close()
+
+    def _check_fault(self, fault: Fault) -> None:
+        with off_guard():
+            check_fault(self._world.datacenter, fault)
 
     def _follow(self, process: SimulatedProcess, agent: Agent) -> None:
         try:
@@ -100,6 +111,7 @@ class WorldPrograms:
         self._timer = loop.call_later(STEP_S, self._step, context=Context())
         self._steps += 1
         with off_guard():
+            self._lanes.send()
             waited_s = self.pace.waited_s
             self.pace.keep(loop.now_s)
             if waited_s != self.pace.waited_s or not self._steps % _EXCHANGE_STEPS:

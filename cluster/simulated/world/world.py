@@ -95,6 +95,8 @@ class SimulatedWorld:
         self.faults: list[FaultSpan] = []
         #: Called before quiet time is skipped.
         self.skipping = Event[[]]()
+        #: Called with each fault before it is accepted; followers can raise ``Refused``.
+        self.fault_proposed = Event[[Fault]]()
         self._replaced_volumes: set[str] = set()
         #: Whether it continues a saved state.
         self.resumed = False

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from fusion.chaos.experiment.links import check_links
-from fusion.chaos.experiment.selection import NO_SWITCH, Parties, candidates
+from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import ENDS, FaultKind
 from fusion.chaos.faults.parameters import LinkFault, Parameters
@@ -35,9 +35,9 @@ def chosen_fault(
 
 
 def check_switch(kind: FaultKind, parties: Parties) -> None:
-    """Raise ``Refused`` if ``kind`` needs a distributed switch, and there is none."""
-    if kind.spec.of_network and not parties.switched:
-        raise Refused(NO_SWITCH.format(kind=kind))
+    """Raise ``Refused`` if ``kind`` needs a distributed switch or a gateway, and there is none."""
+    if why := parties.why_lacking(kind):
+        raise Refused(why)
 
 
 def _peers(wanted: Sequence[str], affected: Sequence[str], parties: Parties) -> tuple[str, ...]:

@@ -50,6 +50,9 @@ def planes_between(
         if len(here | there) > 1  # a party has no link to itself
         for plane in _USED.get(frozenset({one, other}), ())
     }
+    here, there = (each.get(PartyRole.HOST, set()) for each in (ours, theirs))
+    if parties.has_programs and here and there and len(here | there) > 1:
+        used.add("service")
     if any(parties.other_node.get(target) in peers for target in targets):
         used.add("management")
     return tuple(plane for plane in PLANES if plane in used)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from fusion.availability.sites import sites_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.spec import Selector
-from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
 from fusion.chaos.faults.vrm_links import VRM_NODES
 from fusion.errors import NotFound
@@ -38,16 +38,18 @@ class Parties:
     host_of: Mapping[str, str] = field(default_factory=dict)  # of uplinks
     other_node: Mapping[str, str] = field(default_factory=dict)  # of nodes of arrays
     guest_clusters: tuple[str, ...] = ()  # which stand for their active member in ``host_of``
+    has_programs: bool = False  # whose packets pass between hosts, and to the clients
+    has_idle_gateway: bool = False  # an end of their links, without a process
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
-        uplinks = uplinks_of(datacenter)
+        uplinks, has_programs = uplinks_of(datacenter), datacenter.programs is not None
         names = {
             PartyRole.HOST: tuple(host.name for host in datacenter.hosts),
             PartyRole.ARRAY: tuple(array.name for array in datacenter.arrays),
             PartyRole.VRM: ("vrm",),
             PartyRole.VM: tuple(planned.spec.name for planned in datacenter.vms),
-            PartyRole.GATEWAY: ("gateway",) if datacenter.clients else (),
+            PartyRole.GATEWAY: ("gateway",) if datacenter.clients or has_programs else (),
             PartyRole.ARBITER: ("arbiter",),
             PartyRole.DATASTORE: tuple(
                 store.name for array in datacenter.arrays for store in array.datastores
@@ -71,12 +73,30 @@ class Parties:
                 for node, other in zip(array.nodes, reversed(array.nodes), strict=True)
             },
             tuple(each.name for each in datacenter.guest_clusters),
+            has_programs,
+            has_programs and not datacenter.clients,
         )
 
     @property
     def switched(self) -> bool:
         """Return whether there is a distributed switch."""
         return bool(self.names.get(PartyRole.PHYSICAL_SWITCH))
+
+    def can_suffer(self, kind: FaultKind) -> bool:
+        """Return whether there are targets for ``kind``, and the switch that it may need."""
+        spec = kind.spec
+        if self.has_idle_gateway and spec.only_target is PartyRole.GATEWAY:
+            return False
+        return bool(self.all_of(spec.targets)) and (self.switched or not spec.of_network)
+
+    def why_lacking(self, kind: FaultKind) -> str:
+        """Return a sentence if ``kind`` needs a part that the datacenter lacks."""
+        if self.has_idle_gateway and kind.spec.only_target is PartyRole.GATEWAY:
+            return (
+                f"{kind} needs 'clients' in the datacenter file; to cut off the clients of real "
+                "programs, use a partition of the gateway"
+            )
+        return NO_SWITCH.format(kind=kind) if kind.spec.of_network and not self.switched else ""
 
     def with_named(self, role: PartyRole, selector: Selector) -> Parties:
         """Return them with the parties that ``selector`` names without wildcards."""

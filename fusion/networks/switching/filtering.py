@@ -40,6 +40,16 @@ def why_not_sent(network: Network, port: Port, packet: Packet) -> tuple[Reason, 
     return None
 
 
+def peer_of(network: Network, packet: Packet, direction: Direction) -> tuple[str, tuple[str, ...]]:
+    """Return the address and the security groups of the other end of a packet at a port."""
+    if direction is Direction.IN:
+        peer, mac = packet.sender, packet.sender_mac
+    else:
+        peer, mac = packet.receiver, packet.receiver_mac
+    other = network.ports.with_address(peer) if peer else network.ports.with_mac(mac)
+    return peer, other.security_groups if other else ()
+
+
 class RuleFilter:
     """Security rules applied to one packet, with each step in its trace."""
 
@@ -61,13 +71,9 @@ class RuleFilter:
         rules = network.rules(port, direction)
         if not rules or not packet.secured:
             return after
-        if direction is Direction.IN:
-            peer, mac = packet.sender, packet.sender_mac
-        else:
-            peer, mac = packet.receiver, packet.receiver_mac
+        peer, groups = peer_of(network, packet, direction)
+        mac = packet.sender_mac if direction is Direction.IN else packet.receiver_mac
         trace.parts.add(Part("address", peer or mac))
-        other = network.ports.with_address(peer) if peer else network.ports.with_mac(mac)
-        groups = other.security_groups if other else ()
         for rule in rules:
             if rule.fits(packet, peer, groups):
                 break

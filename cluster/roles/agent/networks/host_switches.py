@@ -243,6 +243,10 @@ class HostSwitches:
         ports = [networks.port_from_message(port, name, host) for port in messages]
         return [replace(port, up=False) for port in ports] if vm in self._inactive else ports
 
+    def first_ports(self) -> dict[int, Port]:
+        """Return the first port of each VM with ports here, by its number."""
+        return {vm: ports[0] for vm in self._attached if (ports := self.ports(vm))}
+
     @property
     def vms(self) -> Collection[str]:
         """Names of the VMs with ports here."""

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.networks.links import HostLinks
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from fusion.programs.facts import GuestFact, GuestState
 
@@ -13,16 +14,19 @@ from fusion.programs.facts import GuestFact, GuestState
 class GuestFacts:
     """Source of one fact for each guest. It does nothing while nobody follows it."""
 
-    def __init__(self, core: AgentCore, copies: VmCopies, switches: HostSwitches) -> None:
+    def __init__(
+        self, core: AgentCore, copies: VmCopies, switches: HostSwitches, links: HostLinks
+    ) -> None:
+        #: Network of the guests; read-only.
+        self.switches, self.links = switches, links
         self._core = core
         self._copies = copies
-        self._switches = switches
 
     def follow(self, changed: Callable[[], None]) -> None:
         """Call ``changed`` whenever ``now`` may return something else."""
         self._core.host_group.viewed.follow(lambda _: changed())
         self._copies.changed.follow(changed)
-        self._switches.changed.follow(changed)
+        self.switches.changed.follow(changed)
 
     def now(self) -> list[GuestFact]:
         """Return the facts of all copies of VMs on these hosts."""
@@ -33,7 +37,7 @@ class GuestFacts:
             state, cause = guest.state, guest.cause
             if state.executes and not copy.leased(now_s):  # the host is about to freeze it
                 state, cause = GuestState.PAUSED, "its lease has ended"
-            ports = self._switches.messages(guest.number)
+            ports = self.switches.messages(guest.number)
             facts.append(
                 GuestFact(
                     vm=copy.name,

@@ -11,7 +11,7 @@ from cluster.tools.chaos.file.contradictions import check_contradictions
 from fusion.availability.alarms import ALARMS
 from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
 from fusion.chaos.experiment.links import check_links
-from fusion.chaos.experiment.selection import NO_SWITCH, Parties, candidates, size_of
+from fusion.chaos.experiment.selection import Parties, candidates, size_of
 from fusion.chaos.experiment.spec import (
     DATASTORE_ACTIONS,
     GROUP_ACTIONS,
@@ -110,8 +110,8 @@ def _check_fault(
     fault: PlannedFault, place: str, experiment: Experiment, parties: Parties, mistakes: Mistakes
 ) -> None:
     roles = fault.kind.spec.targets
-    if fault.kind.spec.of_network and not parties.switched:
-        mistakes.add(f"{place}.kind", NO_SWITCH.format(kind=fault.kind))
+    if why := parties.why_lacking(fault.kind):
+        mistakes.add(f"{place}.kind", why)
         return
     _check_selector(fault.targets, roles, f"{place}.targets", parties, mistakes)
     if fault.peers is not None:
