@@ -31,7 +31,7 @@ from cluster.api.handles.status import WithStatus
 from cluster.api.handles.storage import WithStorage
 from cluster.api.handles.time import SkippedTime, WithTime, pass_time
 from cluster.api.handles.vms import WithVms
-from cluster.api.sources import Beginning, Source
+from cluster.api.sources import Beginning, Publish, Source
 from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from cluster.api.worlds.remote_driver import RemoteDriver
@@ -99,20 +99,31 @@ class Datacenter(
         policy: str | None = None,
         datasets: str | PathLike[str] | None = None,
         speed: float | None = None,
+        run_programs: bool = False,
+        publish: Publish = (),
     ) -> Self:
         """Start a datacenter in this process and in virtual time, and return when its VMs run.
 
         ``seed`` and ``name`` replace those of the file. ``policy`` and ``datasets`` are those of
         ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed`` is that
-        at which time passes by itself once a port is open.
+        at which time passes by itself once a port is open. With ``run_programs``, the real
+        programs of the file run, time passes by itself at speed 1, and it returns when they are
+        ready.
         """
         from cluster.api.worlds.simulating import simulated  # others need none of the roles
 
-        beginning = Beginning.of(source, seed=seed, name=name, policy=policy, datasets=datasets)
+        beginning = Beginning.of(
+            source,
+            seed=seed,
+            name=name,
+            policy=policy,
+            datasets=datasets,
+            run_programs=run_programs,
+            publish=publish,
+        )
         if speed is not None:
             check_new_speed(speed := values.positive(speed, "speed"))
-        simulation = simulated(beginning)
-        simulation.usual_speed = speed or simulation.usual_speed
+        simulation = simulated(beginning, speed)
         return cls(simulation)
 
     @classmethod
@@ -127,6 +138,8 @@ class Datacenter(
         speed: float | None = None,
         ray_address: str | None = None,
         observe: bool = False,
+        run_programs: bool = False,
+        publish: Publish = (),
     ) -> Self:
         """Launch a datacenter in real processes, as ``fusion up`` does, and return when it is up.
 
@@ -136,7 +149,15 @@ class Datacenter(
 
         return cls(
             launched(
-                Beginning.of(source, seed=seed, name=name, policy=policy, datasets=datasets),
+                Beginning.of(
+                    source,
+                    seed=seed,
+                    name=name,
+                    policy=policy,
+                    datasets=datasets,
+                    run_programs=run_programs,
+                    publish=publish,
+                ),
                 speed=None if speed is None else values.positive(speed, "speed"),
                 ray_address=None
                 if ray_address is None
@@ -181,10 +202,22 @@ class Datacenter(
     @property
     def digest(self) -> str | None:
         """Hash of all that has happened, which the same script and seed repeat. None unless it is
-        simulated in this process.
+        simulated in this process, without real programs.
         """
         simulation = self._simulation
-        return None if simulation is None else simulation.world.trace.digest
+        if simulation is None or simulation.run_folder is not None:
+            return None
+        return simulation.world.trace.digest
+
+    @property
+    def published(self) -> dict[str, int]:
+        """Ports of 127.0.0.1 that lead to real programs, by their targets such as ``db-1:5432``."""
+        from cluster.programs.client import SupervisorClient
+
+        self._driver.check_open()
+        if (folder := self._driver.run_folder) is None:
+            return {}
+        return dict(SupervisorClient(folder).ask("status")["published"])
 
     @property
     def closed(self) -> bool:

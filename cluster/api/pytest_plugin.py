@@ -15,7 +15,7 @@ import pytest
 if TYPE_CHECKING:
     from cluster.api.datacenter import Datacenter
 
-_OPTIONS = ("source", "seed", "seeds", "policy", "datasets", "speed")
+_OPTIONS = ("source", "seed", "seeds", "policy", "datasets", "speed", "run_programs", "publish")
 _IN_USE = pytest.StashKey[tuple["Datacenter", pytest.TempPathFactory]]()
 
 
@@ -40,8 +40,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "datacenter(source='demo', *, seed, seeds, policy, datasets, speed): what the fixture "
-        "'datacenter' starts; with seeds, the test runs once for each",
+        "datacenter(source='demo', *, seed, seeds, policy, datasets, speed, run_programs, "
+        "publish): what the fixture 'datacenter' starts; with seeds, the test runs once for each",
     )
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
@@ -13,13 +13,17 @@ from cluster.api import values
 from fusion.errors import InvalidInput, Refused
 
 if TYPE_CHECKING:
+    from fusion.programs.published import Published
     from fusion.spec import Datacenter
 
-__all__ = ["Source"]
+__all__ = ["Publish", "Source"]
 
 #: A path, the name of a packaged scenario, a dictionary with the keys of a datacenter file, or the
 #: folder of a saved state.
 Source: TypeAlias = str | os.PathLike[str] | Mapping[str, object]
+#: Ports of loopback that lead to VMs, as ``"5432=db-1:5432"`` or ``{5432: "db-1:5432"}``; 0 is any
+#: free port.
+Publish: TypeAlias = str | Sequence[str] | Mapping[int, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,10 +34,20 @@ class Beginning:
     replaced: Mapping[str, object]
     policy: str | None
     datasets: Path | None
+    run_programs: bool = False
+    publish: tuple[str, ...] = ()
 
     @classmethod
     def of(
-        cls, source: object, *, seed: object, name: object, policy: object, datasets: object
+        cls,
+        source: object,
+        *,
+        seed: object,
+        name: object,
+        policy: object,
+        datasets: object,
+        run_programs: object = False,
+        publish: object = (),
     ) -> Beginning:
         """Raise ``FusionError`` for an argument that is wrong, or that a saved state refuses."""
         replaced: dict[str, object] = {}
@@ -46,6 +60,8 @@ class Beginning:
             replaced,
             None if policy is None else values.text(policy, "policy"),
             None if datasets is None else values.path(datasets, "datasets"),
+            values.switch(run_programs, "run_programs"),
+            _ports(publish),
         )
         if beginning.saved_state is not None:
             for place, given in {"seed": seed, "name": name, "policy": policy}.items():
@@ -69,6 +85,20 @@ class Beginning:
         source, keys = (self.source, {}) if isinstance(self.source, str) else (NO_FILE, self.source)
         replaced = {**keys, **self.replaced}
         return load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
+
+    def check_programs(self, datacenter: Datacenter) -> tuple[Published, ...]:
+        """Return the ports to publish. Raises ``FusionError`` if programs may not or cannot run."""
+        from cluster.programs.permission import check_programs, check_published
+
+        check_programs(datacenter, allowed=self.run_programs, option="run_programs=True")
+        return check_published(datacenter, self.publish, "publish")
+
+
+def _ports(publish: object) -> tuple[str, ...]:
+    if isinstance(publish, Mapping):
+        return tuple(f"{port}={target}" for port, target in publish.items())
+    texts = publish if isinstance(publish, list | tuple) else [publish]
+    return tuple(values.text(each, "publish") for each in texts)
 
 
 def _path_or_name(source: object) -> str:

@@ -37,6 +37,7 @@ def validate(
     from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
     from cluster.tools.chaos.file import is_experiment
     from fusion.base.shared_reasons import grouped, sentences
+    from fusion.programs.notes import notes_on_models
 
     if is_experiment(source):
         if speed is not None:
@@ -48,7 +49,7 @@ def validate(
     found = load(source, speed=speed, datasets=datasets)
     cpu_mhz = sum(host.vm_cpu_mhz for host in found.hosts)
     memory_bytes = sum(host.vm_memory_bytes for host in found.hosts)
-    notes = list(found.notes)
+    notes = [*found.notes, *notes_on_models(found)]
     try:
         launch = foreseen_launch(found)
         crowded_out = grouped(launch.why_none)

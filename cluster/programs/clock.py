@@ -19,19 +19,19 @@ class EmulatedClock:
         self.waited_s = 0.0
         #: Called when a pause begins or ends.
         self.changed = Event[[]]()
-        self._at_s = self._last_s = 0.0
-        self._wall_s: float | None = None
+        self._at_s = self._until_s = self._last_s = self._wall_s = 0.0
 
     def now(self) -> float:
         """Return the emulated instant; it never goes back."""
-        runs = self._wall_s is not None and not self.paused
-        passed_s = time.monotonic() - self._wall_s if self._wall_s is not None and runs else 0.0
-        self._last_s = max(self._last_s, self._at_s + passed_s)
+        passed_s = 0.0 if self.paused else time.monotonic() - self._wall_s
+        self._last_s = max(self._last_s, min(self._at_s + passed_s, self._until_s))
         return self._last_s
 
-    def set(self, at_s: float, wall_s: float, *, paused: bool, waited_s: float) -> None:
-        """Note that it was ``at_s`` when the monotonic clock showed ``wall_s``."""
-        self._at_s, self._wall_s, self.waited_s = at_s, wall_s, waited_s
+    def set(
+        self, at_s: float, wall_s: float, until_s: float, *, paused: bool, waited_s: float
+    ) -> None:
+        """Note that it was ``at_s`` at a monotonic instant, and that it stops at ``until_s``."""
+        self._at_s, self._wall_s, self._until_s, self.waited_s = at_s, wall_s, until_s, waited_s
         if paused != self.paused:
             self.paused = paused
             self.pauses += paused

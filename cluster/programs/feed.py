@@ -18,14 +18,15 @@ if TYPE_CHECKING:
 class FactFeed:
     """Sends changes over ``call``, a request ``facts``. Its end means that the hosts have died.
 
-    All methods belong to the thread of the agent.
+    ``due_wall_s`` returns the monotonic instant that belongs to the agent's present one. All
+    methods belong to the thread of the agent.
     """
 
-    def __init__(self, call: Call, facts: GuestFacts, now: Callable[[], float]) -> None:
+    def __init__(self, call: Call, facts: GuestFacts, due_wall_s: Callable[[], float]) -> None:
         self.call = call
         self.is_open = True
         self._facts = facts
-        self._now = now
+        self._due_wall_s = due_wall_s
         self._sent: dict[tuple[str, int], GuestFact] = {}
         self._switch = SwitchChanges(facts)
         facts.follow(self.publish)
@@ -67,4 +68,5 @@ class FactFeed:
 
     def _send(self, message: dict[str, object]) -> None:
         with suppress(SupervisorGone):  # its owner reports that
-            self.call.send({"at_s": self._now(), **message})
+            instants = {"at_s": self._facts.now_s(), "due_wall_s": self._due_wall_s()}
+            self.call.send(instants | message)

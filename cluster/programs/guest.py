@@ -162,7 +162,7 @@ class Guest:
         supervisor, life = self._supervisor, self.status.life
         if self._last_machine is not None:
             await self._last_machine.gone.wait()
-        self.data.mkdir(parents=True, exist_ok=True)
+        self.data.mkdir(mode=0o700, parents=True, exist_ok=True)
         values = {"VM": self.name, "DATA": str(self.data), "ADDRESS": self.address}
         values["FOLDER"] = supervisor.programs.folder
         machine = Machine(self.name, values, self.spec.environment)

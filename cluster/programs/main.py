@@ -1,9 +1,10 @@
 """Process of the supervisor.
 
-    python -m cluster.programs.main RUN_FOLDER
+    python -m cluster.programs.main RUN_FOLDER [DESCRIPTOR=VM:PORT]...
 
-It prints one line: ``ready``, or the reason why it cannot start. It ends with its standard input,
-with its parent, and at SIGTERM. The machines end with it, however it ends.
+The descriptors are those of published ports. It prints one line: ``ready``, or the reason why it
+cannot start. It ends with its standard input, with its parent, and at SIGTERM. The machines end
+with it, however it ends.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ import json
 import os
 import resource
 import signal
+import socket
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -30,11 +32,14 @@ if TYPE_CHECKING:
 _PARENT_S = 0.25
 _END_S = 5.0
 
+#: Programs inherit this limit, and some of them take long with a much higher one.
+_MOST_FILES = 65_536
+
 
 def main() -> None:
     places, parent = ProgramPlaces(Path(sys.argv[1])), os.getppid()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, _MOST_FILES), most))
     files = SystemFiles(places, os.geteuid(), os.getegid())
     kernel.become_user(0, 0)  # before numpy is imported, which starts threads
     kernel.unshare(kernel.NETWORK)
@@ -43,9 +48,11 @@ def main() -> None:
 
 async def _run(places: ProgramPlaces, files: SystemFiles, parent: int) -> None:
     from cluster.files.datacenter_json import from_json
+    from cluster.programs.publishing import forward
     from cluster.programs.requests import PARTS, REQUESTS
     from cluster.programs.server import listen, serve
     from cluster.programs.supervisor import Supervisor
+    from fusion.programs.published import parse_published
 
     async def answer(request: Request) -> object:
         if request.name not in REQUESTS:
@@ -61,6 +68,10 @@ async def _run(places: ProgramPlaces, files: SystemFiles, parent: int) -> None:
     except FusionError as error:
         print(" ".join(str(error).split()), flush=True)
         os._exit(2)
+    for descriptor, vm, port in parse_published(sys.argv[2:], supervisor.programs, "port"):
+        listener = socket.socket(fileno=descriptor)
+        supervisor.published[f"{vm}:{port}"] = listener.getsockname()[1]
+        supervisor.spawn((await forward(supervisor, listener, vm, port)).serve_forever())
     supervisor.spawn(serve(listen(places), answer))
     print("ready", flush=True)
     await _until_ended(supervisor, parent)

@@ -21,6 +21,10 @@ class WallPace:
         """Return the emulated instant that the wall clock has reached."""
         return self._at_s if self.paused else self._at_s + time.monotonic() - self._wall_s
 
+    def wall_s_at(self, at_s: float) -> float:
+        """Return the monotonic instant at which an emulated one is due."""
+        return self._wall_s + at_s - self._at_s
+
     def keep(self, now_s: float) -> None:
         """Sleep until the wall clock has reached ``now_s``, or give up a long lag."""
         ahead_s = now_s - self.due_s()

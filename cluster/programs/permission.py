@@ -13,6 +13,7 @@ from pathlib import Path
 from cluster.programs.tools import find_tool
 from fusion.errors import Refused
 from fusion.programs import words
+from fusion.programs.published import Published, parse_published
 from fusion.programs.spec import Programs
 from fusion.spec import Datacenter
 
@@ -44,6 +45,20 @@ def check_programs(datacenter: Datacenter, *, allowed: bool, option: str = OPTIO
         raise Refused(f"speed: real programs need real time; write 1, not {datacenter.speed:g}")
     _check_installed(programs)
     check_machine()
+
+
+def check_published(
+    datacenter: Datacenter, texts: Sequence[str], place: str = "--publish"
+) -> tuple[Published, ...]:
+    """Return the ports in ``texts``. Raises ``FusionError`` unless they can be published now."""
+    if not texts:
+        return ()
+    from cluster.programs.publishing import listen_at
+
+    published = parse_published(texts, datacenter.programs, place)
+    for each in published:
+        listen_at(each).close()
+    return published
 
 
 def command_lines(programs: Programs) -> Iterator[str]:

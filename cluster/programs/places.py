@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
+import shutil
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -18,6 +19,11 @@ class ProgramPlaces:
     @property
     def folder(self) -> Path:
         return self.run_folder / "programs"
+
+    @property
+    def exist(self) -> bool:
+        """Whether the run has programs, or has had them."""
+        return self.folder.is_dir()
 
     @property
     def socket(self) -> Path:
@@ -52,6 +58,14 @@ class ProgramPlaces:
 
     def log(self, vm: str) -> Path:
         return self.folder / "logs" / f"{vm}.jsonl"
+
+    def copy_logs(self, record: Path) -> None:
+        """Copy the logs of VMs and of events to the folder of a record. Raises ``OSError``."""
+        for file in (*self.folder.glob(f"{self.events.name}*"), *self.folder.glob("logs/*")):
+            copy = record / file.relative_to(self.run_folder)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            with suppress(FileNotFoundError):  # it has just been rotated
+                shutil.copy2(file, copy)
 
     @contextmanager
     def socket_address(self) -> Iterator[str]:

@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import subprocess
 import sys
 import time
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Sequence
+from contextlib import ExitStack, suppress
 from dataclasses import asdict
-from functools import partial
 from pathlib import Path
 
 from cluster.files.datacenter_json import to_text
 from cluster.programs.client import SupervisorClient, SupervisorGone
+from cluster.programs.publishing import listen_at
 from fusion.base.names import some_of
 from fusion.errors import Refused
+from fusion.programs.facts import ListedVm
 from fusion.programs.lanes import Lane
+from fusion.programs.published import Published
 from fusion.spec import Datacenter
 
 #: Time for which a launch waits until its programs are ready.
@@ -31,14 +34,20 @@ class SupervisorProcess:
     Raises ``Refused`` if it cannot start.
     """
 
-    def __init__(self, datacenter: Datacenter, run_folder: Path) -> None:
+    def __init__(
+        self, datacenter: Datacenter, run_folder: Path, published: Sequence[Published] = ()
+    ) -> None:
         self.client = SupervisorClient(run_folder)
         places = self.places = self.client.places
         places.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         places.datacenter.write_text(to_text(datacenter), encoding="utf-8")
-        with places.errors.open("wb") as errors:
+        command = [sys.executable, "-P", "-m", "cluster.programs.main", str(places.run_folder)]
+        with places.errors.open("wb") as errors, ExitStack() as held:
+            # The supervisor has no access to the network of this machine.
+            ports = {held.enter_context(listen_at(it)).fileno(): it.target for it in published}
             self._process = subprocess.Popen(
-                [sys.executable, "-P", "-m", "cluster.programs.main", str(places.run_folder)],
+                [*command, *(f"{descriptor}={target}" for descriptor, target in ports.items())],
+                pass_fds=[*ports],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=errors,
@@ -50,19 +59,40 @@ class SupervisorProcess:
             assert self._process.stdout is not None
             if (line := self._process.stdout.readline().strip()) != "ready":
                 raise Refused(f"the program supervisor cannot start: {line or self._last_error()}")
-            self._time = self.client.open("time")
             self._lanes = self.client.open("lanes")
+            self._feed = self.client.open("owner")
         except BaseException:
             self._end()
             raise
 
-    def set_time(self, at_s: float, *, paused: bool, waited_s: float, ago_s: float = 0.0) -> None:
-        """Send the emulated instant, and the time for which it has waited for the machine."""
-        wall_s = time.monotonic() - ago_s
+    def set_time(
+        self, at_s: float, *, paused: bool, waited_s: float, until_s: float = math.inf
+    ) -> None:
+        """Send the present instant; see ``EmulatedClock``."""
+        now = {"at_s": at_s, "wall_s": time.monotonic(), "until_s": until_s}
+        self._send({"time": now | {"paused": paused, "waited_s": waited_s}})
+
+    def set_inventory(self, vms: Iterable[ListedVm]) -> None:
+        """Send all VMs that the VRM has."""
+        self._send({"inventory": [*vms]})
+
+    def wait_until_ready(self) -> str:
+        """Wait for the programs of VMs that are on; return a message on those that are not ready.
+
+        Raises ``SupervisorGone``, also when another thread closes it.
+        """
+        unready = self.client.ask("wait-until-ready", timeout_s=READY_WITHIN_S)
+        return f"the programs of {some_of(unready)} are not ready" if unready else ""
+
+    async def watch(self) -> None:
+        """Raise ``SupervisorGone`` once it has ended."""
+        while True:
+            self.check()
+            await asyncio.sleep(_LOOK_S)
+
+    def _send(self, message: dict[str, object]) -> None:
         with suppress(SupervisorGone):  # ``check`` reports that
-            self._time.send(
-                {"at_s": at_s, "wall_s": wall_s, "paused": paused, "waited_s": waited_s}
-            )
+            self._feed.send(message)
 
     def set_lanes(self, lanes: Iterable[Lane], at_s: float) -> None:
         """Send all faults of the service plane, as they are since an instant."""
@@ -78,8 +108,8 @@ class SupervisorProcess:
     def close(self) -> None:
         """End it, and return once all programs are gone."""
         self._end()
-        self._time.close()
         self._lanes.close()
+        self._feed.close()
 
     def _end(self) -> None:
         if self._process.stdout is None or self._process.stdout.closed:
@@ -95,19 +125,3 @@ class SupervisorProcess:
         with suppress(OSError):
             return self.places.errors.read_text(errors="replace").strip().rpartition("\n")[2]
         return ""
-
-
-async def watch(supervisor: SupervisorProcess) -> None:
-    """Raise ``SupervisorGone`` once ``supervisor`` has ended."""
-    while True:
-        supervisor.check()
-        await asyncio.sleep(_LOOK_S)
-
-
-async def wait_until_ready(supervisor: SupervisorProcess) -> str:
-    """Wait for the programs of VMs that are on; return a message on those that are not ready."""
-    ask = partial(supervisor.client.ask, "wait-until-ready", timeout_s=_LOOK_S)
-    until_s = time.monotonic() + READY_WITHIN_S
-    while (unready := await asyncio.to_thread(ask)) and time.monotonic() < until_s:
-        pass
-    return f"the programs of {some_of(unready)} are not ready" if unready else ""

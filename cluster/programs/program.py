@@ -24,6 +24,9 @@ CANNOT_START = 127
 #: Time between two attempts of ``ready``, and the limit of each.
 _READY_EVERY_S, _READY_TIMEOUT_S = 0.1, 5.0
 
+#: Starts after which a launch no longer waits for a program that keeps ending.
+_TRIES = 3
+
 #: Least time between two starts.
 _LEAST_DELAY_S = 0.1
 
@@ -52,6 +55,12 @@ class Program:
         if self._has_ended:
             return "ended"
         return "stopping" if self._stops else "ready" if self.is_ready else "starting"
+
+    @property
+    def is_hopeless(self) -> bool:
+        """Whether it has ended for good, or again and again."""
+        again = self._guest.spec.restart.follows(self.exit_code or 0)
+        return self._has_ended and (self.starts >= _TRIES or not again)
 
     def describe(self) -> dict[str, Any]:
         return {"state": self.state, "starts": self.starts, "exit_code": self.exit_code}

@@ -5,15 +5,18 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from cluster.programs.checks import run_check
+from cluster.programs.guest import Guest
+from cluster.programs.inventory import Inventory
 from cluster.programs.network.switch import Switch
 from cluster.programs.probes import Probes
 from cluster.programs.server import Request
 from cluster.programs.sources import Sources
 from cluster.programs.supervisor import Supervisor
-from fusion.programs.facts import GuestState
+from fusion.programs.facts import GuestState, ListedVm
 
 
 async def _status(supervisor: Supervisor, _: Request) -> dict[str, Any]:
@@ -24,23 +27,37 @@ async def _status(supervisor: Supervisor, _: Request) -> dict[str, Any]:
         "pauses": clock.pauses,
         "waited_s": clock.waited_s,
         "longest_delay_s": supervisor.longest_delay_s,
+        "published": supervisor.published,
         "guests": [guest.describe() for guest in supervisor.guests.values()],
     }
 
 
 async def _wait_until_ready(supervisor: Supervisor, request: Request) -> list[str]:
-    """Return the VMs that are on, and whose programs are not ready after ``timeout_s``."""
-    guests = [it for it in supervisor.guests.values() if it.status.state is not GuestState.OFF]
+    """Return the VMs that are on, and whose programs have failed or take over ``timeout_s``."""
+
+    def is_decided(guest: Guest) -> bool:
+        is_off = guest.status.state is GuestState.OFF
+        return is_off or guest.program.is_ready or guest.program.is_hopeless
+
+    guests = [*supervisor.guests.values()]
     with suppress(TimeoutError):
         async with asyncio.timeout(request.arguments["timeout_s"]):
             for guest in guests:
-                await guest.until(lambda guest=guest: guest.program.is_ready)  # type: ignore[misc]
-    return [guest.name for guest in guests if not guest.program.is_ready]
+                await guest.until(partial(is_decided, guest))
+    return [
+        guest.name
+        for guest in guests
+        if guest.status.state is not GuestState.OFF
+        and not (guest.program.is_ready or guest.program.exit_code == 0)
+    ]
 
 
-async def _follow_time(supervisor: Supervisor, request: Request) -> None:
+async def _follow_owner(supervisor: Supervisor, request: Request) -> None:
     while (message := await request.receive()) is not None:
-        supervisor.clock.set(**message)
+        if "time" in message:
+            supervisor.clock.set(**message["time"])
+        else:
+            supervisor.part(Inventory).take([ListedVm(*vm) for vm in message["inventory"]])
 
 
 #: Classes that are made before any program starts; ``supervisor.part`` returns their objects. If
@@ -55,11 +72,11 @@ PARTS: list[Callable[[Supervisor], object]] = [
 REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
     "check": run_check,
     "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
+    "owner": _follow_owner,
     "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),
     "probes": lambda supervisor, request: supervisor.part(Probes).figures(request),
     "lanes": lambda supervisor, request: supervisor.part(Switch).follow_lanes(request),
     "status": _status,
     "switch": lambda supervisor, request: supervisor.part(Switch).describe(request),
-    "time": _follow_time,
     "wait-until-ready": _wait_until_ready,
 }

@@ -6,6 +6,7 @@ import asyncio
 import json
 import os
 import socket
+import sys
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
@@ -34,6 +35,12 @@ class Request:
         self._unread, self._unsent = b"", bytearray()
         self._is_closing = False
         self._loop.add_reader(connection, self._read)
+
+    @property
+    def pid(self) -> int:
+        """Process of the client."""
+        credentials = self._connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+        return int.from_bytes(credentials[:4], sys.byteorder)
 
     async def receive(self) -> Any:
         """Return the next message of the client, or ``None`` once it has gone."""

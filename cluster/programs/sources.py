@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
-from contextlib import contextmanager
+import time
+from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from typing import Any
@@ -19,6 +19,15 @@ from fusion.programs.facts import GuestFact, GuestState
 WATCH_S = 0.005
 
 
+@dataclass(slots=True)
+class _Watched:
+    """Process of hosts of the live world."""
+
+    pid: int
+    feed: Request
+    is_stopped: bool = False
+
+
 class Sources:
     """Part that passes the facts of each feed to the guests."""
 
@@ -28,6 +37,8 @@ class Sources:
         self.received = Event[[str, dict[str, Any]]]()
         self._numbers = count(1)
         self._feeds: dict[str, Request] = {}  # the last one of each host
+        self._watched: dict[str, _Watched] = {}  # by source
+        self._watching: asyncio.Task[None] | None = None
         supervisor.reported.follow(self._report)
 
     def _report(self, guest: Guest, kind: str, text: str, severe: bool) -> None:
@@ -40,15 +51,14 @@ class Sources:
     async def follow(self, feed: Request) -> None:
         """Take the messages of a ``FactFeed`` until its process ends."""
         source = f"source-{next(self._numbers)}"
-        pid = feed.arguments.get("pid")
-        watching = self._supervisor.spawn(self._watch(pid, source, feed)) if pid else None
+        if feed.arguments.get("watch") and not feed.ended.is_set():
+            self._watched[source] = _Watched(feed.pid, feed)
+            self._watching = self._watching or self._supervisor.spawn(self._watch())
         try:
             while (message := await feed.receive()) is not None:
-                with self._changing(message["at_s"]):
-                    self._take(source, message, feed)
+                self._take(source, message, feed)
+                self._follow_facts(message["due_wall_s"])
         finally:
-            if watching is not None:
-                watching.cancel()
             self._lose(source)
 
     def _take(self, source: str, message: dict[str, Any], feed: Request) -> None:
@@ -73,33 +83,36 @@ class Sources:
                 guest.facts.hang(source)
 
     def _lose(self, source: str) -> None:
-        with self._changing(None):
-            for guest in self._supervisor.guests.values():
-                guest.facts.lose(source, "its host has died")
+        self._watched.pop(source, None)
+        for guest in self._supervisor.guests.values():
+            guest.facts.lose(source, "its host has died")
+        self._follow_facts(time.monotonic())
 
-    @contextmanager
-    def _changing(self, at_s: float | None) -> Iterator[None]:
-        """Let the guests follow the facts of the block, which date from ``at_s``."""
-        yield
+    def _follow_facts(self, due_wall_s: float) -> None:
         for guest in [*self._supervisor.guests.values()]:
             if guest.facts.status != guest.status:
-                state = guest.status.state
+                before = guest.machine, guest.is_paused
                 guest.follow()
-                if at_s is not None and state is not guest.status.state:
-                    self._supervisor.note_delay(guest, at_s)
+                if (guest.machine, guest.is_paused) != before:
+                    self._supervisor.note_delay(guest, due_wall_s)
 
-    async def _watch(self, pid: int, source: str, feed: Request) -> None:
-        was_stopped = False
-        while (state := _state_of(pid)) not in "ZX":
-            is_stopped = state in "Tt"
-            if is_stopped:  # again and again: a fact may have been under way
-                with self._changing(None):
-                    self._take(source, {"hangs": True}, feed)
-            elif was_stopped:  # its leases may have ended, so its last facts are void
-                feed.send({"repeat": True})
-            was_stopped = is_stopped
+    async def _watch(self) -> None:
+        """Look at the processes that have guests with programs."""
+        guests = self._supervisor.guests.values()
+        while True:
+            looked_s = time.monotonic()
             await asyncio.sleep(WATCH_S)
-        self._lose(source)
+            for source in self._watched.keys() & {guest.facts.source for guest in guests}:
+                watched = self._watched[source]
+                state = _state_of(watched.pid)
+                if state in "ZX":  # its socket closes only after its memory is freed
+                    self._lose(source)
+                elif state in "Tt":  # at each look: a fact may have been under way
+                    self._take(source, {"hangs": True}, watched.feed)
+                    self._follow_facts(looked_s)
+                elif watched.is_stopped:  # its leases may have ended, so its last facts are void
+                    watched.feed.send({"repeat": True})
+                watched.is_stopped = state in "Tt"
 
 
 def _state_of(pid: int) -> str:

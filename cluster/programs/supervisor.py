@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Coroutine
 from itertools import count
 from typing import Any, TypeVar, cast
@@ -43,6 +44,10 @@ class Supervisor:
         self.addresses = Addresses(datacenter)
         #: VMs with a program, by the names that they had at first.
         self.guests: dict[str, Guest] = {}
+        #: Names of all VMs that are known so far, by number.
+        self.names: dict[int, str] = {}
+        #: Ports of loopback by their targets, such as ``db-1:5432``.
+        self.published: dict[str, int] = {}
         values = {"DATA": str(places.clients), "ADDRESS": CLIENT_ADDRESS}
         #: Machine of probes, checks and commands. Nothing stops it.
         self.clients = Machine(CLIENTS, values | {"FOLDER": self.programs.folder})
@@ -65,7 +70,6 @@ class Supervisor:
         self.is_ending = False
         self._events = BoundedLog(places.events)
         self._links = count(1)
-        self._names: dict[int, str] = {}  # of all VMs that were seen, by number
         self._tasks: set[asyncio.Task[Any]] = set()
         self._parts: dict[object, object] = {}
 
@@ -121,14 +125,14 @@ class Supervisor:
 
     def guest_of(self, number: int, name: str) -> Guest | None:
         """Return the guest of a VM, if it has one. A later VM with the same name has none."""
-        guest = self.guests.get(self._names.setdefault(number, name))
+        guest = self.guests.get(self.names.setdefault(number, name))
         if guest is not None and not guest.number:
             guest.number = number
         return guest if guest is not None and guest.number == number else None
 
     def note_address(self, number: int, name: str, address: str) -> bool:
         """Take the address of the port of a VM; return whether it has to be published."""
-        return self.addresses.note(self._names.setdefault(number, name), address)
+        return self.addresses.note(self.names.setdefault(number, name), address)
 
     def publish_addresses(self) -> None:
         self.files.set_addresses({CLIENTS: CLIENT_ADDRESS} | self.addresses.by_vm)
@@ -158,9 +162,9 @@ class Supervisor:
         """Add to the events of the VRM. Records have these, so ``text`` names no program."""
         self.reported(guest, kind, text, severe)
 
-    def note_delay(self, guest: Guest, due_s: float) -> None:
-        """Note that a change of ``guest``, which was due at an instant, is made now."""
-        delay_s = self.clock.now() - due_s
+    def note_delay(self, guest: Guest, due_wall_s: float) -> None:
+        """Note that a change of ``guest``, which was due at a monotonic instant, is made now."""
+        delay_s = time.monotonic() - due_wall_s
         self.longest_delay_s = max(self.longest_delay_s, delay_s)
         if delay_s > LATE_S:
             text = f"followed its guest {1000 * delay_s:.0f} ms late"

@@ -12,6 +12,7 @@ import numpy as np
 from cluster.studies.loads import load_of, source_of
 from fusion.arrays import Floats, Ints
 from fusion.policy.swap_room import scarce_bytes, swap_needs, volumes_at_launch
+from fusion.programs.notes import AS_MODELS
 from fusion.spec import Datacenter, HostSpec, Trace, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
@@ -101,12 +102,13 @@ def _notes(datacenter: Datacenter) -> tuple[str, ...]:
     left_out = left_out_of(
         faults=datacenter.faults is not None,
         clients=bool(datacenter.clients),
+        programs=datacenter.programs is not None,
         protected=sum(bool(vm.start and vm.spec.fault_tolerance) for vm in datacenter.vms),
     )
     return datacenter.notes + left_out
 
 
-def left_out_of(*, faults: bool, clients: bool, protected: int) -> tuple[str, ...]:
+def left_out_of(*, faults: bool, clients: bool, programs: bool, protected: int) -> tuple[str, ...]:
     """Return a note for each part of a datacenter that a study leaves out.
 
     So many VMs are ``protected`` by a standby.
@@ -121,6 +123,8 @@ def left_out_of(*, faults: bool, clients: bool, protected: int) -> tuple[str, ..
         notes.append("faults: left out; use fusion sim to study failures")
     if clients:
         notes.append("clients: left out; use fusion sim to measure answers")
+    if programs:
+        notes.append(AS_MODELS)
     return tuple(notes)
 
 

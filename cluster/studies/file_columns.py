@@ -96,7 +96,10 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         hosts_per_actor=file.hosts_per_actor,
         notes=notes_of(checked.vms)
         + left_out_of(
-            faults=file.faults is not None, clients=bool(file.clients), protected=protected
+            faults=file.faults is not None,
+            clients=bool(file.clients),
+            programs=file.has_programs,
+            protected=protected,
         ),
         settings=study_settings(file.study),
         has_protected=protected > 0,

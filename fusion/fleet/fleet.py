@@ -91,6 +91,11 @@ class Fleet:
             state = VmState.FAULT_RESUMING
         return state, vms.boot.item(row)
 
+    @property
+    def revision(self) -> int:
+        """Number of changes of VMs and of the power of hosts."""
+        return self._domains.revision
+
     def guests(self) -> Iterator[HostedGuest]:
         """Yield all guests, with the states that programs within them would experience."""
         return hosted_guests(self._domains)

@@ -43,6 +43,10 @@ class Addresses:
         before, self.by_vm[vm] = self.by_vm.get(vm), address
         return before != address
 
+    def remove(self, vm: str) -> bool:
+        """Forget the address of a VM; return whether it had one."""
+        return self.by_vm.pop(vm, None) is not None
+
     def prefix_of(self, address: str) -> int:
         """Return the length of the prefix of the network of ``address``."""
         own = IPv4Network(address)

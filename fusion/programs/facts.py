@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from typing import NamedTuple
 
 
 class GuestState(StrEnum):
@@ -45,6 +46,16 @@ class GuestFact:
     address: str = ""  # of its first port, if that has one
 
 
+class ListedVm(NamedTuple):
+    """A VM as the VRM has it. That matters only for VMs that no host has."""
+
+    number: int
+    name: str
+    is_stopped: bool
+    epoch: int
+    address: str
+
+
 @dataclass(frozen=True, slots=True)
 class GuestStatus:
     """State of a guest in the whole datacenter.
@@ -72,6 +83,11 @@ class MergedFacts:
         self._life = 0
         self._hangs = False
         self._lost = ""  # reason why the copy of ``_fact`` is gone
+
+    @property
+    def source(self) -> str:
+        """The source that has the guest; empty if none has."""
+        return "" if self._lost else self._source
 
     @property
     def status(self) -> GuestStatus:

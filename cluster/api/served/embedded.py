@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tempfile
+from collections.abc import Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,6 +14,7 @@ from cluster.api.worlds.simulation import Simulation
 from cluster.live.run.libvirt_places import LibvirtPlaces, places_in
 from cluster.live.servers.login import Login, new_login
 from fusion.errors import Refused
+from fusion.programs.published import Published
 
 if TYPE_CHECKING:
     from cluster.api.served.publication import Publication
@@ -41,6 +43,13 @@ class Embedded(Serving):
     @cached_property
     def login(self) -> Login:
         return new_login()
+
+    def serve_programs(self, published: Sequence[Published]) -> None:
+        """Start the real programs, and return once they are ready. Raises ``FusionError``."""
+        self.pacer.speed = 1.0
+        programs = self.run_programs(self._folder, published)
+        self.pacer.start()
+        programs.supervisor.wait_until_ready()
 
     def serve_grpc(self) -> dict[str, str]:
         self.first.open_grpc()

@@ -33,7 +33,6 @@ from cluster.live.servers import login
 from cluster.live.servers.alarm_forwarder import forward_from
 from cluster.live.servers.audit import AuditFile
 from cluster.live.timing.page import TimePage
-from cluster.programs.process import wait_until_ready, watch
 from cluster.runtime.parties import VRM
 from cluster.runtime.role import Endpoint
 from cluster.simulated.world.saved_states import restore_power
@@ -91,7 +90,8 @@ class LaunchedWorld:
             last = progress
             await asyncio.sleep(0)  # for signals
         if self._simulation.world.datacenter.programs is not None:
-            self._serving.run_programs(self._sites[0][2].folder)
+            _, prepared, record = self._sites[0]
+            self._serving.run_programs(record.folder, prepared.published)
         self._serving.pacer.start()
         for served, prepared, record in self._sites:
             datacenter = prepared.datacenter
@@ -105,13 +105,13 @@ class LaunchedWorld:
                 served.open_rest(record.folder, port, first, datacenter.starts_at, audit)
         if (programs := self._serving.pacer.programs) is None:
             return progress.text
-        unready = await wait_until_ready(programs.supervisor)
+        unready = await asyncio.to_thread(programs.supervisor.wait_until_ready)
         return "; ".join(filter(None, (progress.text, unready)))
 
     async def watch_programs(self) -> None:
         """Raise ``FusionError`` once the program supervisor has ended, if there is one."""
         if (programs := self._serving.pacer.programs) is not None:
-            await watch(programs.supervisor)
+            await programs.supervisor.watch()
 
     async def forward_alarms(self) -> None:
         """Send alarms to the receivers of each site, if it has any, until cancelled."""
@@ -126,8 +126,6 @@ class LaunchedWorld:
         with self._simulation.turn():
             for boxes in self._boxes:
                 boxes.write()
-            if (programs := self._serving.pacer.programs) is not None:
-                programs.close()
         self._simulation.close()
         return self._simulation.world.loop.now_s
 

@@ -17,6 +17,7 @@ from cluster.runtime.hooks import Event
 from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
 from fusion.errors import Refused
+from fusion.programs.notes import ONLY_SPEED_1
 
 if TYPE_CHECKING:
     from cluster.simulated.world.programs import WorldPrograms
@@ -98,7 +99,7 @@ class Pacer:
         """Raises ``InvalidInput``, and ``Refused``."""
         check_new_speed(speed)
         if self.programs is not None and speed != 1:
-            raise Refused("real programs need real time, so the speed stays 1")
+            raise Refused(ONLY_SPEED_1)
         with self._simulation.turn():
             self.speed, self._lost_s = speed, 0.0
             self.ticked()

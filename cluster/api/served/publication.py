@@ -27,6 +27,7 @@ from cluster.live.run.saved_datacenter import save_datacenter
 from cluster.live.run.site_record import update_site_record
 from cluster.live.servers import login, private_files
 from cluster.live.timing.page import TimePage
+from cluster.programs.places import ProgramPlaces
 from cluster.simulated.world.saved_states import WorldState
 from fusion.errors import FusionError
 
@@ -47,6 +48,9 @@ class Publication:
             for folder in folders[1:]:
                 page.share_with(folder)
             self._note_sites(folders)
+            if simulation.run_folder is not None:
+                programs = ProgramPlaces(simulation.run_folder).folder
+                ProgramPlaces(folders[0]).folder.symlink_to(programs)
             self._records = [
                 self._record(site, folder, first_user, held)
                 for site, folder in zip(serving.sites, folders, strict=True)

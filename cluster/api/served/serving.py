@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import threading
+from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -16,6 +17,7 @@ from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.simulation import Simulation
 from cluster.frontends.log import log
 from fusion.base.time_status import TimeStatus
+from fusion.programs.published import Published
 
 if TYPE_CHECKING:
     from cluster.simulated.world.programs import WorldPrograms
@@ -55,13 +57,14 @@ class Serving:
                     self._silence(self._loop)
             return self._loop
 
-    def run_programs(self, run_folder: Path) -> WorldPrograms:
+    def run_programs(self, run_folder: Path, published: Sequence[Published]) -> WorldPrograms:
         """Run the real programs until the end, before the pacer starts. Raises ``Refused``."""
         from cluster.simulated.world.programs import running_programs
 
         with self.simulation.turn():
-            programs = running_programs(self.simulation.world, run_folder)
+            programs = running_programs(self.simulation.world, run_folder, published)
             self.pacer.programs = self.held.enter_context(programs)
+            self.simulation.note_programs(run_folder)
         return self.pacer.programs
 
     def time_status(self) -> TimeStatus:

@@ -26,6 +26,8 @@ class Driver(ABC):
     def __init__(self, name: str) -> None:
         self.name = name
         self.closed = False
+        #: Folder for ``ProgramPlaces`` and ``SupervisorClient``, if real programs run.
+        self.run_folder: Path | None = None
         #: Drivers of other sites, by their names.
         self.site_drivers: dict[str, Driver] = {}
 

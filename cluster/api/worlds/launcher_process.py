@@ -196,3 +196,8 @@ def launcher_arguments(
     if detach:
         arguments.append("--detach")
     return arguments
+
+
+def program_arguments(run_programs: bool, publish: Sequence[str]) -> list[str]:
+    """Return the options of a launcher for real programs."""
+    return ["--run-programs"] * run_programs + [f"--publish={each}" for each in publish]

@@ -6,10 +6,11 @@ import json
 import tempfile
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
+from dataclasses import replace
 from pathlib import Path
 
 from cluster.api.sources import Beginning
-from cluster.api.worlds.launcher_process import launcher_arguments
+from cluster.api.worlds.launcher_process import launcher_arguments, program_arguments
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.site_launcher import SiteLaunchers
@@ -23,7 +24,7 @@ def launched(
     """Return the driver of a new datacenter once that is up. Raises ``FusionError``."""
     notes: list[str] = []
     with ExitStack() as held:
-        source, further = _source(beginning, held)
+        source, further = _source(beginning, speed, held)
         arguments = launcher_arguments(
             source,
             speed=speed,
@@ -36,6 +37,7 @@ def launched(
             api=True,
             libvirt=True,
         )
+        arguments += program_arguments(beginning.run_programs, beginning.publish)
         launcher = SiteLaunchers([*arguments, *further], detached=False, warn=notes.append)
         held.callback(launcher.end)
         with closing(LoopThread()) as thread:
@@ -45,11 +47,14 @@ def launched(
         return RemoteDriver(run, held.pop_all().close)
 
 
-def _source(beginning: Beginning, held: ExitStack) -> tuple[str, Sequence[str]]:
+def _source(
+    beginning: Beginning, speed: float | None, held: ExitStack
+) -> tuple[str, Sequence[str]]:
     """Return the launcher's source, and its options that belong to that."""
     if beginning.saved_state is not None:
         return "", [f"--resume={beginning.saved_state}"]
     datacenter = beginning.described()  # mistakes are raised before a process starts
+    beginning.check_programs(datacenter if speed is None else replace(datacenter, speed=speed))
     if isinstance(beginning.source, str):
         return beginning.source, ["--replace", json.dumps(beginning.replaced)]
     folder = held.enter_context(tempfile.TemporaryDirectory(prefix="fusion-"))

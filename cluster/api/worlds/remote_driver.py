@@ -19,6 +19,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.programs.places import ProgramPlaces
 from fusion.base.skipped_time import SkippedTime
 from fusion.errors import FusionError, NothingRuns, Refused
 
@@ -37,6 +38,8 @@ class RemoteDriver(Driver):
     def __init__(self, run: RunState, end: Callable[[], None] = lambda: None) -> None:
         super().__init__(run.datacenter)
         self.state = run
+        if run.folder and ProgramPlaces(Path(run.folder)).exist:
+            self.run_folder = Path(run.folder)
         self._end = end
         self._clock = clock_of(run)
         self._thread = LoopThread()
@@ -67,7 +70,7 @@ class RemoteDriver(Driver):
                 raise NothingRuns(f"datacenter {self.name} was shut down")
             if not processes.alive(self.state.launcher):
                 raise killed(self.state)
-            if self.state.world == "simulated":
+            if self.state.world == "simulated" and self.run_folder is None:
                 self._thread.run(TimeControl(self.state).advance(left_s))
                 return
             if status_of(self._clock).paused:

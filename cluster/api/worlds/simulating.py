@@ -26,7 +26,7 @@ _TEXTS = {
 }
 
 
-def simulated(beginning: Beginning) -> Simulation:
+def simulated(beginning: Beginning, speed: float | None = None) -> Simulation:
     """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
     if beginning.saved_state is not None:
         world = resumed_world(beginning.saved_state)
@@ -34,9 +34,16 @@ def simulated(beginning: Beginning) -> Simulation:
         datacenter = replace(beginning.described(), faults=None)
         world = SimulatedWorld(datacenter, datacenter.seed)
     driver = Simulation(world)
+    driver.usual_speed = speed or driver.usual_speed
     try:
+        described = world.datacenter
+        published = beginning.check_programs(replace(described, speed=speed or described.speed))
         for _ in launch_steps(driver):
             pass
+        if world.datacenter.programs is not None:
+            from cluster.api.served.embedded import Embedded
+
+            Embedded.of(driver).serve_programs(published)
     except BaseException:
         driver.close()
         raise

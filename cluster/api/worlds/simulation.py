@@ -20,6 +20,8 @@ from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.present_network import PresentNetwork
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.api.worlds.step_log import StepLog
+from cluster.files.output_files import reported
+from cluster.programs.places import ProgramPlaces
 from cluster.runtime.hooks import Event
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.network.direct import at_once
@@ -35,11 +37,14 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.base.skipped_time import SkippedTime
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
+from fusion.programs.notes import as_recorded
 
 T = TypeVar("T")
 
 #: Emulated time after which violations are raised, and other threads get their turn.
 _SLICE_S = 1.0
+#: The same with real programs, where it is wall time too.
+_REAL_SLICE_S = 0.02
 
 #: Speed at real ports unless the file has one: a guest boots in a tenth of a second.
 _USUAL_SPEED = 100.0
@@ -77,6 +82,7 @@ class Simulation(Driver):
         self.serving: RealTime | None = None
         #: Reaches the parties that answer from their own records.
         self.present = PresentNetwork(world)
+        self._slice_s = _SLICE_S
         self._alone = alone
         self._unraised: SimulationFailed | None = None
         self._due: deque[CallStep] = deque()
@@ -95,6 +101,10 @@ class Simulation(Driver):
         self._reader = connect_to(world, self.present, clock, "reader", self.time_status)
         with self.turn():
             world.launch()
+
+    def note_programs(self, run_folder: Path) -> None:
+        """Note that real programs run from now on, and that time keeps to the wall clock."""
+        self.run_folder, self._slice_s, self.usual_speed = run_folder, _REAL_SLICE_S, 1.0
 
     def _sender(self) -> str:
         """Return a name that no earlier run has used, whose requests a resumed VRM remembers."""
@@ -149,6 +159,8 @@ class Simulation(Driver):
             self.run_slice(until_s)
 
     def run_skipping(self, duration_s: float) -> SkippedTime:
+        if self.run_folder is not None:
+            raise Refused("skip_quiet: real programs need real time; leave it out")
         with self.turn():
             until_s = self.now() + duration_s
             quiet = QuietTime(self.world, until_s)
@@ -195,8 +207,11 @@ class Simulation(Driver):
         from cluster.api.worlds.recording import write_record  # few need the tables and the history
 
         with self.turn():
-            digest = None if self.has_failed else self.world.trace.digest
-            write_record(self.request, folder, digest)
+            repeats = not self.has_failed and self.run_folder is None
+            write_record(self.request, folder, self.world.trace.digest if repeats else None)
+        if self.run_folder is not None:
+            with reported(folder):
+                ProgramPlaces(self.run_folder).copy_logs(folder)
 
     def check_end(self) -> None:
         """Raise a failure that no call has raised, or else check the invariants of the end."""
@@ -214,7 +229,7 @@ class Simulation(Driver):
                 f"datacenter {self.name} continues a saved state, and only a run from its launch "
                 "on can be repeated"
             )
-        datacenter = replace(self.world.launched, seed=self.world.seed, faults=None)
+        datacenter = replace(as_recorded(self.world.launched), seed=self.world.seed, faults=None)
         until_s = math.nextafter(self.world.loop.now_s, math.inf)
         return RunRequest(datacenter, until_s, changes=tuple(self.steps), is_cut_off=True)
 
@@ -276,7 +291,7 @@ class Simulation(Driver):
                     self.steps.append(step)
                 self._calls.take(step)
             if not self._was_answered and loop.now_s < until_s:
-                loop.run_until(min(until_s, loop.now_s + _SLICE_S))
+                loop.run_until(min(until_s, loop.now_s + self._slice_s))
             loop.finish_instant()
 
     @contextmanager

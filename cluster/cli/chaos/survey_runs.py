@@ -30,6 +30,7 @@ from cluster.tools.survey.weak_spots import weak_spots
 from cluster.tools.survey.words import span
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
+from fusion.programs.notes import notes_on_models
 from fusion.spec import Datacenter
 
 #: Shares of the time that are left after single failures, for the forecast, and after pairs, also
@@ -73,6 +74,8 @@ class Design:
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         loaded = datacenter_file.load(source, datasets=datasets)
+        for note in notes_on_models(loaded):
+            output.note(f"{source}: {note}")
         datacenter = services_of(loaded)
         if not datacenter.services:
             raise InvalidInput(f"{source}: no services, and no VM that runs; add VMs")

@@ -139,6 +139,7 @@ class RunArguments:
         from cluster.simulated.operators.operations import MIXES
         from cluster.simulated.runs.run import RunRequest
         from fusion.chaos.faults.plan import random_plan
+        from fusion.programs.notes import notes_on_models
 
         if self.faults not in (None, "random", "aimed", "none"):
             raise InvalidInput(
@@ -154,7 +155,7 @@ class RunArguments:
                 f"--orders-for: {self.orders_for!r} is unknown; write {' or '.join(MIXES)}"
             )
         datacenter = load(self.source, datasets=self.datasets, policy=self.policy)
-        for note in datacenter.notes:
+        for note in (*datacenter.notes, *notes_on_models(datacenter)):
             output.note(note)
         datacenter = self.automations.apply_to(datacenter)
         if self.faults in ("random", "none"):

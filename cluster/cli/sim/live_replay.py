@@ -20,12 +20,15 @@ from cluster.simulated.runs.run import run
 from cluster.simulated.runs.summary import document_of
 from cluster.tools.live_replay.comparison import FinalPlaces, LiveComparison, compare
 from cluster.tools.live_replay.record import LiveRecord
+from fusion.programs.notes import NOT_REPEATABLE
 from fusion.units import format_count, format_duration
 
 
 def repeat_live(record: LiveRecord, *, out: Path | None, json: bool) -> int:
     """Run ``record``, print how it differs from the live datacenter, and return the exit code."""
     request, final = record.request, FinalPlaces(record.request.for_s)
+    if NOT_REPEATABLE in request.datacenter.notes:
+        output.warning(NOT_REPEATABLE)
     with first_interrupt() as interrupted, watched(request) as bars:
         observers = [final, *bars]
         if out is None:

@@ -86,8 +86,11 @@ def _repeat(folder: Path, *, json: bool) -> int:
     from cluster.simulated.runs.manifest import read_manifest
     from cluster.simulated.runs.replay import differences, repeat
     from cluster.simulated.runs.summary import document_of
+    from fusion.programs.notes import NOT_REPEATABLE
 
     manifest = read_manifest(folder)
+    if NOT_REPEATABLE in manifest.request.datacenter.notes:
+        output.warning(NOT_REPEATABLE)
     changes = differences(manifest.origin, provenance.current_origin())
     for sentence in changes:
         output.warning(sentence)

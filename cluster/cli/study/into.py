@@ -37,6 +37,7 @@ from cluster.studies.relocation_phrases import (
 from cluster.studies.wave_table import parse_waves
 from fusion.base.shared_reasons import sentences as reasons
 from fusion.errors import InvalidInput
+from fusion.programs.notes import notes_on_models
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_size
 
@@ -78,6 +79,8 @@ def answer(arguments: StudyArguments) -> int:
     until_s = arguments.until_s
     present, here = load_site(arguments.source, arguments.datasets)
     platform, there = load_site(arguments.into, arguments.datasets)
+    for note in notes_on_models(present) or notes_on_models(platform):
+        output.note(f"note: {note}")
     basis = basis_of(here, there, until_s=until_s)
     found, notes = relocation_of(
         present,

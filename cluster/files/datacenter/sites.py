@@ -39,6 +39,10 @@ def with_second_site(
             raise DatacenterFileError(
                 [f"second_site.file: {site.file} has a second site itself; leave that out there"]
             )
+    if second.programs is not None:
+        raise DatacenterFileError(
+            [f"second_site.file: {site.file} has programs or probes; only the first site can"]
+        )
     line = spec.LineSpec(site.delay, site.bandwidth, site.loss)
     return replace(
         first,

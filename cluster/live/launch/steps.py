@@ -64,9 +64,16 @@ def _holding_other_site(prepared: PreparedLaunch) -> AbstractContextManager[obje
 
 
 def needed_tls(prepared: PreparedLaunch, nodes: Sequence[Node]) -> tls.Tls | None:
-    """Return the TLS files if there are several machines. Raises ``Refused`` without them."""
+    """Return the TLS files if there are several machines. Raises ``Refused`` without them, and
+    for real programs.
+    """
     if all(node.here for node in nodes):
         return None
+    if prepared.datacenter.programs is not None:
+        raise Refused(
+            f"real programs need one machine, and this Ray cluster has {len(nodes)} nodes; leave "
+            "out --ray-address and RAY_ADDRESS"
+        )
     asks_for_token = prepared.ray is None or prepared.ray.asks_for_token
     return tls.needed_beyond_this_machine(ray_asks_for_token=asks_for_token)
 
@@ -89,7 +96,8 @@ def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: b
         first.share_with(record.folder)
     else:
         page = TimePage.create(record.folder, datacenter.speed, prepared.record.began_s)
-        if prepared.starts_now and datacenter.speed == 1:
+        # Making up for waits would be another speed than real programs have.
+        if prepared.starts_now and datacenter.speed == 1 and datacenter.programs is None:
             page.keep_date()
     notes = [_TOO_FAST.format(speed=datacenter.speed)] if prepared.too_fast else []
     record.update(launched_at=origin.unix_s, origin=origin, notes=notes)

@@ -13,10 +13,13 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.live.timing.status import cannot_advance, follows_wall_clock, status_of
+from cluster.programs.places import ProgramPlaces
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import time_pb2 as pb
 from cluster.rpc.v1 import time_pb2_grpc
 from fusion.base.time_status import check_new_speed
+from fusion.errors import Refused
+from fusion.programs.notes import ONLY_SPEED_1
 
 _POLL_S = 0.02
 
@@ -50,6 +53,8 @@ class TimeService(time_pb2_grpc.TimeServicer):
     async def SetSpeed(self, request: pb.SetSpeedRequest) -> pb.TimeState:
         page = self._page()
         check_new_speed(request.speed)
+        if request.speed != 1 and ProgramPlaces(page.run).exist:
+            raise Refused(ONLY_SPEED_1)
         page.speed = request.speed
         return await self._once(lambda: page.grant.speed == page.speed or page.stands_still())
 

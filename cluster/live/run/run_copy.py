@@ -10,20 +10,32 @@ from pathlib import Path
 from cluster.live.run.credentials import CREDENTIALS
 from cluster.live.run.ending import save_end
 from cluster.live.run.permissions import create_private
+from cluster.live.run.saved_datacenter import load_datacenter, update_datacenter
+from cluster.programs.places import ProgramPlaces
+from fusion.programs.notes import as_recorded
 
 _STORE = ".sqlite"
 _JOURNALS = (".sqlite-wal", ".sqlite-shm", ".sqlite-journal")
 
 
 def copy_run(run: Path, target: Path, now_s: float) -> None:
-    """Copy all files but keys and logins into the empty ``target``. Raises ``OSError``."""
+    """Copy all files but keys and logins into the empty ``target``. Raises ``OSError``.
+
+    Of real programs, it gets only the logs.
+    """
+    programs = ProgramPlaces(run)
     for file in sorted(run.rglob("*")):
         name = file.relative_to(run)
+        if file.is_relative_to(programs.folder):
+            continue
         if not file.is_file() or name.as_posix() in CREDENTIALS or file.suffix in _JOURNALS:
             continue
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         with suppress(FileNotFoundError):  # a draft, or a log that has been rotated
             (_copy_store if file.suffix == _STORE else shutil.copy2)(file, target / name)
+    if programs.exist:
+        programs.copy_logs(target)
+        update_datacenter(as_recorded(load_datacenter(target)), target)
     save_end(target, now_s)
 
 

@@ -21,6 +21,7 @@ from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.runs.summary import document_of
 from fusion.errors import InvalidInput
+from fusion.programs.notes import NOT_REPEATABLE
 
 MANIFEST = "manifest.json"
 INPUTS = "inputs"
@@ -40,6 +41,7 @@ def write_manifest(
         "aimed_faults": request.aimed_faults,
         **({"is_cut_off": True} if request.is_cut_off else {}),
         **({"skips_quiet": True} if request.skips_quiet else {}),
+        **({"repeats_exactly": False} if NOT_REPEATABLE in request.datacenter.notes else {}),
         "changes": to_records(copied.changes),
         "sampled_every_s": period_s,
         **document_of(outcome),

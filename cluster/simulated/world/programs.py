@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from contextvars import Context
 from functools import partial
@@ -20,6 +21,9 @@ from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.program_lanes import WorldLanes
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.schedule import Fault
+from fusion.programs.facts import ListedVm
+from fusion.programs.published import Published
+from fusion.vms.states import VmState
 
 #: Emulated time between two looks at the wall clock, and so the most that a world is ahead of it.
 STEP_S = 0.004
@@ -27,16 +31,21 @@ STEP_S = 0.004
 #: Steps between two exchanges with the supervisor.
 _EXCHANGE_STEPS = 10
 
+#: Least time between two lists of all VMs.
+_INVENTORY_S = 0.5
+
 
 @contextmanager
-def running_programs(world: SimulatedWorld, run_folder: Path) -> Iterator[WorldPrograms]:
+def running_programs(
+    world: SimulatedWorld, run_folder: Path, published: Sequence[Published] = ()
+) -> Iterator[WorldPrograms]:
     """Run the programs of ``world`` within the block; ``check_programs`` comes first.
 
     Enter and leave it while the world does not run, before or after its launch. Whoever runs the
     world meanwhile is slowed down to speed 1, and has to keep it running. Raises ``Refused``.
     """
     with (
-        closing(SupervisorProcess(world.datacenter, run_folder)) as supervisor,
+        closing(SupervisorProcess(world.datacenter, run_folder, published)) as supervisor,
         closing(WorldPrograms(world, supervisor)) as programs,
     ):
         yield programs
@@ -57,7 +66,11 @@ class WorldPrograms:
         self._lanes = WorldLanes(world, supervisor)
         world.fault_proposed.follow(self._check_fault)
         self._is_closed = False
+        self._listed: object = None
+        self._listed_s = -math.inf
         self._send_time()
+        self._send_inventory()
+        world.closing.follow(self.close)
         supply = world.supply
         supply.agent_started.follow(self._follow)
         for process in dict.fromkeys(filter(None, map(supply.process, supply.powered))):
@@ -93,10 +106,13 @@ class WorldPrograms:
                 call = self.client.open("facts")
         except SupervisorGone:  # the next step reports that
             return
-        feed = self._feeds[process] = FactFeed(call, agent.guest_facts, self._world.clock.now)
+        feed = self._feeds[process] = FactFeed(call, agent.guest_facts, self._due_wall_s)
         process.changed.follow(partial(self._follow_process, process, feed))
         if process.party.frozen:
             feed.hang()
+
+    def _due_wall_s(self) -> float:
+        return self.pace.wall_s_at(self._world.loop.now_s)
 
     def _follow_process(self, process: SimulatedProcess, feed: FactFeed) -> None:
         if process.party.dead:
@@ -125,6 +141,7 @@ class WorldPrograms:
             self._world.loop.fail(error)
             return
         self._send_time()
+        self._send_inventory()
         for process, feed in self._feeds.items():
             if not process.party.frozen:
                 feed.receive()
@@ -133,3 +150,26 @@ class WorldPrograms:
     def _send_time(self) -> None:
         pace = self.pace
         self.supervisor.set_time(pace.due_s(), paused=pace.paused, waited_s=pace.waited_s)
+
+    def _send_inventory(self) -> None:
+        world = self._world
+        facts, process, now_s = world.vrm_facts, world.vrm_process, world.loop.now_s
+        if facts is None or process is None or not process.alive or process.party.frozen:
+            return
+        revision = facts.generation, facts.revision
+        if revision == self._listed or now_s < self._listed_s + _INVENTORY_S:
+            return
+        self._listed, self._listed_s = revision, now_s
+        addresses: dict[int, str] = {}
+        for vm, port in () if facts.network is None else facts.network.ports.all():
+            addresses.setdefault(vm.number, next(iter(port.addresses), ""))
+        self.supervisor.set_inventory(
+            ListedVm(
+                vm.number,
+                vm.spec.name,
+                vm.state is VmState.STOPPED,
+                vm.epoch,
+                addresses.get(vm.number, ""),
+            )
+            for vm in facts.vms()
+        )

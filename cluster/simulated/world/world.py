@@ -97,6 +97,8 @@ class SimulatedWorld:
         self.skipping = Event[[]]()
         #: Called with each fault before it is accepted; followers can raise ``Refused``.
         self.fault_proposed = Event[[Fault]]()
+        #: Called before its processes end with it.
+        self.closing = Event[[]]()
         self._replaced_volumes: set[str] = set()
         #: Whether it continues a saved state.
         self.resumed = False
@@ -220,6 +222,7 @@ class SimulatedWorld:
         """End every process and all other tasks, so that nothing is left behind."""
         if self.loop.is_closed():
             return
+        self.closing()
         for process in [process for site in self.sites for process in site._processes]:
             process.kill()
         self.loop.end_party(self.loop.world)

@@ -31,6 +31,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 from fusion.hosts.changes import as_launched
 from fusion.policy.recorded_hosts import ChosenHost
+from fusion.programs.notes import as_recorded
 from fusion.spec import Datacenter
 from fusion.units import format_count
 from fusion.vms.states import vm_id
@@ -99,7 +100,7 @@ def read_live_record(folder: Path, until_s: float | None = None) -> LiveRecord:
             f"{folder.name} of {folder.parent.name} has resumed {origin}, and a repetition begins "
             "at the launch; a resumed run cannot be repeated"
         )
-    datacenter = load_datacenter(folder)
+    datacenter = as_recorded(load_datacenter(folder))
     vrm = _read_vrm(folder, paired=datacenter.standby_vrm)
     healed = HealedFaults(folder)
     faults, active = healed.faults(), [each.fault for each in FaultRegistry(folder).faults()]

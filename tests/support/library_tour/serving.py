@@ -26,6 +26,7 @@ def tour(dc: Datacenter) -> list[object]:
 
 def _ports(dc: Datacenter) -> list[object]:
     is_here = dc.digest is not None
+    assert dc.published == {}
     if is_here:
         dc.time.pause()  # otherwise its time, and so its digest, would depend on the machine
     rest = dc.serve_rest()

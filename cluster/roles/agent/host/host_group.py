@@ -199,6 +199,11 @@ class HostGroup:
         """Return the present state of a VM and the number of its guest's boot; see ``Fleet``."""
         return self._fleet.guest(host, number)
 
+    @property
+    def revision(self) -> int:
+        """Number that rises with each change of a guest's phase."""
+        return self._fleet.revision
+
     def guests(self) -> Iterator[HostedGuest]:
         """Yield all guests as they are now; see ``Fleet``."""
         return self._fleet.guests()

@@ -8,6 +8,7 @@ from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.networks.links import HostLinks
 from cluster.roles.agent.vms.vm_copies import VmCopies
+from fusion.fleet.view import FleetView
 from fusion.programs.facts import GuestFact, GuestState
 
 
@@ -24,9 +25,31 @@ class GuestFacts:
 
     def follow(self, changed: Callable[[], None]) -> None:
         """Call ``changed`` whenever ``now`` may return something else."""
-        self._core.host_group.viewed.follow(lambda _: changed())
+        group, clock = self._core.host_group, self._core.clock
+        revision, is_due = -1, False
+
+        def after_view(_: FleetView) -> None:
+            nonlocal revision
+            if revision != (revision := group.revision):  # most views differ only in loads
+                changed()
+
+        def after_ports() -> None:
+            nonlocal is_due
+            if not is_due:  # once for all VMs that start together
+                is_due = True
+                clock.call_later(0.0, catch_up)
+
+        def catch_up() -> None:
+            nonlocal is_due
+            is_due = False
+            changed()
+
+        group.viewed.follow(after_view)
         self._copies.changed.follow(changed)
-        self.switches.changed.follow(changed)
+        self.switches.changed.follow(after_ports)
+
+    def now_s(self) -> float:
+        return self._core.clock.now()
 
     def now(self) -> list[GuestFact]:
         """Return the facts of all copies of VMs on these hosts."""

@@ -1,0 +1,88 @@
+"""Real programs of a live datacenter: their supervisor, as a child of the launcher."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+
+import grpc
+
+from cluster.live.launch.first_failure import first_failure
+from cluster.live.launch.run_record import RunRecord
+from cluster.live.timing.shared_clock import SharedClock
+from cluster.live.timing.status import status_of
+from cluster.programs.process import SupervisorProcess
+from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.network import Network
+from cluster.runtime.parties import VRM
+from fusion.programs.facts import ListedVm
+from fusion.programs.published import Published
+from fusion.spec import Datacenter
+from fusion.vms.states import vm_number
+
+#: Wall time between two messages with the time, and between two looks at the VRM's VMs.
+_TIME_S, _INVENTORY_S = 0.02, 0.5
+_ANSWER_S = 5.0
+
+
+class RealPrograms:
+    """Starts before the hosts, which then send it their facts. Raises ``Refused``."""
+
+    def __init__(
+        self, datacenter: Datacenter, record: RunRecord, published: Sequence[Published]
+    ) -> None:
+        self.supervisor = SupervisorProcess(datacenter, record.folder, published)
+        self._record = record
+
+    async def run(self, network: Network) -> None:
+        """Run until cancelled. Raises ``FusionError`` when the supervisor has ended."""
+        await first_failure(
+            self.supervisor.watch(), self._send_time(), self._send_inventory(network)
+        )
+
+    async def _send_time(self) -> None:
+        clock = self._record.clock
+        assert isinstance(clock, SharedClock), "programs run on one machine"
+        before_s = 0.0  # waits of the launch
+        while True:
+            status = status_of(clock)
+            waited_s = status.starting_s + status.behind_s + status.stalled_s
+            if self._record.state.phase != "up":
+                before_s = waited_s
+            self.supervisor.set_time(
+                clock.now(),
+                paused=status.paused or status.waits_for_disk,
+                waited_s=max(0.0, waited_s - before_s),
+                until_s=clock.page.granted_s,
+            )
+            await asyncio.sleep(_TIME_S)
+
+    async def _send_inventory(self, network: Network) -> None:
+        revision = ""
+        while True:
+            await asyncio.sleep(_INVENTORY_S)
+            with suppress(grpc.aio.AioRpcError):  # the VRM is away
+                ask = VrmStub(network.channel(VRM)).ListVms
+                query = vrm_pb2.ListVmsQuery(without_use=True, revision=revision)
+                if (present := (await ask(query, timeout=_ANSWER_S)).revision) != revision:
+                    query = vrm_pb2.ListVmsQuery(without_use=True, ports=True)
+                    self.supervisor.set_inventory(_listed(await ask(query, timeout=_ANSWER_S)))
+                    revision = present
+
+
+def _listed(answer: vrm_pb2.ListVmsAnswer) -> list[ListedVm]:
+    addresses: dict[int, str] = {}
+    for status in answer.ports:
+        addresses.setdefault(status.port.vm_number, next(iter(status.port.addresses), ""))
+    return [
+        ListedVm(
+            vm_number(vm.id),
+            vm.spec.name,
+            vm.state == common_pb2.VM_STATE_STOPPED,
+            vm.epoch,
+            addresses.get(vm_number(vm.id), ""),
+        )
+        for vm in answer.vms
+    ]
