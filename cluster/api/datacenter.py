@@ -24,7 +24,7 @@ from cluster.api.handles.networks import WithNetworks
 from cluster.api.handles.notebook import map_html
 from cluster.api.handles.pairs import WithVrm
 from cluster.api.handles.services import WithServices
-from cluster.api.handles.serving import WithServing
+from cluster.api.handles.serving import WithServing, embedded_of
 from cluster.api.handles.sites import WithSites
 from cluster.api.handles.states import WithStates
 from cluster.api.handles.status import WithStatus
@@ -123,8 +123,9 @@ class Datacenter(
         )
         if speed is not None:
             check_new_speed(speed := values.positive(speed, "speed"))
-        simulation = simulated(beginning, speed)
-        return cls(simulation)
+        return cls(
+            simulated(beginning, speed, lambda it, ports: embedded_of(it).serve_programs(ports))
+        )
 
     @classmethod
     def launch(

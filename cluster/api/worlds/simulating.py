@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,6 +13,7 @@ from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.sites.service import SitesService
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
+from fusion.programs.published import Published
 from fusion.vms.states import VmState
 
 _LOOK_S = 0.25
@@ -26,7 +27,11 @@ _TEXTS = {
 }
 
 
-def simulated(beginning: Beginning, speed: float | None = None) -> Simulation:
+def simulated(
+    beginning: Beginning,
+    speed: float | None,
+    run_programs: Callable[[Simulation, Sequence[Published]], None],
+) -> Simulation:
     """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
     if beginning.saved_state is not None:
         world = resumed_world(beginning.saved_state)
@@ -40,10 +45,8 @@ def simulated(beginning: Beginning, speed: float | None = None) -> Simulation:
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
         for _ in launch_steps(driver):
             pass
-        if world.datacenter.programs is not None:
-            from cluster.api.served.embedded import Embedded
-
-            Embedded.of(driver).serve_programs(published)
+        if described.programs is not None:
+            run_programs(driver, published)
     except BaseException:
         driver.close()
         raise
