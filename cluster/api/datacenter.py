@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import atexit
-import inspect
 from collections.abc import Callable
 from enum import StrEnum
 from os import PathLike
@@ -12,7 +11,6 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self, cast
 
 from cluster.api import values
-from cluster.api.errors import Unreachable, WaitTimeout
 from cluster.api.handles.alarms import WithAlarms
 from cluster.api.handles.availability import WithAvailability
 from cluster.api.handles.balancing import WithBalancing
@@ -23,6 +21,7 @@ from cluster.api.handles.hosts import WithHosts
 from cluster.api.handles.networks import WithNetworks
 from cluster.api.handles.notebook import map_html
 from cluster.api.handles.pairs import WithVrm
+from cluster.api.handles.programs import WithPrograms
 from cluster.api.handles.services import WithServices
 from cluster.api.handles.serving import WithServing, embedded_of
 from cluster.api.handles.sites import WithSites
@@ -31,6 +30,7 @@ from cluster.api.handles.status import WithStatus
 from cluster.api.handles.storage import WithStorage
 from cluster.api.handles.time import SkippedTime, WithTime, pass_time
 from cluster.api.handles.vms import WithVms
+from cluster.api.handles.waiting import wait_until
 from cluster.api.sources import Beginning, Publish, Source
 from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
@@ -44,9 +44,6 @@ if TYPE_CHECKING:
     from cluster.api.worlds.simulation import Simulation
 
 __all__ = ["Datacenter", "World"]
-
-_SHORTEST_LOOK_S = 0.001
-_READS_SHOWN = 12
 
 
 class World(StrEnum):
@@ -69,6 +66,7 @@ class Datacenter(
     WithVrm,
     WithEvents,
     WithServices,
+    WithPrograms,
     WithClusters,
     WithStorage,
     WithNetworks,
@@ -244,28 +242,7 @@ class Datacenter(
         It counts as false while the VRM does not answer. Raises ``WaitTimeout``, with the values
         that it has read last.
         """
-        timeout_s, every_s = values.duration(timeout, "timeout"), values.duration(every, "every")
-        if not callable(condition) or inspect.iscoroutinefunction(condition):
-            raise InvalidInput("condition: write a function, such as lambda: vm.state == 'running'")
-        if every_s < _SHORTEST_LOOK_S:
-            raise InvalidInput("every: write 1ms or more")
-        began_s = self.now
-        while (last := self._why_false(condition)) is not None:
-            if (left_s := began_s + timeout_s - self.now) < _SHORTEST_LOOK_S / 2:
-                raise WaitTimeout(f"not true after {format_duration(timeout_s)}: {last}")
-            self._driver.run(min(every_s, left_s))
-        return self.now - began_s
-
-    def _why_false(self, condition: Callable[[], object]) -> str | None:
-        """Return what a ``condition`` has read, unless it is true."""
-        with self._driver.noting_reads() as seen:
-            try:
-                if result := condition():
-                    return None
-            except Unreachable as silence:
-                return str(silence)
-        read = [f"{what} was {value}" for what, value in seen.items()]
-        return ", ".join(read[-_READS_SHOWN:]) or f"it returned {result!r}"
+        return wait_until(self._driver, condition, timeout, every)
 
     def write_run(self, folder: str | PathLike[str]) -> None:
         """Write the run up to now to a new folder, for ``fusion console`` and ``fusion replay``.

@@ -7,6 +7,8 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
+    from pathlib import Path
+
     import grpc
 
     from cluster.live.run.libvirt_places import LibvirtPlaces
@@ -83,6 +85,11 @@ class Deployment(ABC):
     def urls(self) -> dict[str, Any]:
         """Return the addresses of its console and observers, by keys that end in ``_url``."""
         return dict.fromkeys(("console_url", "prometheus_url", "grafana_url"))
+
+    @property
+    def programs_folder(self) -> Path | None:
+        """Folder in which the supervisor of its real programs is found, if it has any."""
+        return None
 
     @property
     def libvirt(self) -> LibvirtPlaces | None:

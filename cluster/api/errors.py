@@ -6,6 +6,7 @@ from fusion.errors import FusionError, InvalidInput, NotFound, NothingRuns, Refu
 
 __all__ = [
     "Closed",
+    "CommandFailed",
     "FusionError",
     "InvalidInput",
     "NotFound",
@@ -19,11 +20,15 @@ __all__ = [
 
 
 class Unreachable(FusionError):
-    """The VRM or the gateway does not answer."""
+    """The VRM, the gateway or the program supervisor does not answer."""
 
 
 class TaskFailed(FusionError):
     """An order was accepted, and its task has failed or was cancelled."""
+
+
+class CommandFailed(FusionError):
+    """A command of ``exec`` with ``check`` has not exited with 0."""
 
 
 class Closed(FusionError):

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from cluster.api.datacenter import Datacenter
+from cluster.programs.tail import printable
 from fusion.errors import FusionError
 
 _EVENTS = 20
+_PROGRAMS, _LINES = 6, 10
 
 
 def failure_report(datacenter: Datacenter, folder: Path) -> str:
@@ -21,6 +25,8 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
         lines += [f"{each.time_s:10.1f} s  {each.severity:8} {each.message}" for each in events]
     except FusionError as error:
         lines.append(f"  not known: {error}")
+    with suppress(FusionError):
+        lines += _last_lines_of_programs(datacenter)
     try:
         datacenter.write_run(folder)
     except FusionError as error:
@@ -30,3 +36,10 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
             f"fusion {command} {shlex.quote(str(folder))}" for command in ("console", "replay")
         ]
     return "\n".join(lines)
+
+
+def _last_lines_of_programs(datacenter: Datacenter) -> Iterator[str]:
+    for program in sorted(datacenter.programs, key=lambda it: it.ready)[:_PROGRAMS]:
+        yield f"program of {program}, {program.state}:"
+        for line in datacenter.vms[program.id or program.name].logs(last=_LINES):
+            yield f"{line.time_s:10.1f} s  {printable(line.text)}"

@@ -12,6 +12,7 @@ from cluster.api.handles.balancing import *
 from cluster.api.handles.clusters import *
 from cluster.api.handles.datastores import *
 from cluster.api.handles.events import *
+from cluster.api.handles.execution import *
 from cluster.api.handles.fault_tolerance import *
 from cluster.api.handles.faults import *
 from cluster.api.handles.forecasts import *
@@ -25,6 +26,8 @@ from cluster.api.handles.networks import *
 from cluster.api.handles.pairs import *
 from cluster.api.handles.placement_rules import *
 from cluster.api.handles.ports import *
+from cluster.api.handles.program_records import *
+from cluster.api.handles.programs import *
 from cluster.api.handles.records import *
 from cluster.api.handles.reservations import *
 from cluster.api.handles.services import *

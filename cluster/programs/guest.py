@@ -68,6 +68,8 @@ class Guest:
         """Return its state as JSON."""
         return {
             "vm": self.name,
+            "number": self.number,
+            "restart": self.spec.restart.value,
             "guest": self.status.state.value,
             "cause": self.status.cause,
             "host": self.status.host,

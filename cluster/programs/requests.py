@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any
 
 from cluster.programs.checks import run_check
+from cluster.programs.execution import execute
 from cluster.programs.guest import Guest
 from cluster.programs.inventory import Inventory
 from cluster.programs.network.switch import Switch
@@ -71,6 +72,7 @@ PARTS: list[Callable[[Supervisor], object]] = [
 #: Answers by the name of their request. They return JSON, or raise ``FusionError``.
 REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
     "check": run_check,
+    "exec": execute,
     "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
     "owner": _follow_owner,
     "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),

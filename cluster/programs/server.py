@@ -55,10 +55,13 @@ class Request:
             self._unsent += f"{json.dumps(message)}\n".encode()
             self._flush()
 
-    def close(self) -> None:
-        """End the connection once all is sent."""
+    def close_streams(self) -> None:
         while self.streams:
             os.close(self.streams.pop())
+
+    def close(self) -> None:
+        """End the connection once all is sent."""
+        self.close_streams()
         self._is_closing = True
         if not self._unsent:
             self._end()

@@ -52,12 +52,23 @@ class VmCounts:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramTroubles:
+    """Real programs that do not serve although their VMs run, by the names of these VMs."""
+
+    failing_probes: Sequence[str] = ()
+    ended: Sequence[str] = ()
+    starting: Sequence[str] = ()  # which is no problem
+    supervisor_answers: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Observations:
     """All that is known of a datacenter at one instant."""
 
     services: Mapping[str, str] = field(default_factory=dict)  # states by name
     unanswered: Sequence[str] = ()  # VMs whose clients had answers, and have none now
     vms: VmCounts = VmCounts()
+    programs: ProgramTroubles = ProgramTroubles()
     hosts_down: Sequence[str] = ()
     hosts_without_storage: Sequence[str] = ()
     alarms: Sequence[ActiveAlarm] = ()
@@ -85,11 +96,14 @@ class Health:
 
 def assess(seen: Observations) -> Health:
     """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong."""
-    found = [*_of_users(seen), *_of_platform(seen), *_of_alarms(seen.alarms)]
+    found = [*_of_users(seen), *_of_platform(seen), *_of_programs(seen.programs)]
+    found += _of_alarms(seen.alarms)
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and not starting:  # a service counts once it has answered
         found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not measured"))
+    if not found and not starting and (unready := seen.programs.starting):
+        return Health(Level.OK, f"{_programs(unready, 'is', 'are')} starting")
     if not found:
         return Health(Level.OK, f"{_vms_are(starting)} starting" if starting else ALL_IS_WELL)
     found.sort(key=lambda problem: list(Level).index(problem.level))
@@ -103,6 +117,16 @@ def _of_users(seen: Observations) -> Iterator[Problem]:
             yield Problem(level, f"{_are(names, 'service')} {state}")
     if seen.unanswered:
         yield Problem(Level.OUTAGE, f"Clients of {_named(seen.unanswered, 'VM')} get no answer")
+    if probes := seen.programs.failing_probes:
+        one = f"Probe {probes[0]} fails"
+        yield Problem(Level.OUTAGE, one if len(probes) == 1 else f"{len(probes):,} probes fail")
+
+
+def _of_programs(seen: ProgramTroubles) -> Iterator[Problem]:
+    if not seen.supervisor_answers:
+        yield Problem(Level.UNKNOWN, "The program supervisor does not answer")
+    if seen.ended:
+        yield Problem(Level.DEGRADED, f"{_programs(seen.ended, 'has', 'have')} ended")
 
 
 def _of_platform(seen: Observations) -> Iterator[Problem]:
@@ -154,6 +178,12 @@ def _named(names: Sequence[str], noun: str) -> str:
 
 def _are(names: Sequence[str], noun: str) -> str:
     return f"{_named(names, noun)} {'is' if len(names) == 1 else 'are'}"
+
+
+def _programs(vms: Sequence[str], one: str, several: str) -> str:
+    if len(vms) == 1:
+        return f"The program of {vms[0]} {one}"
+    return f"The programs of {_named(vms, 'VM')} {several}"
 
 
 def _vms_are(count: int) -> str:

@@ -97,6 +97,9 @@ second_site: {name: spare}
 site_groups: [{name: shop, vms: web, every: 10s}]
 """
 
+#: Metrics that ``test_program_views.py`` looks for.
+OF_PROGRAMS = re.compile(r"fusion_(program|probe)_")
+
 Values = dict[str, str]
 
 #: Panels that are empty at the end of the story, as they should be.
@@ -274,6 +277,7 @@ def test_every_query_of_every_panel_has_something_to_show(
         f"{title}: {target['expr']}"
         for title, target in targets(dashboard)
         if not OF_DOUBLED.search(target["expr"])
+        and not OF_PROGRAMS.search(target["expr"])
         and not any(
             story.prometheus.numbers(
                 filled(target["expr"], values), **({} if target["instant"] else over)

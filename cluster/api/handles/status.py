@@ -7,6 +7,7 @@ from enum import StrEnum
 from cluster.api.handles.clusters import ClusterSummary
 from cluster.api.handles.handle import Driven
 from cluster.api.handles.hosts import HostSummary, LibvirtAddresses, VmSummary
+from cluster.api.handles.program_records import ProbeSummary, ProgramSummary
 from cluster.api.handles.records import Record, Records
 from cluster.api.handles.services import ServiceSummary
 from cluster.api.handles.site_records import SiteGroupSummary
@@ -75,6 +76,8 @@ class Status(Record):
     site_groups: Records[SiteGroupSummary]
     #: Numbers of the active alarms, by name.
     alarms: dict[str, int]
+    programs: Records[ProgramSummary]
+    probes: Records[ProbeSummary]
 
 
 class WithStatus(Driven):

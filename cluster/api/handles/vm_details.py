@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.handles.program_records import ProgramSummary
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.operations.vm_settings import SchedulingClass
 from fusion.hosts.devices.cards import VnicKind
@@ -162,3 +163,5 @@ class VmDetails(Record, VmFields):
     #: Memory that it shares with clones; None if that is not known.
     memory_shared_bytes: int | None
     memory_shared_clones: int | None
+    #: Its real program, if it has one.
+    program: ProgramSummary | None

@@ -11,6 +11,7 @@ from cluster.api.handles.records import Json
 from cluster.api.handles.tasks import Orderable, Task
 from cluster.api.handles.vm_details import VmDetails, VmFields
 from cluster.api.operations import vms as operations
+from cluster.api.operations.programs import program_row
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vm_details import vm_details
 from cluster.api.operations.vms import StopMode
@@ -40,7 +41,11 @@ class VmHandle(Orderable, VmFields):
 
     def show(self) -> VmDetails:
         """Return all its attributes at once. Its host is asked, so that takes a moment."""
-        return VmDetails(vm_details(self._driver.do(partial(self._find, shared_memory=True))))
+        return VmDetails(self._driver.do(self._show))
+
+    async def _show(self, connection: Connection) -> Row:
+        vm = await self._find(connection, shared_memory=True)
+        return vm_details(vm) | {"program": program_row(connection, vm)}
 
     def start(self, host: Host | str | None = None, *, wait: bool = True) -> Task:
         """Start it on ``host`` or not at all; by default where the placement policy prefers."""

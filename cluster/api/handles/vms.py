@@ -16,6 +16,7 @@ from cluster.api.handles.hosts import Host
 from cluster.api.handles.migrations import MigratableVm, Migration
 from cluster.api.handles.names import name_in, optional_name
 from cluster.api.handles.network_parts import PortGroup, SecurityGroup
+from cluster.api.handles.programs import VmWithProgram
 from cluster.api.handles.records import Records
 from cluster.api.handles.tasks import Task, Tasks, submitted
 from cluster.api.handles.vm_details import (
@@ -44,7 +45,7 @@ from fusion.vms.clones import clone_names
 __all__ = ["Vm", "VmOptions", "Vms"]
 
 
-class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, ExportableVm):
+class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, ExportableVm, VmWithProgram):
     """A virtual machine."""
 
     @overload

@@ -7,8 +7,10 @@ from collections.abc import Sequence
 
 from cluster.api.connection import Connection
 from cluster.api.operations.clients import read_clients
+from cluster.api.operations.programs import programs_or_unknown
 from cluster.api.operations.rows import Row
 from cluster.api.operations.services import state_of
+from cluster.programs.overview import Overview
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -25,7 +27,10 @@ _COMING = (pb.VM_STATE_STARTING, pb.VM_STATE_REBOOTING, pb.VM_STATE_RESUMING)
 
 
 async def read_health(
-    connection: Connection, status: vrm_pb2.Status, alarms: Sequence[alarms_pb2.Alarm]
+    connection: Connection,
+    status: vrm_pb2.Status,
+    alarms: Sequence[alarms_pb2.Alarm],
+    programs: Overview | None = None,
 ) -> Health:
     """Return the health of the datacenter with this ``status`` and these active ``alarms``."""
     unanswered = await _unanswered(connection)
@@ -41,6 +46,7 @@ async def read_health(
                 abandoned=await _abandoned(connection) if states["stopped"] else 0,
                 starting=states["starting"],
             ),
+            programs=(programs or programs_or_unknown(connection)).troubles,
             hosts_down=[each.spec.name for each in status.hosts if each.state in _HOSTS_DOWN],
             hosts_without_storage=[
                 each.spec.name

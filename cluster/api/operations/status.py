@@ -9,10 +9,12 @@ from cluster.api.connection import Connection
 from cluster.api.operations.clusters import cluster_row
 from cluster.api.operations.health import active_alarms, health_row, read_health
 from cluster.api.operations.hosts import host_row
+from cluster.api.operations.programs import programs_or_unknown
 from cluster.api.operations.rows import Row
 from cluster.api.operations.services import service_row
 from cluster.api.operations.time_status import time_row
 from cluster.api.operations.vms import vm_row
+from cluster.programs.overview import Overview
 from cluster.rpc.site_groups import group_row, groups_of
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.sites_pb2 import GetSitesRequest, SitesStatus
@@ -34,11 +36,13 @@ class Summary:
     site_groups: list[Row]
     urls: Row
     libvirt: list[Row] | None
+    programs: Overview
 
 
 async def read_summary(connection: Connection) -> Summary:
     status, active = await connection.status(), await active_alarms(connection)
-    health = await read_health(connection, status, active)
+    programs = programs_or_unknown(connection)
+    health = await read_health(connection, status, active, programs)
     try:
         site = await connection.call(SitesStub(connection.channel).GetSites, GetSitesRequest())
     except FusionError:  # the VRM is of an older version
@@ -56,6 +60,7 @@ async def read_summary(connection: Connection) -> Summary:
         site_groups=[group_row(each) for each in groups_of([site])],
         urls=deployment.urls(),
         libvirt=[places.addresses(each.spec.name) for each in status.hosts] if places else None,
+        programs=programs,
     )
 
 
@@ -82,4 +87,6 @@ def status_row(summary: Summary) -> Row:
         "health": health_row(summary.health),
         "site_groups": summary.site_groups,
         "alarms": summary.alarms,
+        "programs": [*summary.programs.programs],
+        "probes": [*summary.programs.probes],
     }

@@ -181,6 +181,7 @@ LEFT_OUT = {
     "vm export": _FILE,
     "vm import": _FILE,
     "net capture": _FILE,
+    **dict.fromkeys(("exec", "vm exec"), "only a terminal or the library runs commands"),
     "host crash": f"{_FAULT} of the kind host_crash",
     "chaos inject": _FAULT,
     "chaos heal": "give the fault a duration",

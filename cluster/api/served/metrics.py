@@ -18,9 +18,11 @@ from cluster.api.served.ports import PartyPorts, metrics_url
 from cluster.api.served.threads import Threads
 from cluster.live.actors.exporter import Exporter
 from cluster.live.run.ports import LOOPBACK
+from cluster.programs.overview import rows_for_metrics
 from cluster.runtime.parties import LAUNCHER, VRM, VRM_NODES
 from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
 from cluster.telemetry.metrics.discovery import Target, discovery
+from cluster.telemetry.metrics.programs import ProgramMetrics
 
 #: Wall time after which a scrape of a party that hangs is dropped; its client has gone by then.
 _SILENT_S = 60.0
@@ -44,7 +46,12 @@ class SiteMetrics:
             site = self._entrance.site
             if party in (VRM, *VRM_NODES) and site.vrm is not None and site.vrm_facts is not None:
                 site.vrm.update_view()
-            return [metric for each in self._collectors(party) for metric in each.collect()]
+            found = [metric for each in self._collectors(party) for metric in each.collect()]
+        simulation = self._entrance.simulation
+        if party == LAUNCHER and site is simulation.world:  # the world need not wait for this
+            read = partial(rows_for_metrics, simulation.run_folder)
+            found += ProgramMetrics(site.datacenter.name, read).collect()
+        return found
 
     def discovery(self) -> str:
         with self._holding(VRM):

@@ -24,6 +24,7 @@ from cluster.live.run.site_gateway import gateway_address
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.programs.places import ProgramPlaces
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
@@ -126,6 +127,10 @@ class RunDeployment(Deployment):
     def urls(self) -> dict[str, Any]:
         observers = {f"{name}_url": url for name, url in observers_of(self._run).items()}
         return super().urls() | observers | {"console_url": self._run.console_url or None}
+
+    @property
+    def programs_folder(self) -> Path | None:
+        return self._folder if ProgramPlaces(self._folder).exist else None
 
     @property
     def libvirt(self) -> LibvirtPlaces | None:

@@ -35,6 +35,8 @@ def connect_to(
     clock: Clock,
     sender: str,
     time_status: Callable[[], TimeStatus] | None = None,
+    *,
+    programs_folder: Callable[[], Path | None] | None = None,
 ) -> Connection:
     """Return a connection over a ``network`` of the first site, which leads to the second too."""
     time_status = time_status or (lambda: TimeStatus(world.loop.now_s, 1.0, 1.0))
@@ -43,12 +45,13 @@ def connect_to(
     for site in world.sites:
         name = site.datacenter.name
         own = network if site is world else _AtSite(network, name)
+        folder = programs_folder if site is world else None
         connections[name] = Connection(
             name,
             own,
             clock,
             sender,
-            deployment=_Deployment(site, own, clock, time_status),
+            deployment=_Deployment(site, own, clock, time_status, folder),
             sites=sites,
         )
     return connections[world.datacenter.name]
@@ -75,7 +78,9 @@ class _Deployment(Deployment):
         network: Network,
         clock: Clock,
         time_status: Callable[[], TimeStatus],
+        programs_folder: Callable[[], Path | None] | None,
     ) -> None:
+        self._programs_folder = programs_folder
         self._time_status = time_status
         self._world = world
         self._network = network
@@ -136,6 +141,10 @@ class _Deployment(Deployment):
     @property
     def place_of_files(self) -> str:
         return "the simulated disks"
+
+    @property
+    def programs_folder(self) -> Path | None:
+        return self._programs_folder() if self._programs_folder else None
 
 
 class _Sites(SiteDirectory):

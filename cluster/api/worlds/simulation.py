@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import Context
 from dataclasses import replace
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import Protocol, TypeVar
@@ -95,10 +96,9 @@ class Simulation(Driver):
         self._loop = VirtualLoop(guarded=False)  # type: ignore[abstract]
         self._loop.now_s = world.loop.now_s
         clock = SimulatedClock(self._loop)
-        self._connection = connect_to(
-            world, OutsideNetwork(self), clock, self._sender(), self.time_status
-        )
-        self._reader = connect_to(world, self.present, clock, "reader", self.time_status)
+        connect = partial(connect_to, world, programs_folder=lambda: self.run_folder)
+        self._connection = connect(OutsideNetwork(self), clock, self._sender(), self.time_status)
+        self._reader = connect(self.present, clock, "reader", self.time_status)
         with self.turn():
             world.launch()
 

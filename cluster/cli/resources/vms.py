@@ -9,6 +9,8 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vms as operations
+from cluster.api.operations.programs import program_row
+from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import Order, task_status
 from cluster.api.operations.vm_details import vm_details
 from cluster.api.operations.vm_settings import MAX_VCPUS, change_vm, new_vm, vm_change
@@ -48,6 +50,7 @@ from cluster.cli.terminal.options import (
     Json,
     percentage,
 )
+from cluster.cli.terminal.program_rows import program_facts
 from cluster.cli.terminal.submission import (
     SubmissionOutcome,
     SubmitOptions,
@@ -86,11 +89,17 @@ def list_vms(
 @vms.command("show")
 def show_vm(name: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show a VM, its configuration and its CPU usage."""
-    vm = ask(datacenter, lambda client: operations.find_vm(client, name, shared_memory=True))
+
+    async def read(client: RemoteConnection) -> tuple[vrm.Vm, Row | None]:
+        vm = await operations.find_vm(client, name, shared_memory=True)
+        return vm, program_row(client, vm)
+
+    vm, program = ask(datacenter, read)
     if json:
-        output.document(vm_details(vm))
+        output.document(vm_details(vm) | {"program": program})
     else:
-        tables.show_facts(output.console(), vm_facts(vm))
+        facts = vm_facts(vm) | (program_facts(program) if program else {})
+        tables.show_facts(output.console(), facts)
 
 
 @vms.command("create")

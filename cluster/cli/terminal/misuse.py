@@ -16,7 +16,7 @@ MEANT: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("list", "ls", "ps"), ("list", "show", "status")),
     **dict.fromkeys(("show", "get", "describe", "status", "info"), ("show", "status", "list")),
     **dict.fromkeys(("top", "watch", "monitor"), ("status --watch", "watch")),
-    **dict.fromkeys(("log", "logs", "history"), ("events", "history")),
+    **dict.fromkeys(("log", "logs", "history"), ("logs", "events", "history")),
     **dict.fromkeys(("add", "new"), ("create", "add")),
     **dict.fromkeys(("remove", "rm", "del"), ("delete", "remove")),
     **dict.fromkeys(("restart", "reset"), ("reboot",)),
@@ -95,6 +95,8 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
     if wrong := _NO_OPTION.match(sentence):
         if wrong[1] in SHARED and getattr(context.command, "commands", None):
             return f"{wrong[1]} belongs to a command; write it at the end"
+        if context.command.name == "exec":
+            return f"No such option: {wrong[1]}; write -- before a command that has options"
         # A word after a single dash is read as several options of one letter.
         words = [f"-{each}" for each in arguments if re.match(rf"{wrong[1]}\w", each)]
         lower = wrong[1].lower()

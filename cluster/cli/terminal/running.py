@@ -6,6 +6,7 @@ import inspect
 import os
 import sys
 from collections.abc import Callable, Sequence
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal import output
@@ -70,7 +71,8 @@ def _failed(problem: FusionError, arguments: Sequence[str]) -> int:
 
         traceback.print_exc()
     output.error(problem)
-    if "--json" in arguments and not isinstance(problem, BrokeDown):
+    own = takewhile(lambda word: word != "--", arguments)  # the others belong to a command of exec
+    if "--json" in own and not isinstance(problem, BrokeDown):
         # On one line, as the stream of 'events --follow' has one document a line.
         output.line(output.error_document(problem))
     return exit_code_of(problem)

@@ -20,6 +20,7 @@ from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.timing.status import status_of
+from cluster.programs.overview import rows_for_metrics
 from cluster.roles.active_standby.witness import WitnessService
 from cluster.roles.agent.isolation.peer_service import answer_pings
 from cluster.roles.storage.vrm_generation import VrmGeneration
@@ -29,6 +30,7 @@ from cluster.runtime.parties import ARBITER, BMC
 from cluster.telemetry.metrics.emulated_time import TimeMetrics
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
 from cluster.telemetry.metrics.faults import ENDED_SHOWN, FaultMetrics
+from cluster.telemetry.metrics.programs import ProgramMetrics
 
 
 class OwnServices:
@@ -87,5 +89,6 @@ def serve_metrics(layout: ProcessLayout, record: RunRecord) -> None:
         ExperimentMetrics(name, lambda: book.names(clock.now())),
         FaultMetrics(name, lambda: book.spans(clock.now(), ENDED_SHOWN)),
         TimeMetrics(name, lambda: status_of(clock)),
+        ProgramMetrics(name, lambda: rows_for_metrics(record.folder)),
     ]
     Exporter(f"{LOOPBACK}:{layout.launcher_metrics_port}", metrics)

@@ -27,6 +27,7 @@ class Feature:
 
 SERVICES = Feature("'services'", lambda it: it.services)
 CLIENTS = Feature("'clients'", lambda it: it.clients)
+PROGRAMS = Feature("'program' or 'probes'", lambda it: it.programs)
 NETWORKS = Feature("'networks'", lambda it: it.network)
 SITES = Feature("'second_site' and 'site_groups'", lambda it: it.site_groups)
 GUEST_CLUSTERS = Feature("'guest_clusters'", lambda it: it.guest_clusters)

@@ -48,17 +48,20 @@ class LiveState:
         *,
         time_facts: Callable[[], dict[str, Any]] | None = None,
         dashboards: Callable[[], dict[str, str]] | None = None,
+        programs: Callable[[float, Patch], Awaitable[None]] | None = None,
     ) -> None:
         """``beside`` adds tables that do not come from the VRM.
 
         ``without_power`` returns hosts, and raises ``FusionError`` if nobody answers.
         ``time_facts`` returns the speed of time, and why it stands still. ``dashboards`` returns
         the addresses to which the name of a host or VM is appended, while Grafana runs.
+        ``programs`` adds the tables of real programs to the sample of an instant.
         """
         self._about = about
         self._recorder = recorder
         self._now_s = now_s
         self._beside = beside
+        self._programs = programs
         self._without_power = without_power
         self._time_facts = time_facts
         self._facts = {"time": time_facts, "dashboards": dashboards}
@@ -90,6 +93,8 @@ class LiveState:
         sample = await self._recorder.look(now_s)
         if self._beside:
             await self._beside(sample.patch)
+        if self._programs:
+            await self._programs(sample.frame.time_s, sample.patch)
         has_news = bool(sample.patch or sample.hosts)
         for name, read in self._facts.items():
             if read and (facts := read()) != self._tables.facts.get(name):

@@ -49,6 +49,7 @@ from cluster.tools.console.listener import listener
 from cluster.tools.console.live import LiveState
 from cluster.tools.console.live_parties import LiveParties
 from cluster.tools.console.party_requests import PartyRequests
+from cluster.tools.console.programs import ProgramTables
 from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.time_requests import TimeRequests, time_facts
@@ -85,6 +86,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         time_facts=lambda: time_facts(control.status()),
         # Grafana listens on loopback, which is not that of a visitor from elsewhere.
         dashboards=None if place.public else lambda: dashboards(run),
+        programs=ProgramTables(folder).read,
     )
     first = login.read(folder)
     users = LoggedIn(

@@ -105,6 +105,7 @@ def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path, monkeypat
     monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
     only_live = ("launch", "connect", "serve_commands", "serve_console")
     called = {getattr(Datacenter, name).__code__ for name in only_live}
+    called.add(cluster.Program.wait_until_ready.__code__)  # tests/live/test_program_views.py
 
     def once(record):
         with Datacenter.simulate(FILE, seed=3) as dc, Datacenter.simulate(sites.FILE) as two:

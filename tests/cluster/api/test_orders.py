@@ -23,6 +23,7 @@ ABOUT_RUNS = {
 QUESTIONS = {
     *("list", "show", "status", "events", "memory", "numa", "cpu", "gpus", "black-box", "devices"),
     *("audit", "recommendations", "history", "trace", "top", "traffic", "watch", "forward"),
+    "logs",
 }
 OF_TERMINALS = {"--datacenter", "--json", "--wait", "--no-wait", "--yes", "--dry-run"}
 

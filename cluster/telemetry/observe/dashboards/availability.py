@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.dashboards.real_programs import REAL_PROGRAMS
 from cluster.telemetry.observe.dashboards.trouble import (
     OBJECTIVES,
     SEVERITIES,
@@ -425,6 +426,9 @@ AVAILABILITY = Dashboard(
     "Availability and chaos",
     "Failures, recovery, and the effect on clients.",
     (variables.DATACENTER,),
-    (_SERVICES, _NUMBERS, _PLATFORM, _SITES, _PAIRS, _CLIENTS, _PROTECTED, _GUEST_CLUSTERS),
+    (
+        *(_SERVICES, _NUMBERS, _PLATFORM, _SITES, _PAIRS, _CLIENTS, _PROTECTED, _GUEST_CLUSTERS),
+        REAL_PROGRAMS,
+    ),
     (*FAULTS, restarts(HERE)),
 )

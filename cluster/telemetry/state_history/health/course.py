@@ -14,7 +14,7 @@ from cluster.telemetry.state_history.health.source import Counts, Row, Source, c
 from cluster.telemetry.state_history.states import DOWN, HostDisplayState, VmDisplayState
 from fusion.availability.services.outages import Step
 from fusion.health.outages import Loss, LossKind
-from fusion.health.verdict import ActiveAlarm, Observations, VmCounts, assess
+from fusion.health.verdict import ActiveAlarm, Observations, ProgramTroubles, VmCounts, assess
 
 #: Something that holds for a time: its sort, its value, its beginning and its end.
 Condition = tuple[str, Any, float, float]
@@ -48,6 +48,20 @@ def conditions_of(
         yield "alarm", alarm, row["raised"], end_of(row["cleared"])
     for from_s, to_s in source.facts.get("gateway_away", ()):
         yield "gateway away", None, round(from_s, 3), round(end_of(to_s), 3)
+    for sort, name, row in _troubles_of_programs(source):
+        # Rows have the rounded instant of their sample.
+        yield sort, name, row["began"] - 0.05, end_of(row["ended"]) - 0.05
+
+
+def _troubles_of_programs(source: Source) -> Iterator[tuple[str, str, Row]]:
+    for row in source.table("programs").values():
+        if row["missed"] or row["state"] == "starting":
+            yield f"program {row['state']}", row["vm"], row
+    for row in source.table("probes").values():
+        if row["state"] == "failing":
+            yield "probe failing", row["name"], row
+    for row in source.table("supervisor_away").values():
+        yield "supervisor away", "", row
 
 
 def course(
@@ -100,6 +114,12 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
             restarting=restarting,
             abandoned=count_of(counts, VmDisplayState.ABANDONED),
             starting=coming - restarting,
+        ),
+        programs=ProgramTroubles(
+            failing_probes=values["probe failing"],
+            ended=values["program ended"],
+            starting=values["program starting"],
+            supervisor_answers=not values["supervisor away"],
         ),
         hosts_down=values["host down"],
         hosts_without_storage=values["without storage"],

@@ -42,6 +42,8 @@ const WORDS = {
   "vm.hibernate": { what: "VM", one: "hibernates", many: "hibernate", bad: "could not hibernate" },
   "vm.create": { what: "VM", one: "was created", many: "were created", bad: "could not be created" },
   "vm.delete": { what: "VM", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
+  "program.started": { what: "VM", one: "has started its program", many: "have started their programs" },
+  "program.ready": { what: "VM", one: "has a program that is ready", many: "have programs that are ready" },
   "service.down": { what: "service", one: "is down", many: "are down", good: "answers all users again", level: "error" },
   "service.degraded": { what: "service", one: "is degraded", many: "are degraded", good: "is not degraded any more", level: "warn" },
   "datastore.space": { what: "datastore", one: "is nearly full", many: "are nearly full", good: "has room again", level: "warn" },

@@ -23,6 +23,9 @@ OUTPUTS = (
 API_AUDIT = "api-audit.jsonl"
 API_AUDIT_KEYS = ("timestamp", "user", "client", "method", "path", "status", "error_code")
 
+#: Keys of the events of the program supervisor. Their ``text`` may quote commands and their output.
+PROGRAM_EVENT_KEYS = ("at_s", "kind", "vm", "probe", "exit_code", "delay_s")
+
 #: Errors of processes in the folder of a Ray that the launcher started.
 RAY_OUTPUTS = ("gcs_server.err", "raylet.err", "worker-*.err")
 

@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from cluster.live.run.log_files import OLDER
+from cluster.programs.logs import read_log
+from cluster.programs.places import ProgramPlaces
 from cluster.runtime.power import CUT_BY_OPERATOR
 from cluster.tools.support.collection import included
 from cluster.tools.support.collection.entries import Entry, Topic, without_clock
@@ -49,9 +51,25 @@ def collect_logs(run: Run, period: Period, folder: Folder, names: Collection[str
                 folder.miss(name, "not on the list of included files")
         except OSError as error:
             folder.miss(name, error)
+    entries += _copy_supervisor_logs(ProgramPlaces(run.folder), period, folder)
     if run.state is not None and run.state.ray_folder:
         entries += _copy_ray_errors(Path(run.state.ray_folder), period, folder)
     return entries
+
+
+def _copy_supervisor_logs(places: ProgramPlaces, period: Period, folder: Folder) -> list[Entry]:
+    """Copy what happened to real programs, without their commands and their output."""
+    if not places.folder.is_dir():
+        return []
+    why = "they may have secrets and data of any kind; 'fusion vm logs' shows them"
+    folder.miss("logs of real programs", why)
+    with folder.attempt(f"{LOGS}/programs.jsonl"):
+        events = (it for it in read_log(places.events) if it["at_s"] >= period.from_s)
+        rows = ({key: it[key] for key in included.PROGRAM_EVENT_KEYS if key in it} for it in events)
+        folder.write_rows(f"{LOGS}/programs.jsonl", rows)
+    with folder.attempt(name := f"{LOGS}/{places.errors.name}"):
+        return _copy_output(places.errors, name, period, folder)
+    return []
 
 
 def _copy_ray_errors(ray: Path, period: Period, folder: Folder) -> Iterator[Entry]:

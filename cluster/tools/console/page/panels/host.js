@@ -7,6 +7,7 @@ import { byHost, GONE, HOST_STATES, MOVES, PROTECTED, reports, RUNS, STATES } fr
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
+import { VmProgram } from "./programs.js";
 
 const SHOWN = 8;
 
@@ -44,6 +45,7 @@ export function Vm(page) {
     h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     VmActions(page, state.vm ?? ""),
+    VmProgram(page, state.vm ?? ""),
     VmDetails(page, row),
     ways.length > 0 && h("ol.events", ways.map(({ at, from, to, why, level }) =>
       h("li", { key: `${at} ${to}`, class: level }, h("time", clock(at, run.about.starts)), h("i"), h("p", `${from} → ${to} `, h("span.quiet", why))))),

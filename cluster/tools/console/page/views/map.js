@@ -10,6 +10,7 @@ import { Events } from "../panels/events.js";
 import { Host, rowOf, Vm } from "../panels/host.js";
 import { Trouble } from "../panels/outage.js";
 import { Party } from "../panels/party.js";
+import { Programs } from "../panels/programs.js";
 import { Services } from "../panels/services.js";
 import { Parties } from "../parties.js";
 import { boxesOf } from "../plan.js";
@@ -71,4 +72,4 @@ function RackTable({ about }, frame) {
 }
 
 /** @param {Page} page */
-export const side = (page) => page.run.about.hosts.length > 0 && [Trouble(page), Services(page), page.state.party && Party(page), page.state.vm && Vm(page), page.host >= 0 && Host(page), Events(page)];
+export const side = (page) => page.run.about.hosts.length > 0 && [Trouble(page), Services(page), Programs(page), page.state.party && Party(page), page.state.vm && Vm(page), page.host >= 0 && Host(page), Events(page)];

@@ -1,0 +1,79 @@
+"""Logs and tables of real programs, as commands and the console read them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cluster.programs import logs
+from cluster.programs.logs import BoundedLog
+from cluster.programs.overview import Overview
+from cluster.programs.places import ProgramPlaces
+from cluster.programs.tail import LogTail
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.tools.console.programs import MOST_LINES, ProgramTables
+from fusion.health.verdict import Observations, assess
+
+PROGRAM = {"vm": "db", "id": "i-00000001", "state": "ready", "cause": None, "starts": 1}
+PROGRAM |= {"exit_code": None, "restart": "on-failure"}
+PROBE = {"name": "writes", "state": "failing", "attempts": 2, "answered": 0}
+PROBE |= {"longest_gap_s": 1.0, "latency_p50_s": None}
+
+
+def lines(*numbers: int) -> list[dict[str, object]]:
+    return [{"at_s": float(number), "text": str(number)} for number in numbers]
+
+
+def test_a_tail_has_each_line_once_while_the_log_is_rotated(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(logs, "MOST_BYTES", 200)
+    log, tail = BoundedLog(tmp_path / "db.jsonl"), LogTail(tmp_path / "db.jsonl")
+    assert tail.read() == []
+    seen = []
+    for number in range(100):
+        log.write(lines(number))
+        seen += tail.read() if number % 5 in (0, 4) else []
+    assert seen == lines(*range(100))
+    with log.file.open("a") as file:
+        file.write('{"at_s": 100.0, ')
+        file.flush()
+        assert tail.read() == []
+        file.write('"text": "100"}\n')
+    assert tail.read() == lines(100)
+
+
+def test_the_console_marks_the_lines_that_it_leaves_out(tmp_path: Path) -> None:
+    BoundedLog(ProgramPlaces(tmp_path).log("db")).write(lines(*range(5000)))
+    ProgramTables(tmp_path).add(Overview([PROGRAM]), 1.0, patch := Patch())
+    texts = [text for _, _, text in patch.logs["program_lines"]]
+    assert texts == [None, *map(str, range(5000 - MOST_LINES, 5000))]
+
+
+@pytest.mark.parametrize(
+    "failure", ["exit code 1: etcdctl: no leader", "'etcdctl' cannot start in clients: gone"]
+)
+def test_the_console_names_no_command(tmp_path: Path, failure: str) -> None:
+    ProgramTables(tmp_path).add(Overview([], [PROBE | {"failure": failure}]), 1.0, patch := Patch())
+    assert "writes" in str(patch)
+    assert "etcdctl" not in str(patch)
+
+
+@pytest.mark.parametrize(
+    ("changes", "level", "summary"),
+    [
+        ({}, "ok", "All is well"),
+        ({"state": "off"}, "ok", "All is well"),
+        ({"state": "starting"}, "ok", "The program of db is starting"),
+        ({"state": "ended", "exit_code": 0}, "degraded", "The program of db has ended"),
+        ({"state": "ended", "exit_code": 0, "restart": "never"}, "ok", "All is well"),
+    ],
+)
+def test_health_follows_programs(changes: dict[str, object], level: str, summary: str) -> None:
+    health = assess(Observations(programs=Overview([PROGRAM | changes]).troubles))
+    assert (health.level, health.summary) == (level, summary)
+
+
+def test_health_is_unknown_without_the_supervisor() -> None:
+    assert assess(Observations(programs=Overview(is_known=False).troubles)).level == "unknown"
