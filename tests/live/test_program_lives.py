@@ -111,7 +111,7 @@ def test_a_program_has_a_machine_of_its_own(dc, a):
     assert seen["user"] != 0
     assert not seen["has_default_route"]
     assert seen["processes"] == 3  # with the first one, and its child
-    addresses = {port.vm: port.address for port in dc.networks.ports}
+    addresses = {port.vm: port.address for port in dc.net.ports}
     assert seen["address"] == addresses["a"]
     for name in ("a", "never", "spare"):
         becomes(lambda name=name: a.ask(f"resolve {name}"), addresses[name])

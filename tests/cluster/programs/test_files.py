@@ -1,0 +1,128 @@
+"""Files with programs where nothing runs: mistakes, refusals, notes and records."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from cluster import Datacenter, InvalidInput, Refused
+from cluster.files.datacenter.loader import NO_FILE, load
+from cluster.files.datacenter_json import from_json, to_json, to_text
+from fusion.programs import words
+from fusion.programs.notes import AS_MODELS
+from fusion.programs.published import parse_published
+
+HOSTS = [{"name": "cna-{}", "count": 2, "cores": 8, "mhz": 2400, "memory": "64GiB"}]
+VM = {"name": "db-{}", "count": 2, "vcpus": 1, "mhz": 1000, "memory": "1GiB"}
+RUN = {"run": ["sleep", 600]}
+
+
+def keys(program=RUN, **others):
+    return {"hosts": HOSTS, "vms": [VM | {"program": program}], **others}
+
+
+def probe(**given):
+    return keys(probes=[{"name": "p", **given}])
+
+
+@pytest.mark.parametrize(
+    ("file", "mistake"),
+    [
+        (keys({}), "program.run: missing"),
+        (keys({"run": "sleep 1"}), "a command is a list, since no shell reads it"),
+        (keys({"run": [""]}), "the first word names the program"),
+        (keys({"run": ["a", 1.10]}), "put it in quotes"),
+        (keys({"run": ["a", "${data}"]}), "did you mean ${DATA}?"),
+        (keys({"run": ["a", "${VM"]}), "is not closed"),
+        (keys({"run": ["a\0"]}), "null character"),
+        (keys(RUN | {"ready": {}}), "run, tcp or http is missing"),
+        (keys(RUN | {"ready": {"tcp": 1, "http": 1}}), "tcp and http exclude each other"),
+        (keys(RUN | {"ready": {"http": "/health"}}), "no port with a path"),
+        (keys(RUN | {"stop_timeout": "6s"}), "longer than the shutdown of the VM"),
+        (keys(RUN | {"environment": {"A=B": "c"}}), "no name of a variable"),
+        (keys(RUN | {"files": {"../a": "b"}}), "no path within DATA"),
+        (probe(run=["echo", "${VM}"]), "'${VM}' has no value"),
+        (probe(tcp="db-1"), "no VM with a port"),
+        (probe(tcp="db-3:1"), "'db-3' is no VM with a program"),
+        (probe(http="https://db-1/"), "no URL of plain HTTP"),
+        (probe(tcp="db-1:1", every="1ms"), "too often"),
+        (keys(probes=[{"name": "p", "tcp": "db-1:1"}] * 2), "also the name of probes[0]"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_mistakes(file, mistake):
+    with pytest.raises(InvalidInput) as raised:
+        load(NO_FILE, replaced=file)
+    assert mistake in str(raised.value)
+
+
+def test_values_are_not_read_as_words():
+    assert words.expand("${VM} $VM $$ $${VM}", {"VM": "${DATA}"}) == "${DATA} $VM $$ ${VM}"
+
+
+def test_only_the_file_of_a_run_has_programs():
+    datacenter = load(NO_FILE, replaced=probe(http="http://db-1/"))
+    plain = replace(datacenter, programs=None)
+    assert from_json(json.loads(to_text(datacenter))) == datacenter
+    assert to_json(datacenter) == to_json(plain)
+    assert "programs" not in to_text(plain)
+
+
+def test_a_refusal_shows_all_commands_as_text():
+    program = {"run": ["db", "a b", "\x1b[2J"], "ready": {"run": ["ask"]}}
+    file = keys(program | {"environment": {"A": "b"}}, probes=[{"name": "p", "run": ["get"]}])
+    with pytest.raises(Refused, match="add run_programs=True") as raised:
+        Datacenter.simulate(file)
+    assert str(raised.value).splitlines()[1:] == [
+        r"  db-1, db-2: A=b db 'a b' '\x1b[2J'",
+        "  db-1, db-2: (ready) ask",
+        "  probe p: get",
+    ]
+
+
+@pytest.mark.parametrize("start", [Datacenter.simulate, Datacenter.launch])
+@pytest.mark.parametrize(
+    ("file", "options", "refusal"),
+    [
+        (keys({"run": ["no-such-program"]}), {}, "VM db-1 needs the program no-such-program"),
+        (probe(run=["./missing"]), {}, "probe p needs the program ./missing"),
+        (keys(speed=2), {}, "real programs need real time"),
+        (keys(), {"speed": 2}, "real programs need real time"),
+    ],
+    ids=["program", "probe", "speed of the file", "speed"],
+)
+def test_refusals_before_anything_starts(start, file, options, refusal):
+    with pytest.raises(Refused, match=refusal):
+        start(file, run_programs=True, **options)
+
+
+@pytest.mark.parametrize(
+    ("texts", "mistake"),
+    [
+        (["db-1:5432"], "is not PORT=VM:PORT"),
+        (["70000=db-1:1"], "is not PORT=VM:PORT"),
+        (["1=db-3:1"], "no VM 'db-3' has a program"),
+        (["5=db-1:1", "5=db-2:1"], "port 5 is given twice"),
+    ],
+)
+def test_wrong_ports(texts, mistake):
+    with pytest.raises(InvalidInput, match=mistake):
+        parse_published(texts, load(NO_FILE, replaced=keys()).programs, "--publish")
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        ["validate"],
+        ["sim", "--for", "15s"],
+        ["study", "--for", "10m"],
+        ["study", "--question", "headroom"],
+    ],
+    ids=" ".join,
+)
+def test_commands_treat_the_vms_as_models(fusion, tmp_path, command):
+    file = tmp_path / "models.yaml"
+    file.write_text(json.dumps(keys({"run": ["no-such-program"]})))
+    done = fusion(command[0], str(file), *command[1:])
+    assert done.code == 0, done.err
+    assert done.err.count(AS_MODELS) == 1
