@@ -121,8 +121,11 @@ class Datacenter(
         )
         if speed is not None:
             check_new_speed(speed := values.positive(speed, "speed"))
+        state = beginning.saved_state
         return cls(
-            simulated(beginning, speed, lambda it, ports: embedded_of(it).serve_programs(ports))
+            simulated(
+                beginning, speed, lambda it, ports: embedded_of(it).serve_programs(ports, state)
+            )
         )
 
     @classmethod

@@ -99,6 +99,16 @@ class Guest:
             self._holds.remove(cause)
             self.follow()
 
+    def keep_paused(self, cause: str) -> Callable[[], None]:
+        """Let a present pause last until the returned function is called."""
+
+        def release() -> None:
+            self._holds.remove(cause)
+            self.follow()
+
+        self._holds.append(cause)
+        return release
+
     def note(self, kind: str, text: str, **details: object) -> None:
         """Log an event of this guest, and call its followers."""
         self._supervisor.log_event(kind, self.name, text, **details)

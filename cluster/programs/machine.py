@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from itertools import count
+from pathlib import Path
 from typing import Any
 
 from cluster.programs import kernel
@@ -29,6 +30,9 @@ KEPT_OUTPUT_BYTES = 16_384
 
 #: Time after which a first process that does not end is killed.
 _END_S = 5.0
+
+#: Longest wait for stopped processes to stop.
+_STOP_S = 2.0
 
 
 class Process:
@@ -206,6 +210,13 @@ class Machine:
         with suppress(Refused):
             await self._ask({"signal": 0, "pid": -1})
 
+    async def wait_until_stopped(self) -> None:
+        """Return once SIGSTOP has reached all threads, which may take a while on a busy machine."""
+        processes = Path(f"/proc/{self._parent.pid}/root/proc")
+        until_s = self._loop.time() + _STOP_S  # the parent in a vfork never stops
+        while self.is_on and _any_executes(processes) and self._loop.time() < until_s:  # noqa: ASYNC110
+            await asyncio.sleep(0.001)
+
     def kill(self) -> None:
         """Kill all processes; ``gone`` is set afterwards."""
         if self.is_on:
@@ -265,3 +276,14 @@ class Machine:
         for process in self._processes.values():
             process.end(KILLED)
         self.gone.set()
+
+
+def _any_executes(processes: Path) -> bool:
+    """Return whether a /proc has a thread that is neither stopped nor dead, beside process 1."""
+    with suppress(OSError):
+        for status in processes.glob("[0-9]*/task/*/stat"):
+            with suppress(OSError):
+                state = status.read_bytes().rpartition(b") ")[2][:1]
+                if status.parent.name != "1" and state not in b"TtZX":
+                    return True
+    return False

@@ -53,6 +53,15 @@ class ProgramPlaces:
         """Files that replace those of /etc in all namespaces."""
         return self.folder / "etc"
 
+    @property
+    def owners(self) -> Path:
+        """Record of the VMs that have programs."""
+        return self.folder / "owners.json"
+
+    def snapshots(self, number: int) -> Path:
+        """Return the folder with the copies of ``DATA`` in the snapshots of a VM."""
+        return self.folder / "snapshots" / str(number)
+
     def data(self, vm: str) -> Path:
         return self.folder / "data" / vm
 

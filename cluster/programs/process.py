@@ -59,7 +59,6 @@ class SupervisorProcess:
             assert self._process.stdout is not None
             if (line := self._process.stdout.readline().strip()) != "ready":
                 raise Refused(f"the program supervisor cannot start: {line or self._last_error()}")
-            self._lanes = self.client.open("lanes")
             self._feed = self.client.open("owner")
         except BaseException:
             self._end()
@@ -75,6 +74,10 @@ class SupervisorProcess:
     def set_inventory(self, vms: Iterable[ListedVm]) -> None:
         """Send all VMs that the VRM has."""
         self._send({"inventory": [*vms]})
+
+    def set_lanes(self, lanes: Iterable[Lane], due_wall_s: float) -> None:
+        """Send all faults of the service plane, as they are since a monotonic instant."""
+        self._send({"lanes": [asdict(lane) for lane in lanes], "due_wall_s": due_wall_s})
 
     def wait_until_ready(self) -> str:
         """Wait for the programs of VMs that are on; return a message on those that are not ready.
@@ -94,11 +97,6 @@ class SupervisorProcess:
         with suppress(SupervisorGone):  # ``check`` reports that
             self._feed.send(message)
 
-    def set_lanes(self, lanes: Iterable[Lane], at_s: float) -> None:
-        """Send all faults of the service plane, as they are since an instant."""
-        with suppress(SupervisorGone):
-            self._lanes.send({"at_s": at_s, "lanes": [asdict(lane) for lane in lanes]})
-
     def check(self) -> None:
         """Raise ``SupervisorGone`` if it has ended."""
         if (code := self._process.poll()) is not None:
@@ -108,7 +106,6 @@ class SupervisorProcess:
     def close(self) -> None:
         """End it, and return once all programs are gone."""
         self._end()
-        self._lanes.close()
         self._feed.close()
 
     def _end(self) -> None:

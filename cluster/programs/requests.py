@@ -9,6 +9,8 @@ from functools import partial
 from typing import Any
 
 from cluster.programs.checks import run_check
+from cluster.programs.data.copies import Copies
+from cluster.programs.data.owners import Owners
 from cluster.programs.execution import execute
 from cluster.programs.guest import Guest
 from cluster.programs.inventory import Inventory
@@ -18,6 +20,7 @@ from cluster.programs.server import Request
 from cluster.programs.sources import Sources
 from cluster.programs.supervisor import Supervisor
 from fusion.programs.facts import GuestState, ListedVm
+from fusion.programs.lanes import Lane
 
 
 async def _status(supervisor: Supervisor, _: Request) -> dict[str, Any]:
@@ -57,6 +60,9 @@ async def _follow_owner(supervisor: Supervisor, request: Request) -> None:
     while (message := await request.receive()) is not None:
         if "time" in message:
             supervisor.clock.set(**message["time"])
+        elif "lanes" in message:
+            lanes = [Lane(**fields) for fields in message["lanes"]]
+            supervisor.part(Switch).set_lanes(lanes, message["due_wall_s"])
         else:
             supervisor.part(Inventory).take([ListedVm(*vm) for vm in message["inventory"]])
 
@@ -67,17 +73,21 @@ PARTS: list[Callable[[Supervisor], object]] = [
     Sources,
     Probes,
     Switch,
+    Owners,
+    Copies,
 ]
 
 #: Answers by the name of their request. They return JSON, or raise ``FusionError``.
 REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
     "check": run_check,
     "exec": execute,
+    "data": lambda supervisor, request: supervisor.part(Copies).carry_out(request),
+    "has-program": lambda supervisor, request: supervisor.part(Copies).has_program(request),
+    "save-data": lambda supervisor, request: supervisor.part(Copies).save(request),
     "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
     "owner": _follow_owner,
     "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),
     "probes": lambda supervisor, request: supervisor.part(Probes).figures(request),
-    "lanes": lambda supervisor, request: supervisor.part(Switch).follow_lanes(request),
     "status": _status,
     "switch": lambda supervisor, request: supervisor.part(Switch).describe(request),
     "wait-until-ready": _wait_until_ready,

@@ -170,9 +170,9 @@ class Supervisor:
             text = f"followed its guest {1000 * delay_s:.0f} ms late"
             self.log_event("late", guest.name, text, delay_s=round(delay_s, 4))
 
-    def note_network_delay(self, due_s: float) -> None:
-        """Note that a change of the network, which was due at an instant, is made now."""
-        delay_s = self.clock.now() - due_s
+    def note_network_delay(self, due_wall_s: float) -> None:
+        """Note the same for a change of the network."""
+        delay_s = time.monotonic() - due_wall_s
         self.longest_delay_s = max(self.longest_delay_s, delay_s)
         if delay_s > LATE_S:
             text = f"the network of the programs followed a change {1000 * delay_s:.0f} ms late"

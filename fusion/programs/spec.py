@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+#: Each has a link and two helper processes, and all share the kernel's table of neighbours.
+MOST_VMS = 250
+
 
 class Restart(StrEnum):
     """Response to a program that ends by itself."""

@@ -13,7 +13,7 @@ from fusion.errors import Refused
 from tests.support.live_launch import becomes, eventually
 from tests.support.network_peers import CLIENT, PROGRAM, Peers, launched_peers
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 VMS = ("a", "b", "c")
 SERVICE = {"planes": "service"}
@@ -31,7 +31,7 @@ FILE = {
 
 @pytest.fixture(scope="module")
 def peers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Peers]:
-    with launched_peers(tmp_path_factory.mktemp("lanes"), FILE, "simulated") as launched:
+    with launched_peers(tmp_path_factory.mktemp("lanes"), FILE) as launched:
         yield launched
 
 

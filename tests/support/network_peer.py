@@ -44,8 +44,12 @@ async def reaches(vm, protocol, port, expected, hold=False):
         opened = socket.socket(type=kind, proto=socket.IPPROTO_ICMP if protocol == "icmp" else 0)
         opened.setblocking(False)
         try:
-            connecting = asyncio.get_running_loop().sock_connect(opened, (vm, port))
-            await asyncio.wait_for(connecting, within_s)
+            target = socket.gethostbyname(vm), port
+            if protocol == "tcp":
+                connecting = asyncio.get_running_loop().sock_connect(opened, target)
+                await asyncio.wait_for(connecting, within_s)
+            else:
+                opened.connect(target)
         except OSError:
             opened.close()
             return False

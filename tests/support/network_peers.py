@@ -19,7 +19,7 @@ from cluster import Datacenter
 from cluster.programs.client import SupervisorClient
 from cluster.programs.permission import check_machine
 from fusion.errors import Refused
-from tests.support import launch_world, network_peer
+from tests.support import network_peer
 from tests.support.live_launch import becomes, brought_up
 
 CLIENT = "client"
@@ -68,6 +68,12 @@ class Peers:
             parts = threads.map(of, {each[0] for each in expected})
             return {attempt: worked for part in parts for attempt, worked in part.items()}
 
+    def wait_until_ready(self, vm: str) -> None:
+        def states() -> dict[str, str]:
+            return {it["vm"]: it["state"] for it in self.supervisor.ask("status")["guests"]}
+
+        becomes(lambda: states().get(vm), "ready")
+
     def follow_revision(self) -> None:
         """Wait until the rules are those of the VRM's configuration."""
         revision = self.dc.net.revision
@@ -75,7 +81,7 @@ class Peers:
 
 
 @contextmanager
-def launched_peers(folder: Path, file: Mapping[str, object], world: str) -> Iterator[Peers]:
+def launched_peers(folder: Path, file: Mapping[str, object]) -> Iterator[Peers]:
     """Launch the datacenter ``file``, or skip the test if this machine cannot."""
     try:
         check_machine()
@@ -83,7 +89,6 @@ def launched_peers(folder: Path, file: Mapping[str, object], world: str) -> Iter
         pytest.skip(str(why))
     (folder / "peers.yaml").write_text(json.dumps(file))
     with (
-        mock.patch.object(launch_world, "_world", world),
         brought_up(folder, str(folder / "peers.yaml"), "--run-programs") as launched,
         mock.patch.dict(os.environ, {"FUSION_HOME": str(launched.home)}),
         Datacenter.connect() as dc,

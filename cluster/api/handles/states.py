@@ -92,7 +92,7 @@ class WithStates(Driven):
                 state = WorldState.of(simulation.world)
             _make_parent(folder)
             with places.locked(folder.parent):
-                state.write(folder)
+                state.write(folder, driver.run_folder)
         return SavedState(driver, state_row(folder))
 
 

@@ -11,8 +11,10 @@ from typing import TYPE_CHECKING
 from cluster.api.served.ports import free_port
 from cluster.api.served.serving import Serving
 from cluster.api.worlds.simulation import Simulation
+from cluster.files.output_files import reported
 from cluster.live.run.libvirt_places import LibvirtPlaces, places_in
 from cluster.live.servers.login import Login, new_login
+from cluster.programs.data.saved import resume_state
 from fusion.errors import Refused
 from fusion.programs.published import Published
 
@@ -44,8 +46,14 @@ class Embedded(Serving):
     def login(self) -> Login:
         return new_login()
 
-    def serve_programs(self, published: Sequence[Published]) -> None:
-        """Start the real programs, and return once they are ready. Raises ``FusionError``."""
+    def serve_programs(self, published: Sequence[Published], state: Path | None) -> None:
+        """Start the real programs, and return once they are ready. Raises ``FusionError``.
+
+        Their folders are those of a saved ``state``, if there is one.
+        """
+        if state is not None:
+            with reported(self._folder):
+                resume_state(state, self._folder)
         self.pacer.speed = 1.0
         programs = self.run_programs(self._folder, published)
         self.pacer.start()

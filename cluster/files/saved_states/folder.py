@@ -31,6 +31,8 @@ if TYPE_CHECKING:  # like datacenter_json, it loads numpy, which most commands d
     from fusion.spec import Datacenter
 
 MANIFEST, DATACENTER = "state.json", "datacenter.json"
+#: Archive with the folders of real programs.
+PROGRAMS = "programs.tar"
 _ENDING = ".sqlite"
 _NAME = re.compile(r"\w[^/]*")  # of a datacenter, which gets a folder
 
@@ -138,7 +140,12 @@ def _describe(folder: Path, datacenter: str, launch: LaunchInputs, moment: Momen
             file.relative_to(folder).as_posix().removesuffix(_ENDING): _stored_file(file)
             for file in files
         },
+        programs_sha256=_programs_digest(folder),
     )
+
+
+def _programs_digest(folder: Path) -> str:
+    return digest_of(folder / PROGRAMS) if (folder / PROGRAMS).exists() else ""
 
 
 def _stored_file(file: Path) -> StoredFile:
@@ -181,6 +188,8 @@ def read_state(folder: Path) -> SavedState:
                 raise ValueError(f"{store}{_ENDING} is not as it was saved")
         if digest_of(folder / DATACENTER) != manifest.datacenter_sha256:
             raise ValueError(f"{DATACENTER} is not as it was saved")
+        if _programs_digest(folder) != manifest.programs_sha256:
+            raise ValueError(f"{PROGRAMS} is not as it was saved")
         datacenter = datacenter_json.from_json(json.loads((folder / DATACENTER).read_bytes()))
     except OSError as error:
         raise damaged(folder, f"{Path(error.filename or '').name}: {error.strerror}") from error

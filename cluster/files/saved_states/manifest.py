@@ -81,10 +81,13 @@ class Manifest:
     moment: Moment
     launch: LaunchInputs
     stores: Mapping[str, StoredFile]
+    programs_sha256: str = ""  # of the folders of real programs, if there are any
 
     def text(self) -> str:
         tree = {"format": FORMAT, **asdict(self), **asdict(self.moment)}
         del tree["moment"]
+        if not self.programs_sha256:
+            del tree["programs_sha256"]
         tree["stores"] = {name: file._asdict() for name, file in self.stores.items()}
         return json.dumps(tree, indent=2) + "\n"
 
@@ -106,6 +109,7 @@ class Manifest:
             moment=Moment(at_s, _value(tree, "run", str), _value(tree, "complete", bool)),
             launch=LaunchInputs.of(_value(tree, "launch", dict)),
             stores={name: _stored_file(file) for name, file in stores.items()},
+            programs_sha256=str(tree.get("programs_sha256", "")),
         )
 
 

@@ -10,6 +10,7 @@ from prometheus_client.registry import Collector
 
 from cluster.live.actors.actors import ProcessSettings, RoleActor
 from cluster.live.actors.datastore_faults import DatastoreFaults
+from cluster.live.actors.guest_facts import program_data
 from cluster.live.actors.network_faults import PortFaults, PortSettings
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.fault_watch import FaultWatch
@@ -138,6 +139,7 @@ class VrmNodeActor(_NodeActor):
                 neighbours=self._neighbours,
                 open_store=logged(follow),
                 log_requests=True,
+                program_data=program_data(Path(setting.folder), setting.clock()),
                 may_begin=gate.passed,
             )
 

@@ -1,4 +1,4 @@
-"""Facts of the guests of a process of hosts, on their way to the program supervisor."""
+"""Ways of roles to the program supervisor: for the facts of guests, and for their folders."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from cluster.programs.places import ProgramPlaces
+from cluster.runtime.clock import Clock
+from cluster.runtime.program_data import ProgramData
 
 if TYPE_CHECKING:
     from cluster.roles.agent.agent import Agent
@@ -33,3 +35,13 @@ def feed_facts(agent: Agent, run_folder: Path) -> None:
             loop.remove_reader(call.connection)
 
     loop.add_reader(call.connection, receive)
+
+
+def program_data(run_folder: Path, clock: Clock) -> ProgramData | None:
+    """Return the folders of real programs for the VRM, if the run has any."""
+    if not ProgramPlaces(run_folder).exist:
+        return None
+    from cluster.programs.client import SupervisorClient
+    from cluster.programs.data.seam import SupervisorData
+
+    return SupervisorData(SupervisorClient(run_folder), clock)

@@ -32,9 +32,11 @@ from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.clock import POLL_S
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
+from cluster.programs.places import ProgramPlaces
 from cluster.runtime.faults import HealResult
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
@@ -111,6 +113,10 @@ class LiveInjector:
         handler = self._handler(fault.kind)
         if not has_room(self._folder):
             raise full_disk(self._folder)
+        if ProgramPlaces(self._folder).exist:
+            from cluster.programs.network.features import check_fault  # it imports numpy
+
+            check_fault(load_datacenter(self._folder), fault)
         lasts_s = fault.lasts_s + GRACE_S * self._vrm_clock.speed if fault.lasts_s else 0.0
         victims = handler.victims(fault)
         dated = replace(fault, at_s=self._vrm_clock.now())

@@ -11,6 +11,7 @@ from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import stopped
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.injector import NO_WORKING_GUEST, Health, effect_of, health_of
+from cluster.runtime.parties import GATEWAY
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
@@ -83,7 +84,9 @@ class LinkFaultHandler(RecordedFaultHandler):
     def _parties(self, fault: Fault) -> Sequence[str]:
         """Return both ends; the launcher, which suffers no faults, answers as arbiter."""
         assert isinstance(fault.parameters, LinkFault)
-        return [*fault.targets, *fault.parameters.peers]
+        ends, known = (*fault.targets, *fault.parameters.peers), self._lookup.run.addresses
+        # The gateway has no process if its only clients are those of real programs.
+        return [name for name in ends if name != GATEWAY or name in known]
 
     def _isolated(self, fault: Fault) -> frozenset[str]:
         """Return the parties behind the cable that ``fault`` disconnects; empty without cables."""

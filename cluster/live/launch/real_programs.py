@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 
 import grpc
 
+from cluster.live.actors.network_faults import RecordedLinks
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.live.timing.status import status_of
 from cluster.programs.process import SupervisorProcess
@@ -17,7 +22,10 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
+from fusion.errors import FusionError
+from fusion.hosts.chassis import chassis_of
 from fusion.programs.facts import ListedVm
+from fusion.programs.lanes import Lane, lanes_under
 from fusion.programs.published import Published
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_number
@@ -35,11 +43,16 @@ class RealPrograms:
     ) -> None:
         self.supervisor = SupervisorProcess(datacenter, record.folder, published)
         self._record = record
+        processes = ([host.name for host in each.hosts] for each in chassis_of(datacenter))
+        self._sharing = {host: hosts for hosts in processes for host in hosts}
 
     async def run(self, network: Network) -> None:
         """Run until cancelled. Raises ``FusionError`` when the supervisor has ended."""
         await first_failure(
-            self.supervisor.watch(), self._send_time(), self._send_inventory(network)
+            self.supervisor.watch(),
+            self._send_time(),
+            self._send_lanes(),
+            self._send_inventory(network),
         )
 
     async def _send_time(self) -> None:
@@ -58,6 +71,20 @@ class RealPrograms:
                 until_s=clock.page.granted_s,
             )
             await asyncio.sleep(_TIME_S)
+
+    async def _send_lanes(self) -> None:
+        """Follow the recorded faults, as the processes of hosts do."""
+        folder, clock = self._record.folder, self._record.clock
+        book, links = FaultRegistry(folder), RecordedLinks(partial(load_datacenter, folder), clock)
+        sent: list[Lane] = []
+        while True:
+            await asyncio.sleep(_TIME_S)
+            with suppress(FusionError):  # a damaged record changes nothing
+                active = book.active(clock.now()) if book.is_used() else []
+                faults = (each.fault for each in (*active, *links.plane_cuts(active)))
+                lanes = lanes_under(faults, clock.now(), lambda it: self._sharing.get(it, [it]))
+                if lanes != sent:
+                    self.supervisor.set_lanes(sent := lanes, time.monotonic())  # noqa: TID251
 
     async def _send_inventory(self, network: Network) -> None:
         revision = ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import sqlite3
 from collections.abc import Iterator
@@ -9,6 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from cluster.files.folder_copies import remove_folder
 from cluster.files.saved_states.folder import damaged, flush, newer, read_state, store_file
 from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions, Moment
 from cluster.live.actors.stores import LiveStores
@@ -19,6 +21,7 @@ from cluster.live.resume.places import locked
 from cluster.live.run.launch_record import LaunchRecord
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.run_state import home
+from cluster.programs.data.saved import resume_run, resume_state
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import DamagedStore, NewerStore, prepare_resume
 from fusion.errors import Refused
@@ -49,7 +52,7 @@ def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]
     """
     datacenter = origin.datacenter
     draft = home() / datacenter.name / _DRAFT
-    shutil.rmtree(draft, ignore_errors=True)  # of a launcher that was killed
+    remove_folder(draft)  # of a launcher that was killed
     try:
         with _refusals(origin, draft):
             draft.mkdir(mode=0o700)
@@ -63,7 +66,8 @@ def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]
                 boot=boot_identity(),
             )
             for path in draft.rglob("*"):
-                flush(path)  # the new run replaces its origin as the one to resume
+                if _is_plain(path):
+                    flush(path)  # the new run replaces its origin as the one to resume
         policies = digests_of(policy_files(datacenter))
         inputs: LaunchInputs = replace(origin.inputs, options=options, policies=policies)
         warnings = (*changes_since(origin.inputs), *[resume.message] * resume.doubtful)
@@ -77,12 +81,18 @@ def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]
         )
         yield Restored(draft, resume.datacenter, record)
     finally:
-        shutil.rmtree(draft, ignore_errors=True)
+        remove_folder(draft)
+
+
+def _is_plain(path: Path) -> bool:
+    """Return whether ``path`` can be opened; real programs leave links and pipes, too."""
+    return not path.is_symlink() and not path.is_fifo() and os.access(path, os.R_OK)
 
 
 def _copy(origin: ResumeOrigin, draft: Path) -> Moment:
     if origin.state is None:
         runs.copy_stores(origin.folder, stores_of(origin.datacenter), draft)
+        resume_run(origin.folder, draft)
         return runs.moment_of(origin.folder)
     with locked(origin.folder.parent):
         manifest = read_state(origin.folder).manifest
@@ -91,6 +101,7 @@ def _copy(origin: ResumeOrigin, draft: Path) -> Moment:
         for name in manifest.stores:
             store_file(draft, name).parent.mkdir(exist_ok=True)
             shutil.copyfile(store_file(origin.folder, name), store_file(draft, name))
+        resume_state(origin.folder, draft)
     return manifest.moment
 
 

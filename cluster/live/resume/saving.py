@@ -14,6 +14,7 @@ from cluster.live.run.disk import LEAST_FREE_BYTES, free_bytes
 from cluster.live.run.launch_record import launch_record
 from cluster.live.run.saved_datacenter import file_of
 from cluster.live.run.site_record import other_site
+from cluster.programs.data.saved import save_data
 from cluster.roles.resume.catalog import stores_of
 from fusion.errors import Refused
 from fusion.units import format_size
@@ -55,6 +56,7 @@ def save_run(run: Path, folder: Path) -> Manifest:
 
     def copy_stores(draft: Path) -> Moment:
         runs.copy_stores(run, stores_of(datacenter), draft)
+        save_data(run, draft)
         return runs.moment_of(run)  # afterwards, so that no store has a later instant
 
     _make_room(run, stores_of(datacenter), folder.parent)

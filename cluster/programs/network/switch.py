@@ -40,7 +40,9 @@ class Switch:
         self._cards_bps: dict[Uplink, float] | None = None
         self._places: dict[str, End] = {}  # by link; a guest between two hosts keeps its last one
         self._outdated = asyncio.Event()
-        self._due_s: float | None = None  # instant of the oldest change that is not applied
+        self._due_s: float | None = (
+            None  # monotonic instant of the oldest change that is not applied
+        )
         self._working = asyncio.Lock()
         # Those that are in force:
         self._inputs: object = None
@@ -62,11 +64,10 @@ class Switch:
         supervisor.before_start.append(self._prepare)
         supervisor.spawn(self._keep_up())
 
-    async def follow_lanes(self, request: Request) -> None:
-        """Take each message of the owner as all faults of the service plane."""
-        while (message := await request.receive()) is not None:
-            self._lanes = [Lane(**fields) for fields in message["lanes"]]
-            self._note_change(message["at_s"])
+    def set_lanes(self, lanes: list[Lane], due_wall_s: float) -> None:
+        """Replace all faults of the service plane."""
+        self._lanes = lanes
+        self._note_change(due_wall_s)
 
     async def describe(self, _: Request) -> dict[str, Any]:
         """Return the rules once they are up to date, and the oldest revision that they follow."""
@@ -77,13 +78,13 @@ class Switch:
     def _take(self, source: str, message: dict[str, Any]) -> None:
         if "switch" in message:
             self._sources.setdefault(source, HostsSwitch(self._shared)).add(message["switch"])
-            self._note_change(message["at_s"])
+            self._note_change(message["due_wall_s"])
         if source in self._sources:
             hosts = (fact["host"] for fact in message.get("facts", ()))
             self._of_host |= dict.fromkeys(hosts, self._sources[source])
 
-    def _note_change(self, at_s: float) -> None:
-        self._due_s = at_s if self._due_s is None else self._due_s
+    def _note_change(self, due_wall_s: float) -> None:
+        self._due_s = due_wall_s if self._due_s is None else self._due_s
         self._outdated.set()
 
     def _shared(self, config: NetworkConfig, links: LinkState) -> SwitchView:

@@ -19,6 +19,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.policies.in_process import DirectPolicies
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
+from cluster.runtime.program_data import ProgramData
 from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
@@ -39,6 +40,7 @@ class Vrm:
     With ``log_requests``, accepted changes are logged, so that they can be repeated.
     It continues open operations, whose time limits begin then, once ``may_begin`` returns.
     ``speed`` is given where operators can change it, and where time waits for a slow machine.
+    ``program_data`` is given where VMs may have real programs.
     """
 
     def __init__(
@@ -57,6 +59,7 @@ class Vrm:
         open_store: OpenStore = VrmStore.open,
         may_begin: Callable[[], Awaitable[None]] | None = None,
         speed: Callable[[], float] | None = None,
+        program_data: ProgramData | None = None,
     ) -> None:
         self._datacenter = datacenter
         self._endpoint = endpoint
@@ -71,6 +74,7 @@ class Vrm:
         self._open_store = open_store
         self._may_begin = may_begin
         self._speed = speed
+        self._program_data = program_data
         self._view = VrmView()
         self._read_view: Callable[[], VrmView] = VrmView
         self._events: Events | None = None
@@ -156,6 +160,7 @@ class Vrm:
             store=store,
             spawn=work.create_task,
             policies=self._policies,
+            program_data=self._program_data,
         )
         if self._may_begin is not None:
             await self._may_begin()

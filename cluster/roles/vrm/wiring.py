@@ -22,10 +22,12 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.spawn import Spawn
 from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.roles.vrm.vms.program_check import follow_programs
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
+from cluster.runtime.program_data import ProgramData
 from cluster.runtime.role import Endpoint
 from fusion.spec import Datacenter
 
@@ -46,10 +48,13 @@ class Wiring:
         spawn: Spawn,
         policies: CustomPolicies,
         speed: Callable[[], float] | None = None,
+        program_data: ProgramData | None = None,
     ) -> None:
         core = self._core = Core.open(datacenter, store, clock, spawn)
         self.hooks = core.hooks
         self.events = core.events
+        if program_data is not None:
+            follow_programs(core, program_data)
         compute = self._compute = ComputeParts(
             core,
             datacenter,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 
+from cluster.programs.pace import WallPace
 from cluster.programs.process import SupervisorProcess
 from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import Wire
@@ -21,11 +22,11 @@ class WorldLanes:
         world.wires.changed.follow(self._note_change)
         world.wires.shaped.follow(self._note_change)
 
-    def send(self) -> None:
+    def send(self, pace: WallPace) -> None:
         """Send the lanes, if any link has changed."""
         if self._changed_s is not None:
             links = self._world.wires.faulty(Plane.SERVICE)
-            self._supervisor.set_lanes(map(self._lane, links), self._changed_s)
+            self._supervisor.set_lanes(map(self._lane, links), pace.wall_s_at(self._changed_s))
             self._changed_s = None
 
     def close(self) -> None:

@@ -6,10 +6,12 @@ import math
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from contextvars import Context
+from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 
 from cluster.programs.client import SupervisorGone
+from cluster.programs.data.seam import SupervisorData
 from cluster.programs.feed import FactFeed
 from cluster.programs.network.features import check_fault
 from cluster.programs.pace import WallPace
@@ -69,6 +71,7 @@ class WorldPrograms:
         self._listed: object = None
         self._listed_s = -math.inf
         self._send_time()
+        self._follow_data()
         self._send_inventory()
         world.closing.follow(self.close)
         supply = world.supply
@@ -95,6 +98,13 @@ class WorldPrograms:
         self.supervisor.close()  # first, or it would log the death of all hosts
         for feed in self._feeds.values():
             feed.close()
+
+    def _follow_data(self) -> None:
+        """Carry out the orders about folders that came before the supervisor, and all later."""
+        if (data := self._world.program_data) is not None:
+            while data.missed:
+                self.client.ask("data", **asdict(data.missed.pop(0)))
+            data.owner = SupervisorData(self.client, self._world.clock, off_guard)
 
     def _check_fault(self, fault: Fault) -> None:
         with off_guard():
@@ -127,7 +137,7 @@ class WorldPrograms:
         self._timer = loop.call_later(STEP_S, self._step, context=Context())
         self._steps += 1
         with off_guard():
-            self._lanes.send()
+            self._lanes.send(self.pace)
             waited_s = self.pace.waited_s
             self.pace.keep(loop.now_s)
             if waited_s != self.pace.waited_s or not self._steps % _EXCHANGE_STEPS:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cluster.files.saved_states.folder import read_state, store_file, write_state
 from cluster.files.saved_states.manifest import LaunchInputs, Moment
+from cluster.programs.data.saved import save_data
 from cluster.roles.active_standby.term_store import TermStore
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import check_single_site, prepare_resume
@@ -47,13 +48,15 @@ class WorldState:
         images = {name: store_file(folder, name).read_bytes() for name in state.manifest.stores}
         return WorldState(state.datacenter, state.manifest.moment, images)
 
-    def write(self, folder: Path) -> None:
-        """Write it to ``folder``. Raises ``Unwritten``."""
+    def write(self, folder: Path, run_folder: Path | None = None) -> None:
+        """Write it to ``folder``, with the folders of a run's programs. Raises ``Unwritten``."""
 
         def copy_stores(draft: Path) -> Moment:
             for name, image in self.images.items():
                 store_file(draft, name).parent.mkdir(exist_ok=True)
                 store_file(draft, name).write_bytes(image)
+            if run_folder is not None:
+                save_data(run_folder, draft)
             return self.moment
 
         write_state(folder, self.datacenter, LaunchInputs(), copy_stores)

@@ -42,6 +42,7 @@ from cluster.simulated.world.arrays import SimulatedArrays
 from cluster.simulated.world.policies import WorldPolicies
 from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
+from cluster.simulated.world.program_data import WorldData
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
 from fusion.availability.services.spec import vms_of
@@ -99,6 +100,8 @@ class SimulatedWorld:
         self.fault_proposed = Event[[Fault]]()
         #: Called before its processes end with it.
         self.closing = Event[[]]()
+        #: Folders of real programs, if the datacenter has any.
+        self.program_data = None if datacenter.programs is None else WorldData()
         self._replaced_volumes: set[str] = set()
         #: Whether it continues a saved state.
         self.resumed = False
@@ -325,6 +328,7 @@ class SimulatedWorld:
             log_requests=self._log_requests,
             open_store=open_store,
             may_begin=may_begin,
+            program_data=self.program_data,
         )
 
     def _make_vrm_pair(self) -> SimulatedPair[Vrm]:

@@ -7,13 +7,13 @@ from contextlib import suppress
 from ipaddress import IPv4Address
 from urllib.parse import urlsplit
 
+from cluster.files.datacenter.expansion import guest_cluster_expansion, service_expansion
 from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.programs.data import NotWithProgram
+from fusion.programs.spec import MOST_VMS
 from fusion.units import format_duration
-
-#: Each has a link and two helper processes, and all share the kernel's table of neighbours.
-MOST_VMS = 250
 
 
 def check_programs(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
@@ -29,6 +29,8 @@ def check_programs(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
     names = [name for plan in vms if plan.group.program is not None for name in plan.names]
     if len(names) > MOST_VMS:
         mistakes.add("vms", f"{len(names):,} VMs have a program; at most {MOST_VMS} can")
+    if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
+        _check_volumes(file, vms, names, mistakes)
     places: dict[str, str] = {}
     for index, probe in enumerate(file.probes):
         place = f"probes[{index}]"
@@ -40,6 +42,21 @@ def check_programs(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
         if probe.run is None and len(vms) == len(file.vms):
             host = urlsplit(probe.http or f"//{probe.tcp}").hostname or ""
             _check_target(host, names, f"{place}.{'http' if probe.http else 'tcp'}", mistakes)
+
+
+def _check_volumes(
+    file: DatacenterFile, vms: Sequence[VmPlan], names: Sequence[str], mistakes: Mistakes
+) -> None:
+    """Check that nothing separates the folder of a program from its volume."""
+    copied = [service_expansion.members(group.vms, vms) for group in file.site_groups]
+    sharing = [guest_cluster_expansion.members(each.vms, vms) for each in file.guest_clusters]
+    for key, groups, operation in (
+        ("site_groups", copied, NotWithProgram.SITE),
+        ("guest_clusters", sharing, NotWithProgram.SHARE),
+    ):
+        for index, members in enumerate(groups):
+            if vm := next((it for it in members if it in names), ""):
+                mistakes.add(f"{key}[{index}].vms", f"{operation.about(vm)}; leave it out")
 
 
 def _check_target(host: str, names: Sequence[str], place: str, mistakes: Mistakes) -> None:

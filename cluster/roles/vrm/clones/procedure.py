@@ -26,6 +26,7 @@ from cluster.roles.vrm.vms.group_start import summary
 from cluster.runtime.interruption import Interruption
 from fusion.base.names import some_of
 from fusion.errors import FusionError, Refused
+from fusion.programs.data import DataStep
 from fusion.storage.attached_volumes import can_be_copied
 
 #: Kinds of the tasks: clones of a VM, and of a template.
@@ -104,6 +105,7 @@ class CloneProcedure:
                     if vm.epoch < SEALED:
                         self.core.inventory.epochs.raise_epoch(vm)
             await self.volumes.seal(clones)
+            await self.core.hooks.follow_data(image.data_order(DataStep.CLONE, clones))
         except FusionError as failure:
             await self._undo(task, clones, str(failure))
             return

@@ -15,8 +15,10 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.program_check import check_no_program
 from fusion.base.names import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import label_violations, name_violations
 
 Labels: TypeAlias = tuple[tuple[str, str], ...]
@@ -65,6 +67,8 @@ class Templates:
         template = self.log.find(name)
         self._check_single(name)
         for clone in self.log.clones(template) if vm.spec.volumes else ():
+            for source in (template.image.vm, vm):
+                check_no_program(self.core, source, NotWithProgram.UPDATE)
             before, after = clone.spec.volumes[0], vm.spec.volumes[0]
             if before.array != after.array:
                 raise Refused(

@@ -26,10 +26,12 @@ from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.migration_check import check_not_migrating
+from cluster.roles.vrm.vms.program_check import check_no_program
 from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import transfers_pb2 as pb
 from fusion.errors import FusionError, Refused
+from fusion.programs.data import NotWithProgram
 from fusion.spec import indexed
 from fusion.storage.attached_volumes import PRESENT, copied_volumes
 from fusion.vms.states import VmState
@@ -62,6 +64,7 @@ class VmExports(TransferTasks):
         if self.core.tasks.of_request(request_id) is not None:
             raise Refused("this export was requested before; use a new request_id for each")
         check_no_member(vm, NotForMembers.EXPORT)
+        check_no_program(self.core, vm, NotWithProgram.EXPORT)
         check_not_migrating(vm, self.core.migrations)
         if vm.state is VmState.CREATING:
             raise Refused(f"VM {vm.title} is being created; wait")

@@ -18,6 +18,7 @@ from cluster.runtime.quiet import Outlook, Skip
 from fusion.arrays import Bools
 from fusion.errors import FusionError
 from fusion.networks.switching.ports import Port
+from fusion.programs.data import DataOrder
 
 
 class StandbyHosts(Protocol):
@@ -48,7 +49,7 @@ async def _lack_none(vms: Sequence[Vm]) -> Mapping[int, FusionError]:
     return {}
 
 
-async def _settled(vm: Vm) -> None:
+async def _settled(_: object) -> None:
     pass
 
 
@@ -156,6 +157,12 @@ class Hooks:
     )
     #: The last instant at which a resume of the datacenter was under way; 0 if none was.
     resumed_until_s: Question[[], float] = field(default_factory=lambda: Question(float))
+    #: Whether a real program belongs to a VM.
+    has_program: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Returns once the folder of a real program has followed its volume. Raises ``FusionError``.
+    follow_data: Question[[DataOrder], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
+    )
     #: Whether a VM is a linked clone.
     is_linked: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether a volume of a VM has snapshots of its own.

@@ -14,6 +14,7 @@ from cluster.roles.vrm.sites.group_log import GroupLog, OtherSite, SiteGroup, is
 from cluster.roles.vrm.sites.partner import Partner, SiteSilent
 from cluster.roles.vrm.sites.replication import Replication
 from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.vms.program_check import check_no_program
 from cluster.rpc.v1 import sites_pb2 as pb
 from fusion.availability.sites import LineSpec
 from fusion.errors import InvalidInput, Refused
@@ -21,6 +22,7 @@ from fusion.networks.vm_cards import cards_of, group_of
 from fusion.policy import sites as rules
 from fusion.policy.site_groups import check_interval, members, start_steps
 from fusion.policy.sites import GroupSeat, SiteRole, first_seat
+from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import name_violations
 from fusion.vms.states import VmState
 
@@ -149,6 +151,8 @@ class GroupProtection:
             if other is not None and other is not group:
                 raise Refused(f"VM {vm.title} is in group {other.name} already")
         check_copyable(request.group, vms)
+        for vm in vms:
+            check_no_program(self.core, vm, NotWithProgram.SITE)
         used = {group_of(card) for vm in vms for card in cards_of(vm.spec).values()}
         mapped = [pair.here for pair in request.port_groups]
         for name in mapped:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
 from typing import TypeVar
@@ -16,6 +16,7 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.errors import FusionError, Refused
+from fusion.programs.data import DataStep
 
 Reply = TypeVar("Reply")
 
@@ -121,6 +122,8 @@ class SnapshotOrders:
         """Have all arrays drop a snapshot, and delete its record last."""
         for array in snapshot.vm.spec.arrays:
             await self.insist(snapshot, array, partial(self.arrays.drop, array, snapshot))
+        with suppress(FusionError):  # the folder then goes with its VM
+            await self.core.hooks.follow_data(snapshot.data_order(DataStep.DROP))
         task = self.task_of(snapshot)
         with self.core.store.transaction():
             self.log.remove(snapshot)

@@ -23,6 +23,7 @@ from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import FusionError, Refused
 from fusion.policy.memory_snapshots import changed_hardware
+from fusion.programs.data import DataStep
 from fusion.vms.states import VmState
 
 #: Second word of the mode of a task whose VM has its memory back and only has to wake.
@@ -90,6 +91,8 @@ class SnapshotRestores:
             reason = reason or str(refusal)
         if reason:
             self.core.outcomes.fail(task, f"VM {vm.title} stays as it is: {reason}", vm)
+            with suppress(FusionError):
+                await self._follow_data(snapshot, DataStep.GIVE_UP)
             return
         host = vm.host
         self._begin(snapshot, task, memory=memory)
@@ -109,9 +112,13 @@ class SnapshotRestores:
                     return f"array {array} has no piece of it"
                 if memory and array == vm.spec.arrays[0] and not use.memory:
                     return f"array {array} does not have all of its memory"
+            await self._follow_data(snapshot, DataStep.PREPARE)
         except FusionError as failure:
             return str(failure)
         return ""
+
+    async def _follow_data(self, snapshot: VmSnapshot, step: DataStep) -> None:
+        await self.core.hooks.follow_data(snapshot.data_order(step))
 
     def _begin(self, snapshot: VmSnapshot, task: Task, *, memory: bool) -> None:
         """Take the VM from its host or its image, and store the epochs of the restore."""
@@ -131,6 +138,8 @@ class SnapshotRestores:
         read_epoch = partial(self.home_arrays.epoch, vm)
         if not image_epoch or await self.orders.insist(snapshot, home, read_epoch) != image_epoch:
             await self._fencing.fence(vm)
+            restore_data = partial(self._follow_data, snapshot, DataStep.RESTORE)
+            await self.orders.insist(snapshot, home, restore_data)
             for array in snapshot.arrays:
                 epoch = image_epoch if array == home else 0
                 await self.orders.insist(

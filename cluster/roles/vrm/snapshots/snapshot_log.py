@@ -13,6 +13,7 @@ from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc import convert
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
+from fusion.programs.data import DataOrder, DataStep
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import volumes_in
 from fusion.vms.guest.client_log import Restore
@@ -65,6 +66,11 @@ class VmSnapshot:
         """Arrays that have its pieces; volumes that were attached later have none."""
         volumes = volumes_in(self.vm.spec, self.number)
         return tuple(dict.fromkeys(volume.array for volume in volumes.values()))
+
+    def data_order(self, step: DataStep, clones: Sequence[Vm] = ()) -> DataOrder:
+        """Return an order about the folder of the real program that its VM may have."""
+        named = tuple((vm.number, vm.name) for vm in clones)
+        return DataOrder(step, self.vm.number, self.vm.name, self.number, named)
 
 
 class SnapshotLog:

@@ -14,6 +14,7 @@ from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import agent_pb2
 from fusion.errors import FusionError, Refused
 from fusion.hosts.states import HostState
+from fusion.programs.data import DataStep
 from fusion.vms.states import VmState
 
 #: Times between attempts to take a snapshot of a running VM whose arrays are slow.
@@ -45,7 +46,10 @@ class SnapshotTaking:
         vm, gaps_s = snapshot.vm, iter(GAPS_S)
         while True:
             try:
+                await self.core.hooks.follow_data(snapshot.data_order(DataStep.EXPECT))
                 await self._attempt(snapshot, host, task)
+                if snapshot.state is SnapshotState.CREATING:
+                    await self.core.hooks.follow_data(snapshot.data_order(DataStep.TAKE))
                 return snapshot, f"VM {vm.title} was deleted" if vm.deleted else ""
             except ArraysSlow as slow:
                 reason, gap_s = str(slow), next(gaps_s, None)

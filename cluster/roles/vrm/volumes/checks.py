@@ -11,11 +11,13 @@ from cluster.roles.vrm.snapshots.restoring import check_at_rest
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.roles.vrm.tasks.tasks import TaskStatus
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.roles.vrm.vms.program_check import check_no_data
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from fusion.base.names import some_of
 from fusion.errors import Refused
+from fusion.programs.data import NotWithProgram
 from fusion.storage.attached_volumes import MAX_VOLUMES, is_first
 from fusion.vms.states import VmState
 
@@ -180,6 +182,7 @@ class VolumeChecks:
     def check_detachable(self, volume: FoundVolume, vm: Vm, *, drop_snapshots: bool) -> None:
         """Check that ``volume`` can leave ``vm``, and the snapshots that have it."""
         self.check_not_replicated(volume, vm, "be detached")
+        check_no_data(self.core, vm, volume.index, NotWithProgram.DETACH)
         first = is_first(vm.spec, volume.index)
         if first and vm.state is not VmState.STOPPED:
             raise Refused(

@@ -13,12 +13,14 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.program_check import check_no_data
 from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.clients import VolumeArrays
 from cluster.roles.vrm.volumes.repetition import Repetition
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshot, VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import check_snapshot_name
 
 #: Kinds of tasks. Their mode is the number of the snapshot.
@@ -55,6 +57,7 @@ class VolumeSnapshots:
             raise InvalidInput(
                 f"name: volume {found.title} has a snapshot {name} already; choose another"
             )
+        check_no_data(self.core, found.vm, found.index, NotWithProgram.COPY)
         self.checks.check_settled(found)
         with self.core.store.transaction():
             snapshot = self.log.add(found.id, found.spec, name)

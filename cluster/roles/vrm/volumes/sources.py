@@ -8,11 +8,13 @@ from dataclasses import KW_ONLY, dataclass
 from cluster.roles.vrm.clones.template_log import TemplateLog
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
+from cluster.roles.vrm.vms.program_check import check_no_data
 from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshot, VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
+from fusion.programs.data import NotWithProgram
 from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of, volumes_in
 from fusion.storage.volume_id import VolumeId
@@ -97,10 +99,12 @@ class CopySources:
         image = self.templates.find(name).image
         there = volumes_in(image.vm.spec, image.number)
         at = _index(index, list(there), f"template {name}")
+        check_no_data(self.core, image.vm, at, NotWithProgram.COPY)
         volume_id, spec = id_of(image.vm.number, at, there[at]), there[at]
         return CopySource(f"template {name}", volume_id, spec, spec.size_bytes, image)
 
     def _now(self, volume: FoundVolume) -> CopySource:
+        check_no_data(self.core, volume.vm, volume.index, NotWithProgram.COPY)
         self.checks.check_settled(volume)
         size_bytes = volume.spec.size_bytes
         return CopySource(f"volume {volume.title}", volume.id, volume.spec, size_bytes)

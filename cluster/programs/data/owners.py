@@ -1,0 +1,93 @@
+"""Record of the VMs that have programs, from which a resume knows clones and renamed VMs."""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from cluster.programs.guest import Guest
+from cluster.programs.logs import Entry
+from cluster.programs.supervisor import Supervisor
+from fusion.programs.spec import ProgramSpec
+
+
+class Owners:
+    """Part that keeps the record. It names only VMs of the file, and no commands."""
+
+    def __init__(self, supervisor: Supervisor) -> None:
+        self._supervisor = supervisor
+        #: Guests whose VMs are gone, with their folders.
+        self.deleted: set[Guest] = set()
+        self._ancestors: dict[str, str] = {}  # of clones: the VMs of the file with their programs
+        self._written = ""
+
+    async def start(self) -> None:
+        supervisor = self._supervisor
+        if supervisor.places.owners.exists():
+            record = json.loads(supervisor.places.owners.read_bytes())
+            for vm, known in record["vms"].items():
+                await self._resume(vm, **known)
+            self._move_from(record["folder"])
+        self.write()
+        supervisor.guest_changed.follow(lambda _: self.write())
+        supervisor.logged.follow(self._note)
+
+    async def add_clone(self, number: int, vm: str, ancestor: str) -> Guest:
+        """Give a new VM the program of a VM of the file, in place of any deleted namesake."""
+        spec = self._supervisor.programs.of(ancestor)
+        assert spec is not None
+        self._supervisor.names[number] = vm
+        guest = await self._supervisor.add_guest(replace(spec, vm=vm))
+        guest.number, self._ancestors[vm] = number, ancestor
+        self.write()
+        return guest
+
+    def ancestor_of(self, guest: Guest) -> str:
+        return self._ancestors.get(guest.name, guest.name)
+
+    def write(self) -> None:
+        """Write the record if it has changed. On a full disk, a later call does."""
+        places, vms = self._supervisor.places, {}
+        for guest in self._supervisor.guests.values():
+            known = {"number": guest.number, "ancestor": self.ancestor_of(guest)}
+            vms[guest.name] = known | {"deleted": guest in self.deleted}
+        text = json.dumps({"folder": str(places.folder), "vms": vms})
+        if text != self._written:
+            with suppress(OSError):
+                draft = places.owners.with_suffix(".new")
+                draft.write_text(text, encoding="utf-8")
+                draft.replace(places.owners)
+                self._written = text
+
+    async def _resume(self, vm: str, number: int, ancestor: str, deleted: bool) -> None:
+        supervisor = self._supervisor
+        if deleted and vm not in supervisor.guests:
+            return
+        guest = (
+            supervisor.guests[vm] if ancestor == vm else await self.add_clone(number, vm, ancestor)
+        )
+        guest.number = number
+        if deleted:
+            self.deleted.add(guest)
+        elif number:
+            supervisor.names[number] = vm
+
+    def _move_from(self, former: str) -> None:
+        places = self._supervisor.places
+        for guest in self._supervisor.guests.values():
+            for folder in (guest.data, *places.snapshots(guest.number).glob("*")):
+                rewrite_paths(guest.spec, folder, Path(former), places.folder)
+
+    def _note(self, entry: Entry) -> None:
+        if entry["kind"] == "deleted":
+            self.deleted.add(self._supervisor.guests[entry["vm"]])
+
+
+def rewrite_paths(spec: ProgramSpec, folder: Path, old: Path, new: Path) -> None:
+    """Replace a path in the ``files`` of a program, or it would write to the folder of another."""
+    for name, _ in spec.files:
+        file = folder / name
+        if file.is_file() and not file.is_symlink() and bytes(old) in (text := file.read_bytes()):
+            file.write_bytes(text.replace(bytes(old), bytes(new)))

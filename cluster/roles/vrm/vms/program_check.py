@@ -1,0 +1,29 @@
+"""Refusal of operations that the folder of a real program cannot follow."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.runtime.program_data import ProgramData
+from fusion.errors import Refused
+from fusion.programs.data import NotWithProgram
+from fusion.storage.attached_volumes import is_first
+
+
+def follow_programs(core: Core, data: ProgramData) -> None:
+    """Let the folders of real programs follow their volumes, and refuse what they cannot."""
+    core.hooks.has_program.answer_with(lambda vm: data.has_program(vm.number, vm.name))
+    core.hooks.follow_data.answer_with(data.carry_out)
+    core.hooks.check_member.follow(lambda vm: check_no_program(core, vm, NotWithProgram.SHARE))
+
+
+def check_no_program(core: Core, vm: Vm, operation: NotWithProgram) -> None:
+    """Raise ``Refused`` if ``vm`` has a real program."""
+    if core.hooks.has_program(vm):
+        raise Refused(operation.about(vm.title))
+
+
+def check_no_data(core: Core, vm: Vm | None, index: int, operation: NotWithProgram) -> None:
+    """Raise ``Refused`` if the folder of a real program belongs to a volume of ``vm``."""
+    if vm is not None and is_first(vm.spec, index):
+        check_no_program(core, vm, operation)

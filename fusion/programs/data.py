@@ -1,0 +1,49 @@
+"""Orders by which ``DATA``, the folder of a program, follows the first volume of its VM."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class DataStep(StrEnum):
+    """Steps of snapshots, restores and clones. Each can be repeated."""
+
+    EXPECT = "expect"  # the next pause of the guest is that of the snapshot
+    TAKE = "take"  # ends when the snapshot has its copy
+    DROP = "drop"
+    PREPARE = "prepare"  # copies the snapshot, while the VM can still stay as it is
+    GIVE_UP = "give-up"  # undoes PREPARE
+    RESTORE = "restore"  # kills the processes, and replaces the folder
+    CLONE = "clone"  # for all clones, or for none
+
+
+@dataclass(frozen=True, slots=True)
+class DataOrder:
+    """Step about a ``snapshot`` of the VM with the ``number``; no effect if that has no program.
+
+    ``clones`` are the numbers and names of new VMs.
+    """
+
+    step: DataStep
+    number: int
+    vm: str
+    snapshot: int
+    clones: tuple[tuple[int, str], ...] = ()
+
+
+class NotWithProgram(StrEnum):
+    """Operations that would separate ``DATA`` from its volume."""
+
+    SHARE = "it cannot have a shared volume: programs do not see volumes"
+    SITE = "it cannot be copied to another site: its DATA would stay here"
+    EXPORT = "it cannot be exported: the export would lack its DATA"
+    DETACH = "its first volume cannot be detached: its DATA belongs to that"
+    COPY = (
+        "its first volume cannot be copied or have snapshots of its own, which would lack its "
+        "DATA; take a snapshot of the VM, or clone it"
+    )
+    UPDATE = "linked clones cannot change their image from it or to it; make a new template"
+
+    def about(self, vm: str) -> str:
+        return f"VM {vm} has a real program, so {self}"
