@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import shlex
 import shutil
 import signal
@@ -23,6 +22,7 @@ from cluster.telemetry.observe.dashboards.real_programs import REAL_PROGRAMS
 from tests.browser import browser
 from tests.browser.browser import needs_chromium
 from tests.cluster.api.test_pytest_plugin import run_pytest
+from tests.support.cli_output import Fusion
 from tests.support.library_rows import assert_typed
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 from tests.support.terminal import TMUX, terminal
@@ -122,16 +122,16 @@ def test_a_command_has_the_streams_folder_and_variables_of_its_caller(
     assert dc.exec(["cat"], input="x" * 3_000_000).stdout == "x" * 3_000_000
 
 
-def test_refusals_name_their_cause(up: Launched, dc: Datacenter) -> None:
+def test_refusals_name_their_cause(dc: Datacenter, fusion: Fusion) -> None:
     for words, code, sentence in (
         ("vm exec model -- true", 2, "no VM 'model' has a program"),
         ("exec -- absent --json", 127, "'absent' cannot start in clients: No such file"),
         ("exec ls -l", 2, "write -- before a command that has options"),
         ("vm logs ../events", 2, "no VM '../events' has a program"),
     ):
-        said = up.fusion(*words.split())
-        assert (said.returncode, said.stdout) == (code, "")
-        assert sentence in said.stderr
+        said = fusion(*words.split())
+        assert (said.code, said.out) == (code, "")
+        assert sentence in said.err
     with pytest.raises(Refused, match="VM model has no program"):
         dc.vms["model"].exec(["true"])
     with pytest.raises(NotFound, match="cannot start in web-1"):
@@ -155,7 +155,7 @@ def test_a_command_gets_signals_and_ends_with_its_caller(dc: Datacenter) -> None
         becomes(lambda: sleeps(dc, "web-2"), False)
 
 
-def test_a_command_pauses_and_dies_with_its_vm(up: Launched, dc: Datacenter) -> None:
+def test_a_command_pauses_and_dies_with_its_vm(dc: Datacenter, fusion: Fusion) -> None:
     vm, program = dc.vms["web-2"], dc.programs["web-2"]
     with waiting_in(vm.id) as given_up, waiting_in("web-2") as killed:
         vm.pause()
@@ -168,7 +168,7 @@ def test_a_command_pauses_and_dies_with_its_vm(up: Launched, dc: Datacenter) -> 
         vm.stop("force")
         assert "the command was killed with VM web-2" in killed.communicate()[1]
         assert (given_up.returncode, killed.returncode) == (143, 137)
-    assert "VM web-2 is off" in up.fusion("vm", "exec", "web-2", "true").stderr
+    assert "VM web-2 is off" in fusion("vm", "exec", "web-2", "true").err
     vm.start()
     program.wait_until_ready()
 
@@ -189,10 +189,10 @@ def test_a_shell_has_a_terminal_with_its_size_and_ctrl_c(dc: Datacenter, tmp_pat
         shell.until(lambda screen: "\n icanon" in screen)
 
 
-def test_logs_cannot_control_a_terminal_and_are_followed(up: Launched, dc: Datacenter) -> None:
+def test_logs_cannot_control_a_terminal_and_are_followed(dc: Datacenter, fusion: Fusion) -> None:
     vm = dc.vms["web-2"]
     assert vm.logs(last=1)[0].text == GREETING
-    document = up.fusion("vm", "logs", "web-2", "--json").stdout
+    document = fusion("vm", "logs", "web-2", "--json").out
     assert document.isascii()
     assert json.loads(document) == {"vm": "web-2", "lines": vm.logs().to_dicts()}
     with started("vm", "logs", "web-2", "--follow", "--last", "1") as following:
@@ -204,7 +204,9 @@ def test_logs_cannot_control_a_terminal_and_are_followed(up: Launched, dc: Datac
         following.terminate()
 
 
-def test_status_and_metrics_have_programs_and_probes(up: Launched, dc: Datacenter) -> None:
+def test_status_and_metrics_have_programs_and_probes(
+    up: Launched, dc: Datacenter, fusion: Fusion
+) -> None:
     status, web = dc.status(), dc.vms["web-1"]
     assert_typed([*status.programs, *status.probes])
     assert [(it.vm, it.ready) for it in status.programs] == [("web-1", True), ("web-2", True)]
@@ -212,7 +214,7 @@ def test_status_and_metrics_have_programs_and_probes(up: Launched, dc: Datacente
     assert up.told("vm", "show", "web-1")["program"] == dc.programs["web-1"].to_dict()
     assert web.show().program == status.programs[0]
     assert [row["state"] for row in up.told("probe", "list")["probes"]] == ["answering"]
-    assert "ready; 1 start" in up.fusion("vm", "show", "web-1").stdout
+    assert "ready; 1 start" in fusion("vm", "show", "web-1").out
     with build_opener(ProxyHandler({})).open(up.state.metrics_urls["launcher"]) as answer:
         page = answer.read().decode()
     assert 'fusion_probe_up{datacenter="views",probe="port"} 1' in page
@@ -222,7 +224,7 @@ def test_status_and_metrics_have_programs_and_probes(up: Launched, dc: Datacente
 
 @needs_chromium
 def test_all_views_show_a_program_that_has_ended(
-    up: Launched, dc: Datacenter, tmp_path: Path
+    up: Launched, dc: Datacenter, fusion: Fusion, tmp_path: Path
 ) -> None:
     vm = dc.vms["web-1"]
     with browser.begun(tmp_path) as page:
@@ -234,9 +236,7 @@ def test_all_views_show_a_program_that_has_ended(
         page.click_on(".programs button")
         page.shows("last exit with signal 9", ".program")
         page.shows("<b>hello</b> \\x1b]0;title", ".log")
-        if pictures := os.environ.get("PICTURES"):
-            page.driver.save_screenshot(f"{pictures}/ended.png")
-        said = " ".join(up.fusion("status").stdout.split())
+        said = " ".join(fusion("status").out.split())
         assert "outage · Probe port fails; The program of web-1 has ended" in said
         assert "web-1 ended 1 SIGKILL" in said
         with pytest.raises(WaitTimeout, match=r"web-1\.program\.state was ended"):
@@ -262,6 +262,7 @@ def test_a_collection_has_their_events_without_commands_and_output(
     assert b"<b>hello" not in everything
 
 
+@pytest.mark.processes  # it has a datacenter of its own, so one world is enough
 def test_the_example_passes(up: Launched, tmp_path: Path) -> None:
     example = Path(__file__).parents[2] / "examples/library/test_counter.py"
     assert "1 passed" in run_pytest(tmp_path, shutil.copy(example, tmp_path))

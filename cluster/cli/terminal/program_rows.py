@@ -38,7 +38,7 @@ def program_facts(row: Row) -> dict[str, str]:
 
 def probe_columns(rows: Sequence[Row]) -> list[Column]:
     def times(title: str, key: str, dispensable: int = 0) -> Column:
-        cells = ["-" if row[key] is None else format_duration(row[key]) for row in rows]
+        cells = [_time(row[key]) for row in rows]
         return Column(title, cells, right=True, dispensable=dispensable)
 
     failures = [printable(row["failure"] or "-") for row in rows]
@@ -53,6 +53,12 @@ def probe_columns(rows: Sequence[Row]) -> list[Column]:
         times("P99", "latency_p99_s", 4),
         Column("FAILURE", failures, dispensable=1, shortest=SHORTEST_NAME),
     ]
+
+
+def _time(time_s: float | None) -> str:
+    if time_s is None:
+        return "-"
+    return f"{1000 * time_s:.1f}ms" if time_s < 0.01 else format_duration(time_s)
 
 
 def _share(share: float | None) -> str:

@@ -6,6 +6,7 @@ Records have these tables, so they never name a command.
 from __future__ import annotations
 
 import asyncio
+import math
 from pathlib import Path
 
 from cluster.programs.overview import Overview, Row, is_missed, overview_or_unknown
@@ -61,10 +62,12 @@ class ProgramTables:
             row["name"]: [row[key] and round(row[key], 4) for key in _FIGURES]
             for row in overview.probes
         }
+        # Logs drop what is older than the first sample, and programs start before the console.
+        at_s = math.ceil(1000 * now_s) / 1000
         if figures != self._figures:
-            self._figures, patch.logs["probe_figures"] = figures, [[round(now_s, 3), figures]]
+            self._figures, patch.logs["probe_figures"] = figures, [[at_s, figures]]
         if lines := self._new_lines([row["vm"] for row in overview.programs]):
-            patch.logs["program_lines"] = lines
+            patch.logs["program_lines"] = [(at_s, *line) for line in lines]
 
     def _new_lines(self, vms: list[str]) -> list[tuple[float, str, str | None]]:
         """Return instant, VM and text of each; no text stands for lines that are left out."""
@@ -77,7 +80,7 @@ class ProgramTables:
             if len(entries) > room:
                 lines.append((entries[-room]["at_s"], vm, None))
             lines += [(it["at_s"], vm, _shortened(it["text"])) for it in entries[-room:]]
-        return sorted(lines, key=lambda line: line[0])
+        return lines
 
 
 def _shortened(text: str) -> str:

@@ -47,7 +47,7 @@ def test_a_tail_has_each_line_once_while_the_log_is_rotated(
 def test_the_console_marks_the_lines_that_it_leaves_out(tmp_path: Path) -> None:
     BoundedLog(ProgramPlaces(tmp_path).log("db")).write(lines(*range(5000)))
     ProgramTables(tmp_path).add(Overview([PROGRAM]), 1.0, patch := Patch())
-    texts = [text for _, _, text in patch.logs["program_lines"]]
+    texts = [text for *_, text in patch.logs["program_lines"]]
     assert texts == [None, *map(str, range(5000 - MOST_LINES, 5000))]
 
 

@@ -4,7 +4,7 @@
  * @typedef {{ began: number, ended: number | null, vm: string, id: string | null, state: string, cause: string | null,
  *   starts: number, exit_code: number | null, missed: boolean }} Program
  * @typedef {{ began: number, ended: number | null, name: string, state: string, failure: string }} Probe
- * @typedef {[time: number, vm: string, text: string | null]} LogLine without a text, lines are left out
+ * @typedef {[sampled: number, written: number, vm: string, text: string | null]} LogLine without a text, lines are left out
  */
 import { clock, number, plural, seconds } from "../format.js";
 import { vmSpec } from "../inventory.js";
@@ -57,13 +57,13 @@ export function VmProgram({ run, time }, vm) {
   const id = vmSpec(run, vm, time)?.id, program = at(/** @type {Program[] | undefined} */ (run.about.programs), time).find((row) => (row.id && id ? row.id === id : row.vm === vm));
   if (!program) return null;
   const { state, cause, starts, exit_code, missed } = program,
-    lines = /** @type {LogLine[]} */ (run.about.program_lines ?? []).filter(([from, of]) => of === program.vm && from <= time).slice(-LINES);
+    lines = /** @type {LogLine[]} */ (run.about.program_lines ?? []).filter(([sampled, , of]) => of === program.vm && sampled <= time + .05).slice(-LINES);
   return h("div.program",
     h("div.item", h("b", h("i.sign", { class: SIGNS[state] }), " Program"), h("span.push", { class: missed && "bad" }, state),
       h("small", [cause && `because ${cause}`, plural(starts, "start"), exit_code != null && `last exit with ${exit(exit_code)}`].filter(Boolean).join(" · "))),
     lines.length
       // The box is laid out from its end, so it stays there when lines come.
-      ? h("div.log", { tabindex: 0, role: "region", "aria-label": `Log of ${vm}` }, h("ol", lines.map(([from, , text]) =>
-        h("li", h("time", clock(from, run.about.starts)), text == null ? h("span.quiet", `more lines: fusion vm logs ${program.vm}`) : h("samp", text)))))
-      : h("p.quiet", "Its log has no lines."));
+      ? h("div.log", { tabindex: 0, role: "region", "aria-label": `Log of ${vm}` }, h("ol", lines.map(([, written, , text]) =>
+        h("li", h("time", clock(written, run.about.starts)), text == null ? h("span.quiet", `more lines: fusion vm logs ${program.vm}`) : h("samp", text)))))
+      : h("p.quiet", "Its log has no recent lines."));
 }
