@@ -74,6 +74,8 @@ def command_lines(programs: Programs) -> Iterator[str]:
     for texts, vms in owners.items():
         names = ", ".join(vms) if len(vms) <= 3 else f"{vms[0]} and {len(vms) - 1} more"
         yield from (f"{names}: {text}" for text in texts)
+    if programs.environment:
+        yield f"clients: {quoted([f'{name}={value}' for name, value in programs.environment])}"
     for probe in programs.probes:
         contact = probe.contact
         yield f"probe {probe.name}: {quoted(contact.run) or contact.tcp or contact.http}"
@@ -94,7 +96,8 @@ def is_installed(command: Sequence[str], folder: str, path: str | None = None) -
 
 
 def _check_installed(programs: Programs) -> None:
-    commands = [(f"probe {it.name}", it.contact.run, None) for it in programs.probes]
+    of_clients = dict(programs.environment).get("PATH")
+    commands = [(f"probe {it.name}", it.contact.run, of_clients) for it in programs.probes]
     with_paths: list[tuple[str, tuple[str, ...], str | None]] = [
         (f"VM {spec.vm}", command, dict(spec.environment).get("PATH"))
         for spec in programs.vms

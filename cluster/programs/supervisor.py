@@ -50,7 +50,9 @@ class Supervisor:
         self.published: dict[str, int] = {}
         values = {"DATA": str(places.clients), "ADDRESS": CLIENT_ADDRESS}
         #: Machine of probes, checks and commands. Nothing stops it.
-        self.clients = Machine(CLIENTS, values | {"FOLDER": self.programs.folder})
+        self.clients = Machine(
+            CLIENTS, values | {"FOLDER": self.programs.folder}, self.programs.environment
+        )
         self.clients_link = Link(CLIENTS, self.addresses)
         #: Called after each change of the status, the machine or the program of a guest.
         self.guest_changed = Event[[Guest]]()

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from fusion.availability.services.spec import ServiceSpec
+
 #: Each has a link and two helper processes, and all share the kernel's table of neighbours.
 MOST_VMS = 250
 
@@ -63,12 +65,26 @@ class ProbeSpec:
 
 
 @dataclass(frozen=True, slots=True)
+class CheckSpec:
+    """Command among the clients, at the end of an experiment whose file is in ``folder``."""
+
+    name: str
+    run: tuple[str, ...]
+    folder: str
+    timeout_s: float
+
+
+@dataclass(frozen=True, slots=True)
 class Programs:
     """All that a datacenter file would run. ``folder`` is that of the file, as an absolute path."""
 
     vms: tuple[ProgramSpec, ...] = ()
     probes: tuple[ProbeSpec, ...] = ()
     folder: str = ""
+    #: Variables of all commands among the clients.
+    environment: tuple[tuple[str, str], ...] = ()
+    #: Services that depend on probes. The roles know nothing of probes, so they lack these.
+    services: tuple[ServiceSpec, ...] = ()
 
     def of(self, vm: str) -> ProgramSpec | None:
         """Return the program of a VM, if it has one."""

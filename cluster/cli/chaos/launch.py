@@ -227,6 +227,8 @@ async def _datacenter(
     if place.why:
         replaced |= {"datacenter": name, "first_port": None}
     arguments += ["--replace", json.dumps(replaced)]
+    if loaded.run_programs:
+        arguments.append("--run-programs")
     launcher = SiteLaunchers(arguments, detached=False, warn=output.warning)
     try:
         yield await _launched(launcher, interrupted)

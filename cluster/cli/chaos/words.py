@@ -16,6 +16,9 @@ from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
 from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
+from cluster.tools.chaos.consent import command_lines
+from cluster.tools.chaos.report.programs import printable
+from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import (
     Evidence,
@@ -48,6 +51,9 @@ COLOURS = {
 #: Lists of targets name up to this number.
 MOST_NAMES = 8
 
+#: Last lines of the output of a check that are shown; the report has more.
+MOST_CHECK_LINES = 3
+
 
 def judged(judgement: Judgement) -> str:
     return output.painted(judgement.value, COLOURS[judgement], sys.stdout)
@@ -72,9 +78,20 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         if order.problem:
             what = f"{order} at {format_seconds(order.at_s)}"
             yield from paragraph(f"{what} {order.problem}", "  ", indent=4)
+    if evidence.run.programs is not None:
+        yield from _programs(evidence.run.programs)
     if waits := explain_waits(evidence.run):
         yield from paragraph(waits, "  ")
     yield f"repeat: {evidence.command}"
+
+
+def _programs(programs: ProgramEvidence) -> Iterator[str]:
+    """Yield the end of the output of each check, and the remarks on the programs."""
+    for check in programs.checks:
+        for line in check.output.splitlines()[-MOST_CHECK_LINES:]:
+            yield from paragraph(printable(line), f"  {check.name}: ", indent=4)
+    for remark in programs.remarks():
+        yield from paragraph(remark, "  ")
 
 
 def _findings(verdict: Verdict) -> Iterator[str]:
@@ -134,6 +151,9 @@ def plan_lines(loaded: Loaded) -> Iterator[str]:
         whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
         words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
         yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
+    if commands := [*command_lines(loaded)]:
+        yield "with --run-programs, it runs:"
+        yield from (f"  {line}" for line in commands)
     yield "blast radius:"
     for line in _radius_lines(loaded):
         yield from paragraph(line, "  ", indent=4)

@@ -113,10 +113,11 @@ class CheckedFile:
         if mistakes.sentences:
             raise DatacenterFileError(mistakes.sentences)
         if self.file.has_programs:
-            from cluster.files.datacenter.expansion.program_expansion import programs
+            from cluster.files.datacenter.expansion.program_expansion import programs, with_programs
 
             found = programs(self.file.probes, self.vms, self.folder)
-            datacenter = replace(datacenter, programs=found)
+            found = replace(found, environment=tuple(self.file.client_environment.items()))
+            datacenter = with_programs(datacenter, found)
         return replace(datacenter, notes=(*datacenter.notes, *unprotected(datacenter)))
 
 

@@ -7,6 +7,7 @@ from cluster.tools.chaos.file import Loaded
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, BlastRadius, Run
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import HIBERNATE
+from fusion.programs.measured import probe_clients
 
 #: State of a VM that the VRM cannot determine, for example after its own restart.
 UNKNOWN = "unknown"
@@ -64,7 +65,7 @@ def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:
         and not (span.state in _ASLEEP and span.entity in hibernated)
     ]
     suffered += [recovery.vm for recovery in run.recoveries]
-    silent = hibernated | halted
+    silent = hibernated | halted | {probe.vm for probe in probe_clients(loaded.datacenter)}
     suffered += [client.vm for client in run.clients if client.gaps and client.vm not in silent]
     suffered += [vm for pair in run.traffic if pair.gaps for vm in (pair.sender, pair.receiver)]
     return BlastRadius(planned_radius(loaded), tuple(dict.fromkeys(suffered)), tuple(carried))

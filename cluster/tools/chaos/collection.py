@@ -139,11 +139,13 @@ async def _clients(
         observer.gateway_zero_s,
         lasts_s,
         read_back,
-        wanted=observer.wanted | observer.serving,
-        existing=observer.existing_vms(lasts_s),
+        wanted=observer.wanted | observer.serving | observer.probes,
+        existing=observer.existing_vms(lasts_s) | observer.probes,
     )
+    seen = tuple(replace(it, acknowledged=False) if it.vm in observer.probes else it for it in seen)
     outcomes: dict[str, float] = {}
-    for pattern in ("", *all_classes(experiment, sorted(observer.wanted))):
+    classes = all_classes(experiment, sorted(observer.wanted))
+    for pattern in ("", *classes, *sorted(observer.probes)):
         outcomes.update(client_outcomes(seen, pattern))
     return seen, outcomes
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Sequence
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 import grpc
 
@@ -39,7 +39,11 @@ from cluster.tools.chaos.sites import SecondSiteObserver, SiteMeasurement
 from cluster.tools.chaos.spans import Spans
 from cluster.tools.chaos.vm_traffic import Pairs, VmTraffic
 from fusion.chaos.experiment.evidence import Measurement, Span, TrafficResult
+from fusion.programs.measured import with_probes
 from fusion.spec import ClientSpec, Datacenter
+
+if TYPE_CHECKING:
+    from cluster.tools.chaos.programs import ExperimentPrograms
 
 #: Time limit of the requests of a measurement, as a share of the interval.
 LOOK_SHARE = 0.8
@@ -52,6 +56,9 @@ READ_RECORDS_S = 600.0
 
 #: Number of requests per client, before a run, that show which clients have answers.
 EARLIER = 20
+
+#: Longest wait for an attempt of each probe before a run.
+FIRST_ATTEMPTS_S = 5.0
 
 #: Position after the end of every list.
 END = 1 << 62
@@ -76,8 +83,13 @@ class Observer:
         *,
         services: Sequence[str] = (),
         client_rows: Sequence[int] | None = None,
+        programs: ExperimentPrograms | None = None,
     ) -> None:
-        self.datacenter = datacenter
+        own_clients = self._first_probe = len(datacenter.clients)
+        self._programs = programs
+        datacenter = self.datacenter = with_probes(datacenter) if programs else datacenter
+        #: Names of the probes, which count as the last clients.
+        self.probes = frozenset(client.vm for client in datacenter.clients[own_clients:])
         self.clients: tuple[ClientSpec, ...] = datacenter.clients
         self.spans = Spans()
         self.loads = HostLoads(datacenter)
@@ -101,7 +113,7 @@ class Observer:
         #: Observer of both sites, if there are two.
         self.sites = SecondSiteObserver(network, datacenter) if datacenter.second_site else None
         # Without clients there is no gateway.
-        self._gateway = _gateway(network) if datacenter.clients else None
+        self._gateway = _gateway(network) if own_clients else None
         self._arrays = bool(datacenter.arrays)
         self._classes = tuple(classes)
         vms = [client.vm for client in self.clients]
@@ -112,7 +124,7 @@ class Observer:
             ServiceGauges(datacenter, self.clients, services) if datacenter.services else None
         )
         self._look_s, self._limit_s = look_s, LOOK_SHARE * look_s
-        rows = range(len(self.clients)) if client_rows is None else client_rows
+        rows = range(own_clients) if client_rows is None else client_rows
         self._index_of = {row: index for index, row in enumerate(rows)}  # of clients, by number
         self._measured = False
         self._answered: dict[int, bool] = {}  # by client: whether its last request was answered
@@ -137,6 +149,12 @@ class Observer:
         if self.traffic is not None:
             await self.traffic.warm_up(ONCE_S)
             await self._clock.sleep(self.traffic.warm_up_s)
+        if self._programs is not None:
+            await self._programs.begin()
+            if self.probes:  # so that the first measurement has an attempt of each
+                probes = self.clients[self._first_probe :]
+                usual_s = max(it.every_s + it.time_limit_s for it in probes)
+                await self._clock.sleep(min(usual_s, FIRST_ATTEMPTS_S))
         if self._gateway is not None:
             request = service_pb2.ReadAttemptsRequest(after=END)
             reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
@@ -152,6 +170,8 @@ class Observer:
         if self.traffic is not None:
             await self.traffic.begin(ONCE_S)
         self.zero_s = self._clock.now()
+        if self._gateway is None:
+            self.gateway_zero_s = self.zero_s
         states = await self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=ONCE_S)
         self.vrm_zero_s = states.now_s
         if self.sites is not None:
@@ -196,7 +216,7 @@ class Observer:
         values = {"vrm_up": float(states is not None)}
         elsewhere = await sites if sites else SiteMeasurement()
         values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
-        requests = self._requests_of(attempts)
+        requests = await self._with_probes(self._requests_of(attempts))
         if states is not None:
             hosts, vms = host_samples(states), elsewhere.with_first(vm_samples(states))
             self.spans.record(hosts, [vm for vm in vms if vm.name in self.wanted], at_s)
@@ -231,6 +251,15 @@ class Observer:
         self._answered.update(pairs)
         return requests
 
+    async def _with_probes(self, requests: ClientRequests | None) -> ClientRequests | None:
+        """Add the attempts of probes, which stay with the supervisor while the gateway is away."""
+        if requests is None or self._programs is None or not self.probes:
+            return requests
+        found, ahead_s = await self._programs.attempts(), self.gateway_zero_s - self.zero_s
+        rows = found.client + self._first_probe
+        moved = ClientRequests(rows, found.sent_s + ahead_s, found.ended_s + ahead_s, found.answered)
+        return ClientRequests.joined([requests, moved])
+
     def _ours(self, attempts: service_pb2.ReadAttemptsReply) -> ClientRequests:
         """Return the requests of the clients of this run."""
         # Reading repeated fields one by one is slow; [:] copies them to lists.
@@ -261,7 +290,7 @@ class Observer:
 
     async def _attempts(self) -> service_pb2.ReadAttemptsReply | None:
         if self._gateway is None:
-            return None
+            return service_pb2.ReadAttemptsReply(now_s=self._clock.now()) if self.probes else None
         request = service_pb2.ReadAttemptsRequest(after=self._position)
         return await self._try(self._gateway.ReadAttempts(request, timeout=self._limit_s))
 

@@ -79,11 +79,9 @@ def draw_faults(wish: RandomExperiment, parties: Parties) -> list[PlannedFault]:
     """Return faults at exponentially distributed intervals that do not contradict each other."""
     rng = generator(wish.seed, "random experiment")
     until_s = wish.for_s - min(REST_S, REST_SHARE * wish.for_s)
-    kinds = [
-        kind
-        for kind in KINDS
-        if parties.all_of(kind.spec.targets) and (parties.switched or not kind.spec.of_network)
-    ]
+    kinds = [kind for kind in KINDS if parties.can_suffer(kind)]
+    if parties.has_programs:  # many kernels cannot delay their packets
+        kinds.remove(FaultKind.SLOW_LINK)
     faults: list[PlannedFault] = []
     at_s = float(rng.exponential(wish.every_s))
     while at_s < until_s:

@@ -6,8 +6,10 @@ import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from cluster.api.connection import Connection
+from cluster.programs.client import SupervisorGone
 from cluster.runtime.clock import Clock
 from cluster.runtime.injector import Health, Injector
 from cluster.runtime.network import Network
@@ -31,6 +33,9 @@ from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFaul
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
+
+if TYPE_CHECKING:
+    from cluster.tools.chaos.programs import ExperimentPrograms
 
 #: Time limit for a datacenter until all its VMs run.
 READY_S = 300.0
@@ -84,14 +89,24 @@ class RunContext:
     client_rows: Sequence[int] | None = None
     repaired: Callable[[Sequence[Measurement]], bool] = as_planned
     finished: Callable[[Sequence[Measurement]], bool] = as_planned
+    programs: ExperimentPrograms | None = None  # None: all VMs are models
 
 
 async def settle(experiment: Experiment, context: RunContext) -> None:
-    """Wait until all hosts serve and all wanted VMs run, and then for ``settle_s``.
+    """Wait until all VMs run and their programs are ready, and then for ``settle_s``.
 
-    Raises ``FusionError`` after ``READY_S``.
+    Raises ``FusionError`` if that takes too long.
     """
-    observer = _observer(experiment, context)
+    await wait_until_up(experiment, context)
+    if context.programs is not None:
+        context.watcher(ExperimentProgress("starting programs", 0.0, READY_S))
+        await context.programs.wait_until_ready()
+    await context.clock.sleep(experiment.settle_s)
+
+
+async def wait_until_up(experiment: Experiment, context: RunContext) -> None:
+    """Wait until all hosts serve and all wanted VMs run. Raises ``FusionError`` after ``READY_S``."""
+    observer = _observer(experiment, replace(context, programs=None))
     began_s = context.clock.now()
     while _missing(look := await observer.measure(), context.datacenter):
         waited_s = context.clock.now() - began_s
@@ -103,7 +118,6 @@ async def settle(experiment: Experiment, context: RunContext) -> None:
             )
         context.watcher(ExperimentProgress("settling", waited_s, READY_S, look))
         await context.clock.sleep(experiment.look_s)
-    await context.clock.sleep(experiment.settle_s)
 
 
 async def wait_for_random_phase(experiment: Experiment, context: RunContext) -> None:
@@ -177,13 +191,16 @@ class _ExperimentRun:
                         await self._faults.heal_all(self._observer.now_s)
                     if not await self._take(step, under_way):
                         break
+        except* SupervisorGone as failures:
+            raise failures.exceptions[0] from None
         finally:
             await self._faults.heal_all(self._observer.now_s)
         self._report_progress("reading back")
         orders = await self._orders.outcomes()
         looks, struck = tuple(self._looks), self._faults.struck()
         run = await collect_run(self._experiment, self._observer, self._clock, looks, struck)
-        return replace(run, aborted=self._abort_reason, orders=orders)
+        run, programs = replace(run, aborted=self._abort_reason, orders=orders), self._context.programs
+        return run if programs is None else await programs.complete(run)
 
     async def _take(self, step: Step, under_way: asyncio.TaskGroup) -> bool:
         """Take one ``step`` of the timetable; return whether the run continues."""
@@ -253,4 +270,5 @@ def _observer(experiment: Experiment, context: RunContext) -> Observer:
         experiment.look_s,
         services=requested_services(experiment),
         client_rows=context.client_rows,
+        programs=context.programs,
     )

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TypeVar
 
 from cluster.api.worlds.simulated_deployment import connect_to
@@ -28,6 +29,7 @@ from cluster.tools.chaos.runner import (
     never_interrupted,
     settle,
     wait_for_random_phase,
+    wait_until_up,
 )
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment
@@ -42,7 +44,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class CompletedRun:
-    """A run, and the digest of the trace of its world, launch included."""
+    """A run, and the digest of the trace of its world, launch included; none with real programs."""
 
     run: Run
     digest: str
@@ -66,6 +68,7 @@ def settled_datacenter(
         silence(),
         SimulatedWorld(loaded.datacenter, loaded.datacenter.seed) as world,
         sampled(world, observers),
+        ExitStack() as programs,
     ):
         network = world.network("operator")
         context = RunContext(
@@ -77,19 +80,34 @@ def settled_datacenter(
             watcher=watcher,
             interrupted=interrupted,
         )
-        yield SettledDatacenter(world, context, loaded.experiment)
+        yield SettledDatacenter(world, context, loaded, programs)
 
 
 class SettledDatacenter:
     """A settled datacenter for one run. Failures are recorded in the evidence of the run."""
 
-    def __init__(self, world: SimulatedWorld, context: RunContext, experiment: Experiment) -> None:
+    def __init__(self, world: SimulatedWorld, context: RunContext, loaded: Loaded, programs: ExitStack) -> None:
+        self._programs = programs
         self._world = world
         self._context = context
         self._found: list[Violation] = []
         self._watch = Watch(world, self._found.append)
         world.launch()
-        self._failed = self._try(lambda: world.run(settle(experiment, context)))
+        self._failed = self._try(lambda: self._settle(loaded))
+
+    def _settle(self, loaded: Loaded) -> None:
+        """Real programs start once all VMs run, since time passes at speed 1 from then on."""
+        if loaded.run_programs and loaded.datacenter.programs is not None:
+            from cluster.simulated.world.programs import running_programs
+            from cluster.tools.chaos.programs import ExperimentPrograms
+
+            world, context = self._world, self._context
+            world.run(wait_until_up(loaded.experiment, context))
+            folder = Path(self._programs.enter_context(TemporaryDirectory(prefix="fusion-")))
+            client = self._programs.enter_context(running_programs(world, folder)).client
+            programs = ExperimentPrograms(loaded, client, world.clock, context.interrupted)
+            self._context = replace(context, programs=programs)
+        self._world.run(settle(loaded.experiment, self._context))
 
     @property
     def world(self) -> SimulatedWorld:
@@ -156,7 +174,7 @@ class SettledDatacenter:
         texts = tuple(f"{each.invariant} at {each.at_s:.3f} s: {each.text}" for each in found)
         outcomes = {**run.outcomes, "violations": float(len(found))}
         run = replace(run, outcomes=outcomes, violations=texts[:MOST_VIOLATIONS])
-        return CompletedRun(run, self._world.trace.digest)
+        return CompletedRun(run, "" if self._context.programs else self._world.trace.digest)
 
     def _try(self, work: Callable[[], T]) -> T | Run:
         """Return the result of ``work``, or an aborted run with the reason of its failure."""
@@ -172,6 +190,7 @@ class SettledDatacenter:
 
     def _run(self, experiment: Experiment, disturbed: bool) -> Run:
         run = self._world.run(self._measure(experiment, disturbed))
+        self._programs.close()
         self._watch.finish(_faults_ended_s(run, self._world))
         return run
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from cluster.simulated.runs import provenance
 from cluster.tools.chaos.blast_radius import blast_radius
+from cluster.tools.chaos.consent import check_programs
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from cluster.tools.chaos.settled_datacenter import CompletedRun, Watcher, settled_datacenter
@@ -31,8 +32,10 @@ def carry_out(
 ) -> Evidence:
     """Return the evidence of ``loaded`` under its seed; ``control`` is measured unless given.
 
-    Pictures of both runs are written to folders in ``history_files``, if given.
+    Pictures of both runs are written to folders in ``history_files``, if given. Raises
+    ``Refused`` if its programs may not or cannot run.
     """
+    check_programs(loaded)
     control_history_file, history_file = (
         (history_files / CONTROL, history_files / DISTURBED) if history_files else (None, None)
     )
@@ -48,7 +51,7 @@ def carry_out(
         )
     else:
         before = CompletedRun(control, "")
-    if interrupted() and before.run.aborted:
+    if before.run.aborted and (interrupted() or loaded.datacenter.programs):
         disturbed = before
     else:
         disturbed = run_in_new_world(

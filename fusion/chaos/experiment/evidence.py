@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from fusion.availability.services.outages import Step
+from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis
 
 #: States in which hosts and VMs do their work.
@@ -331,6 +332,7 @@ class Run:
     site_recoveries: tuple[SiteRecovery, ...] = ()
     waited_s: dict[str, float] = field(default_factory=dict)  # wall time without time, by cause
     stalls: tuple[str, ...] = ()  # of processes without a fault, on several machines
+    programs: ProgramEvidence | None = None  # None: no real ones ran
 
 
 #: Control of an experiment without faults: it would be the same run again.

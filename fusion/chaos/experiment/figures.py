@@ -19,6 +19,7 @@ class FigureScope(StrEnum):
     VM = "VMs"
     ALARM = "alarms"
     SERVICE = "services"
+    CHECK = "checks"
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +32,9 @@ class Figure:
     meaning: str
     by: FigureScope | None = None
 
+
+#: Figure of checks.
+EXIT_CODE = "exit_code"
 
 FIGURES: dict[str, Figure] = {
     figure.name: figure
@@ -256,6 +260,7 @@ FIGURES: dict[str, Figure] = {
             "moves of VMs back to a host that they left within six intervals",
         ),
         Figure("energy_kwh", FigureKind.OUTCOME, "kWh", "energy that the hosts used"),
+        Figure(EXIT_CODE, FigureKind.OUTCOME, "", "of a check at the end", by=FigureScope.CHECK),
         Figure("violations", FigureKind.OUTCOME, "violations", "invariants that were broken"),
     )
 }

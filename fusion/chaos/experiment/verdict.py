@@ -18,6 +18,7 @@ from fusion.chaos.experiment.evidence import (
     Run,
     Verdict,
 )
+from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import (
     UNMEASURED,
     FigureKey,
@@ -58,6 +59,9 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     judgement, why = _overall(experiment, run, findings, unsteady)
     if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
         judgement, why = INCONCLUSIVE, f"A machine did not keep up: {stalls[0]}, without a fault."
+    doubts = [each.programs.doubt for each in (run, control) if each.programs is not None]
+    if any(doubts) and not (run.aborted or run.violations):
+        judgement, why = INCONCLUSIVE, next(filter(None, doubts))
     return Verdict(judgement, why, tuple(findings))
 
 
@@ -260,6 +264,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         missing = (
             missing_requests(condition, run)
             or _unread_ledgers(condition, run)
+            or _problem_of_check(condition, run)
             or f"there was none ({figure.meaning})"
         )
         sentence = f"{UNMEASURED}: {missing}."
@@ -289,6 +294,11 @@ def _unread_ledgers(condition: Condition, run: Run) -> str:
     if not vms:
         return ""
     return f"at the end no client could read the ledger of {format_names(sorted({*vms}), NAMED)}"
+
+
+def _problem_of_check(condition: Condition, run: Run) -> str:
+    checks = run.programs.checks if run.programs and condition.figure == EXIT_CODE else ()
+    return next((check.problem for check in checks if check.name == condition.pattern), "")
 
 
 def _proves_no_alarm(condition: Condition, run: Run) -> bool:
@@ -352,4 +362,5 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
 def explain_waits(run: Run) -> str:
     """Return a sentence on how long the time of a live run stood still; empty if it did not."""
     waits = format_waits(run.waited_s)
-    return waits and f"Time waited {waits}; that does not change the verdict."
+    effect = "" if run.programs else "; that does not change the verdict"
+    return waits and f"Time waited {waits}{effect}."

@@ -31,7 +31,8 @@ def check_programs(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
         mistakes.add("vms", f"{len(names):,} VMs have a program; at most {MOST_VMS} can")
     if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
         _check_volumes(file, vms, names, mistakes)
-    places: dict[str, str] = {}
+    places = {name: plan.place for plan in vms for name in plan.names}  # figures name all alike
+    places |= {it.name: f"guest_clusters[{row}]" for row, it in enumerate(file.guest_clusters)}
     for index, probe in enumerate(file.probes):
         place = f"probes[{index}]"
         if (first := places.setdefault(probe.name, place)) != place:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
-from cluster.files.datacenter.expansion.service_expansion import members, patterns, services
+from cluster.files.datacenter.expansion.service_expansion import members, patterns, probe_members, services
 from cluster.files.datacenter.expansion.traffic_expansion import traffic
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
@@ -66,11 +66,14 @@ def _check_group(
     if len(vms) != len(file.vms):
         return  # the names of an invalid group are unknown
     key = "of" if kind == "at_least" else kind
-    ours = [*members(wanted, vms)]
-    if nobody := [each for each in patterns(wanted) if not [*members(each, vms)]]:
+    probes = [probe.name for probe in file.probes]
+    ours = [*members(wanted, vms), *probe_members(wanted, vms, probes)]
+    others = [each for each in patterns(wanted) if not [*members(each, vms)]]
+    if nobody := [each for each in others if not probe_members(each, vms, probes)]:
         known = [name for plan in vms for name in plan.names]
-        hint = did_you_mean(nobody[0], known, "there is")
-        mistakes.add(f"{place}.{key}", f"{nobody[0]!r} names no VM of this file; {hint}")
+        hint = did_you_mean(nobody[0], [*known, *probes], "there is")
+        what = "VM or probe" if probes else "VM"
+        mistakes.add(f"{place}.{key}", f"{nobody[0]!r} names no {what} of this file; {hint}")
     elif group.at_least is not None and group.at_least > len(ours):
         mistakes.add(f"{place}.at_least", f"{group.at_least} of {len(ours)} VMs cannot answer")
     elif entries := [each for each in file.traffic if each.name == group.over]:

@@ -117,7 +117,7 @@ def _services(file: schema.DatacenterFile, vms: Sequence[VmPlan]) -> tuple[Servi
         return ()
     from cluster.files.datacenter.expansion.service_expansion import services
 
-    return services(file.services, vms)
+    return services(file.services, vms, [probe.name for probe in file.probes])
 
 
 def notes_of(vms: Sequence[VmPlan]) -> tuple[str, ...]:

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from cluster.files.datacenter.expansion.plan import VmPlan
 from cluster.files.datacenter.schema.program_schema import Probe, Program, Ready
+from fusion.spec import Datacenter
+from fusion.programs.measured import probed
 from fusion.programs.spec import Contact, ProbeSpec, Programs, ProgramSpec, Restart
 
 
@@ -21,6 +24,23 @@ def programs(probes: Sequence[Probe], vms: Sequence[VmPlan], folder: Path) -> Pr
         ),
         tuple(map(_probe, probes)),
         str(folder.absolute()),
+    )
+
+
+def with_programs(datacenter: Datacenter, found: Programs) -> Datacenter:
+    """Return ``datacenter`` with its programs, which take the services that depend on probes."""
+    names = {probe.name for probe in found.probes}
+    theirs = probed(datacenter.services, names)
+    notes = (
+        f"services: {each.name} depends on probes, so only experiments with programs measure it"
+        for each in theirs
+    )
+    return replace(
+        datacenter,
+        programs=replace(found, services=theirs),
+        services=tuple(each for each in datacenter.services if each not in theirs),
+        clients=tuple(each for each in datacenter.clients if each.vm not in names),
+        notes=(*datacenter.notes, *notes),
     )
 
 

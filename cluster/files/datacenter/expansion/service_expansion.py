@@ -10,13 +10,15 @@ from cluster.files.datacenter.schema.service_schema import Group, Service
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 
 
-def services(entries: Sequence[Service], vms: Sequence[VmPlan]) -> tuple[ServiceSpec, ...]:
-    """Return the services of a file."""
+def services(
+    entries: Sequence[Service], vms: Sequence[VmPlan], probes: Sequence[str] = ()
+) -> tuple[ServiceSpec, ...]:
+    """Return the services of a file with these ``probes``."""
     return tuple(
         ServiceSpec(
             entry.name,
-            tuple(_group(group, vms) for group in entry.needs),
-            tuple(_group(group, vms) for group in entry.wants),
+            tuple(_group(group, vms, probes) for group in entry.needs),
+            tuple(_group(group, vms, probes) for group in entry.wants),
             entry.objective,
         )
         for entry in entries
@@ -37,12 +39,18 @@ def members(text: str, vms: Sequence[VmPlan]) -> Iterator[str]:
                 yield name
 
 
-def _group(group: Group, vms: Sequence[VmPlan]) -> ServiceGroup:
+def probe_members(text: str, vms: Sequence[VmPlan], probes: Sequence[str]) -> list[str]:
+    """Return the probes of those names in ``text`` that no VM has."""
+    wanted = [each for each in patterns(text) if probes and not any(members(each, vms))]
+    return [name for name in probes if any(fnmatchcase(name, each) for each in wanted)]
+
+
+def _group(group: Group, vms: Sequence[VmPlan], probes: Sequence[str]) -> ServiceGroup:
     [kind] = map(GroupKind, group.kinds)
     text = str(group.of if kind is GroupKind.AT_LEAST else getattr(group, kind))
     if kind is GroupKind.SERVICE:
         return ServiceGroup(kind, text, service=text)
-    ours = tuple(members(text, vms))
+    ours = (*members(text, vms), *probe_members(text, vms, probes))
     least = {GroupKind.ALL: len(ours), GroupKind.MAJORITY: len(ours) // 2 + 1}.get(kind, 1)
     return ServiceGroup(
         kind, text, ours, group.at_least or least, group.takeover or 0.0, group.over

@@ -124,6 +124,7 @@ EXAMPLES: Mapping[str, str] = {
     "environment": '{ETCD_NAME: "${VM}"}',
     "files": '{redis.conf: "bind ${ADDRESS}"}',
     "probes": '[{name: database, tcp: "db-1:5432"}]',
+    "client_environment": "{PGHOST: db-1}",
     "probes.name": "writes",
     "guest_cluster": "orders",
     "guest_clusters": '[{name: orders, vms: "db-{}"}]',

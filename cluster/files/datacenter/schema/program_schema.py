@@ -90,6 +90,7 @@ ClientText = Annotated[str, Before(_text), After(lambda text: words.check(text, 
 VmCommand = Annotated[list[VmText], Before(_list), Limits(1), After(_named)]
 #: Command that runs among the clients.
 ClientCommand = Annotated[list[ClientText], Before(_list), Limits(1), After(_named)]
+ClientEnvironment = dict[Annotated[str, After(_variable)], ClientText]
 
 
 def _check_one_way(entry: Ready | Probe, example: str) -> None:

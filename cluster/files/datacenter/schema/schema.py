@@ -344,6 +344,7 @@ class DatacenterFile(Entry):
     traffic: list[traffic_schema.Traffic] = []
     services: list[service_schema.Service] = []
     probes: list[program_schema.Probe] = []
+    client_environment: program_schema.ClientEnvironment = {}
     faults: Annotated[fault_schema.Faults | None, Before(given)] = None
     failure_rates: Annotated[fault_schema.Faults | None, Before(given)] = None
     alarms: alarm_schema.AlarmReceivers = like({})

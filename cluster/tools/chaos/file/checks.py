@@ -9,7 +9,7 @@ from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.tools.chaos.file.contradictions import check_contradictions
 from fusion.availability.alarms import ALARMS
-from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
+from fusion.chaos.experiment.figures import EXIT_CODE, FIGURES, FigureKind, FigureScope
 from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.selection import Parties, candidates, size_of
 from fusion.chaos.experiment.spec import (
@@ -31,6 +31,8 @@ from fusion.chaos.faults.kinds import ENDS, PartyRole
 from fusion.chaos.faults.parameters import LinkFault, key_of
 from fusion.chaos.faults.validation import find_problem
 from fusion.errors import NotFound
+from fusion.chaos.experiment.missing_requests import OF_LEDGERS
+from fusion.programs.measured import probe_clients, with_probes
 from fusion.spec import Datacenter
 from fusion.units import format_duration
 
@@ -55,8 +57,8 @@ OF_BALANCING = ("moves", "returns")
 OF_FAILOVERS = ("rto_s", "detection_s")
 
 
-def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) -> None:
-    """Add to ``mistakes`` every reason why ``experiment`` cannot be run or judged."""
+def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes, checks: Sequence[str] = ()) -> None:
+    """Add to ``mistakes`` every reason why ``experiment`` with ``checks`` cannot be judged."""
     parties = Parties.of(datacenter)
     _check_times(experiment, mistakes)
     for index, fault in enumerate(experiment.faults):
@@ -76,7 +78,16 @@ def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) ->
         if order.at_s >= experiment.duration_s:
             mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
     check_contradictions(experiment.faults, parties, mistakes)
-    _Conditions(experiment, datacenter, mistakes).check()
+    _check_checks(checks, datacenter, mistakes)
+    _Conditions(experiment, datacenter, checks, mistakes).check()
+
+
+def _check_checks(names: Sequence[str], datacenter: Datacenter, mistakes: Mistakes) -> None:
+    if names and datacenter.programs is None:
+        mistakes.add("checks", "they ask real programs, and there are none; give a VM a program")
+    for index, name in enumerate(names):
+        if name in names[:index]:
+            mistakes.add(f"checks[{index}].name", f"{name} is used twice; change one")
 
 
 def _check_targets(
@@ -197,14 +208,16 @@ def _check_names(experiment: Experiment, mistakes: Mistakes) -> None:
 class _Conditions:
     """Checks whether conditions can be evaluated."""
 
-    def __init__(self, experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes) -> None:
+    def __init__(self, experiment: Experiment, datacenter: Datacenter, checks: Sequence[str], mistakes: Mistakes) -> None:
+        self._checks = checks
+        self._probes = [client.vm for client in probe_clients(datacenter)]
         self._experiment = experiment
         self._hosts = len(datacenter.hosts)
         self._vms = [planned.spec.name for planned in datacenter.vms]
         self._guest_clusters = [each.name for each in datacenter.guest_clusters]
         self._asked = [client.vm for client in datacenter.clients]
         self._senders = [request.sender for request in datacenter.traffic.requests]
-        self._services = [service.name for service in datacenter.services]
+        self._services = [service.name for service in with_probes(datacenter).services]
         self._arrays = bool(datacenter.arrays)
         self._planned = any(cluster.planned for cluster in datacenter.clusters)
         self._migrates = self._planned or any(
@@ -255,17 +268,21 @@ class _Conditions:
 
     def _of_pattern(self, condition: Condition) -> str:
         pattern = condition.pattern
+        if condition.figure == EXIT_CODE and pattern not in self._checks:
+            hint = did_you_mean(pattern, self._checks, "there is") if self._checks else "add checks"
+            return f" needs the name of a check, as in '{EXIT_CODE} of NAME == 1'; {hint}"
         if not pattern:
             return ""
         match FIGURES[condition.figure].by:
             case None:
                 return f" has no value per VM; leave 'of {pattern}' out"
             case FigureScope.VM if condition.figure in OF_CLIENTS and any(
-                fnmatchcase(name, pattern) for name in self._guest_clusters
+                fnmatchcase(name, pattern) for name in (*self._guest_clusters, *self._probes)
             ):
                 return ""
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
-                return f" of {pattern}: no VM of the datacenter is called so"
+                probes = bool(self._probes) and condition.figure in OF_CLIENTS
+                return f" of {pattern}: no VM{' or probe' * probes} of the datacenter is called so"
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
                 hint = did_you_mean(pattern, list(ALARMS), "there are")
                 return f" of {pattern}: no alarm is called so; {hint}"
@@ -279,7 +296,8 @@ class _Conditions:
     def _measurable(self, condition: Condition) -> str:
         """Return the reason why ``condition`` can never be evaluated; empty if it can."""
         figure, pattern = condition.figure, condition.pattern or "*"
-        if figure in OF_CLIENTS and not any(fnmatchcase(vm, pattern) for vm in self._asked):
+        asked = self._asked if figure in OF_LEDGERS else [*self._asked, *self._probes]
+        if figure in OF_CLIENTS and not any(fnmatchcase(vm, pattern) for vm in asked):
             return f" is measured by clients, and no VM of {pattern} has any; add clients"
         if figure in OF_TRAFFIC and not any(fnmatchcase(vm, pattern) for vm in self._senders):
             return f" needs requests between VMs, and no VM of {pattern} sends any; add traffic"

@@ -17,6 +17,7 @@ from fusion.chaos.experiment.spec import (
     HOST_ACTIONS,
     MOVE_VOLUME,
     VM_ACTIONS,
+    Comparison,
     Condition,
     Experiment,
     ExperimentStep,
@@ -27,6 +28,8 @@ from fusion.chaos.experiment.spec import (
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
 from fusion.errors import InvalidInput
+from fusion.programs.spec import CheckSpec
+from fusion.chaos.experiment.figures import EXIT_CODE
 
 #: Kinds of the targets of orders that are not about VMs.
 _ROLES = {
@@ -57,7 +60,7 @@ def expand(
             for entry in file.hypotheses
         ),
         aborts=tuple(file.aborts),
-        expectations=tuple(file.expectations),
+        expectations=(*file.expectations, *_of_checks(file)),
         orders=tuple(
             _order(entry, index, mistakes)
             or ExperimentStep(0.0, VM_ACTIONS[0], vms=Selector(role="vm", count=1))
@@ -70,6 +73,18 @@ def expand(
         sources=sources,
         live_expectations=tuple(file.live_expectations),
     )
+
+
+def checks_of(file: ExperimentFile, folder: str) -> tuple[CheckSpec, ...]:
+    """Return the checks of a ``file`` in ``folder``."""
+    return tuple(CheckSpec(it.name, tuple(it.run), folder, it.timeout) for it in file.checks)
+
+
+def _of_checks(file: ExperimentFile) -> list[Condition]:
+    """Return the expectation of exit code 0 for each check for which none is written."""
+    written = {each.pattern for each in file.expectations if each.figure == EXIT_CODE}
+    names = dict.fromkeys(check.name for check in file.checks if check.name not in written)
+    return [Condition(EXIT_CODE, Comparison.EQUAL, 0.0, name) for name in names]
 
 
 def _stand_in(index: int) -> PlannedFault:

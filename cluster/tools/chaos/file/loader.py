@@ -23,12 +23,13 @@ from cluster.files.datacenter.schema.mistakes import (
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.tools.chaos.file.checks import check
-from cluster.tools.chaos.file.expansion import expand
+from cluster.tools.chaos.file.expansion import checks_of, expand
 from cluster.tools.chaos.file.mistakes import EXAMPLES, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import InvalidInput
+from fusion.programs.spec import CheckSpec
 from fusion.spec import Datacenter
 
 #: Keys that datacenter files do not have.
@@ -42,6 +43,7 @@ class Loaded:
     ``source`` is the name that the operator gave, and ``options`` are those of the command line
     that changed the datacenter. ``datasets`` is the folder with its traces, if not beside its file.
     The seed of the datacenter decides its properties, that of the experiment the course of a run.
+    Its programs and ``checks`` run only with ``run_programs``, the consent of the user.
     """
 
     source: str
@@ -50,6 +52,8 @@ class Loaded:
     replaced: dict[str, Any] = field(default_factory=dict)
     options: tuple[str, ...] = ()
     datasets: Path | None = None
+    checks: tuple[CheckSpec, ...] = ()
+    run_programs: bool = False
 
     def with_seed(self, seed: int) -> Loaded:
         """Return the experiment under another seed, in the same datacenter."""
@@ -102,7 +106,8 @@ def load(
         sources[Path(datacenter_source).name] = _sha256(written)
     experiment = expand(file, datacenter_source, sources, mistakes)
     before = len(mistakes.sentences)
-    check(experiment, datacenter, mistakes)
+    checks = checks_of(file, str((folder or Path(str(_folder()))).absolute()))
+    check(experiment, datacenter, mistakes, [each.name for each in checks])
     if before:  # stand-ins decide which measurements fall within faults
         mistakes.sentences = [
             *mistakes.sentences[:before],
@@ -116,6 +121,7 @@ def load(
         replace(datacenter, seed=experiment.seed),
         file.replaced(),
         datasets=datasets,
+        checks=checks,
     )
     return loaded if seed is None else loaded.with_seed(seed)
 

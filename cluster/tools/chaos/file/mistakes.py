@@ -15,6 +15,8 @@ EXAMPLES: Mapping[str, str] = {
     "expectations": "[lost_durable_entries == 0]",
     "live_expectations": "[longest_gap_s <= 300ms]",
     "aborts": "[vms_running_share < 50%]",
+    "checks": "[{name: healthy, run: [etcdctl, endpoint, health]}]",
+    "checks.name": "healthy",
     "orders": "[{at: 10s, migrate: web-01}]",
 }
 

@@ -6,6 +6,7 @@ from typing import Annotated, Any, Literal
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
+from cluster.files.datacenter.schema.program_schema import ClientCommand
 from cluster.files.datacenter.schema.readers import After, Before, Limits, Parsed
 from cluster.files.datacenter.schema.values import (
     Capacity,
@@ -108,6 +109,14 @@ class HypothesisEntry(Entry):
     tolerance: DurationOrZero = 0.0
 
 
+class CheckEntry(Entry):
+    """A command among the clients at the end."""
+
+    name: Name
+    run: ClientCommand
+    timeout: Duration = 30.0
+
+
 def _one_line(value: str) -> str:
     return " ".join(value.split())
 
@@ -115,7 +124,7 @@ def _one_line(value: str) -> str:
 #: Keys of the datacenter file that experiments can have, in place of those of their datacenter.
 REPLACING = (
     *("clients", "clusters", "guest_clusters", "heartbeat", "hosts", "vms"),
-    *("networks", "security_groups", "services", "traffic"),
+    *("networks", "probes", "security_groups", "services", "traffic"),
 )
 
 
@@ -134,6 +143,7 @@ class ExperimentFile(Entry):
     hosts: Any = None
     vms: Any = None
     networks: Any = None
+    probes: Any = None
     security_groups: Any = None
     services: Any = None
     traffic: Any = None
@@ -148,6 +158,7 @@ class ExperimentFile(Entry):
     aborts: list[Written] = []
     expectations: list[Written] = []
     live_expectations: list[Written] = []
+    checks: list[CheckEntry] = []
 
     def replaced(self) -> dict[str, Any]:
         """Return the values that replace those of the datacenter, by key."""

@@ -19,10 +19,12 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.programs.client import SupervisorClient
 from cluster.runtime.injector import Injector
 from cluster.simulated.runs import provenance
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.blast_radius import blast_radius
+from cluster.tools.chaos.consent import check_programs
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.live.clients import (
     ClientChoice,
@@ -33,6 +35,7 @@ from cluster.tools.chaos.live.clients import (
 from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
 from cluster.tools.chaos.live.precision import Precision
 from cluster.tools.chaos.live.site_checks import violations_of_sites
+from cluster.tools.chaos.programs import ExperimentPrograms
 from cluster.tools.chaos.retries import PATIENCE_S
 from cluster.tools.chaos.runner import (
     READY_S,
@@ -44,7 +47,6 @@ from cluster.tools.chaos.runner import (
 )
 from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
-from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
@@ -67,11 +69,17 @@ def difference(loaded: Loaded, running: Datacenter) -> str:
         ("traffic", wanted.traffic, running.traffic),
         ("sites", sites_of(wanted), sites_of(running)),
         ("groups", wanted.site_groups, running.site_groups),
+        ("programs", _programs_of(wanted), _programs_of(running)),
         ("clients", True, same_clients or not fixed_clients),
     ):
         if ours != theirs:
             return what
     return ""
+
+
+def _programs_of(datacenter: Datacenter) -> object:
+    """Return its programs, wherever its file is: a copy of a packaged one has the same."""
+    return datacenter.programs and replace(datacenter.programs, folder="", services=())
 
 
 async def carry_out(
@@ -88,6 +96,7 @@ async def carry_out(
 
     ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter.
     """
+    check_programs(loaded)
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
     clock = clock_of(run)
     network = LiveNetwork(AddressBook(run.file, run.addresses), clock, Tls.recorded(run.tls))
@@ -95,8 +104,13 @@ async def carry_out(
     precision = Precision(loaded.experiment, clock)
     membership = clock.join("the experiment", MemberKind.EXPERIMENT, precision.silence_s)
     choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
+    programs = None
+    if loaded.datacenter.programs is not None:
+        programs = ExperimentPrograms(
+            loaded, SupervisorClient(Path(run.folder)), clock, interrupted
+        )
     try:
-        async with added_clients(choice, network, _longest_s(loaded.experiment)) as rows:
+        async with added_clients(choice, network, _longest_s(loaded)) as rows:
             context = RunContext(
                 datacenter=replace(loaded.datacenter, clients=choice.clients),
                 clock=clock,
@@ -106,6 +120,7 @@ async def carry_out(
                 watcher=watcher,
                 interrupted=interrupted,
                 client_rows=rows,
+                programs=programs,
             )
             then = loaded
             if not loaded.experiment.has_faults:
@@ -128,6 +143,8 @@ async def carry_out(
         command += ["--speed", f"{clock.speed:g}"]
     if run.cabling is not None:
         command.append("--netns")
+    if loaded.datacenter.programs is not None:
+        command.append("--run-programs")
     return Evidence(
         experiment=experiment,
         world=World.LIVE,
@@ -141,9 +158,10 @@ async def carry_out(
     )
 
 
-def _longest_s(experiment: Experiment) -> float:
+def _longest_s(loaded: Loaded) -> float:
     """Return a time after which both runs have ended in any case."""
-    return 2 * (READY_S + experiment.settle_s + experiment.duration_s + PATIENCE_S * 10)
+    lasts_s = loaded.experiment.settle_s + loaded.experiment.duration_s
+    return 2 * (2 * READY_S + lasts_s + sum(it.timeout_s for it in loaded.checks) + PATIENCE_S * 10)
 
 
 async def _alerts(state: RunState, run: Run) -> tuple[ObservedAlert, ...] | None:

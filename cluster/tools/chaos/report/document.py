@@ -22,6 +22,9 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
     verdict = evidence.verdict
     facts = asdict(evidence)
     findings = facts.pop("verdict")["findings"]
+    for run in (facts["control"], facts["run"]):
+        if run["programs"] is None:
+            del run["programs"]
     return {
         "format": FORMAT,
         "verdict": str(verdict.judgement),

@@ -7,6 +7,7 @@ from cluster.files.reports.page import document, provenance, section
 from cluster.tools.chaos.report.blast import blast_radius
 from cluster.tools.chaos.report.findings import findings, measures, summary, verdict, warnings
 from cluster.tools.chaos.report.phases import stacked
+from cluster.tools.chaos.report.programs import checks, logs
 from cluster.tools.chaos.report.site_recoveries import site_recoveries
 from cluster.tools.chaos.report.tables import tables
 from cluster.tools.chaos.report.timeline import axis_of, timeline
@@ -29,14 +30,17 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         verdict(evidence),
         warnings(evidence),
         measures(evidence),
+        element("p", " ".join(run.programs.remarks()), class_="note explained") if run.programs else None,
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
         if evidence.verdict.findings
         else None,
+        checks(run.programs),
         section("Outages", outage_table(run, outages, shown), format_count(len(outages), "outage"))
         if outages
         else None,
         section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
+        logs(run),
         section("Recovery of each VM", stacked(run.recoveries), recovered)
         if run.recoveries
         else None,

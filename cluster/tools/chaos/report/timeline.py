@@ -31,6 +31,7 @@ from cluster.tools.chaos.report.migration_lanes import (
 from cluster.tools.chaos.report.order_lanes import order_lanes
 from cluster.tools.chaos.report.outages import LOST, UNKNOWN, outages
 from cluster.tools.chaos.report.phases import PhaseColours, lasting_s, phase_bars
+from cluster.tools.chaos.report.programs import program_lanes
 from cluster.tools.chaos.report.service_lanes import key_of_services, other_services, service_rows
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import (
@@ -109,6 +110,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
             rows_as_lanes(axis, switch_rows(run.recommendations), "host"),
             key=key_of_switches(run.recommendations),
         ),
+        *program_lanes(axis, run.programs),
         group(
             "Clients",
             _clients(axis, run.clients),

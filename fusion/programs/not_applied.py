@@ -1,0 +1,33 @@
+"""Effects of the model that real programs do not get."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator
+
+from fusion.base.names import format_names
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter
+
+_NAMED = 5
+
+_OF_FAULTS = {
+    FaultKind.SLOW_HOST: "the processor time that slow_host takes",
+    FaultKind.LOAD_BURST: "the processor load of load_burst",
+    FaultKind.GUEST_MEMORY_HOG: "the memory load of guest_memory_hog",
+    FaultKind.GUEST_NETWORK_HOG: "the traffic of guest_network_hog",
+    FaultKind.CLOCK_OFFSET: "the wrong time of clock_offset",
+}
+
+
+def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
+    """Yield a clause for each effect of ``datacenter`` and of the kinds ``faults``."""
+    programs, kinds = datacenter.programs, set(faults)
+    ours = [vm.spec for vm in datacenter.vms if programs and programs.of(vm.spec.name)]
+    if not ours:
+        return
+    yield "the speed of vCPUs and their steal time"
+    if limited := [spec.name for spec in ours if spec.cpu.limit_mhz < math.inf]:
+        yield f"the processor limit of {format_names(limited, _NAMED)}"
+    yield "the sizes and speeds of memory and disks"
+    yield from (clause for kind, clause in _OF_FAULTS.items() if kind in kinds)
