@@ -31,9 +31,10 @@ def percents(datacenter: Datacenter) -> np.ndarray:
 def test_every_scenario_starts_with_what_it_is_for() -> None:
     assert scenarios() == [
         *("balancing", "boot-storm", "clustered-database"),
-        *("consolidation", "demo", "desktops", "evacuation", "everything", "growth"),
+        *("consolidation", "demo", "desktops", "etcd", "evacuation", "everything", "growth"),
         *("ha", "hosting"),
-        *("images", "memory", "migration", "nights", "paired-array", "pairs", "planetlab"),
+        *("images", "memory", "migration", "nights", "paired-array", "pairs", "patroni"),
+        *("planetlab", "redis"),
         *("seeds", "storage-seeds", "thousand", "tour", "two-sites", "two-vrms"),
         *("virtual-desktops", "vrm-seeds"),
     ]

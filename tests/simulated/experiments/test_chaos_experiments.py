@@ -52,6 +52,7 @@ from fusion.chaos.faults.parameters import (
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from fusion.spec import GIB, ArraySpec, ClientSpec, DatastoreSpec, VolumeSpec
+from tests.support.program_experiments import allowed, assert_held
 from tests.support.raised_alarms import raised_alarms
 from tests.support.single_role import alone
 from tests.support.small_worlds import small_datacenter
@@ -449,10 +450,10 @@ def test_the_alarms_of_each_packaged_experiment_are_documented() -> None:
 @pytest.mark.timeout(360)  # one of them lasts an hour
 @pytest.mark.parametrize("name", experiments())
 def test_packaged_experiments_pass(name: str, seed: int) -> None:
-    loaded = load(name)
+    loaded = allowed(load(name))
     with raised_alarms() as alarms:
         evidence = carry_out(loaded.with_seed(seed), control=NOTHING)
-    assert evidence.verdict.judgement is Judgement.PASS, evidence.verdict
+    assert_held(evidence)
     varying = documented_alarms(3).get(name, set()) if seed != loaded.experiment.seed else set()
     assert alarms.names - varying == documented_alarms()[name] - varying
     assert alarms.active == set()
