@@ -33,6 +33,7 @@ vms:
         - --initial-cluster=etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
       ready: {run: [etcdctl, endpoint, health]}
 
+# etcdctl refuses --endpoints beside this variable.
 client_environment: {ETCDCTL_ENDPOINTS: "etcd-1:2379,etcd-2:2379,etcd-3:2379"}
 
 probes:
