@@ -17,12 +17,13 @@ import pytest
 
 from cluster import CommandFailed, Datacenter, InvalidInput, NotFound, Refused, WaitTimeout
 from cluster.api.worlds.console_page import write_history
+from cluster.cli.main import run
 from cluster.programs.permission import check_machine
 from cluster.telemetry.observe.dashboards.real_programs import REAL_PROGRAMS
 from tests.browser import browser
 from tests.browser.browser import needs_chromium
 from tests.cluster.api.test_pytest_plugin import run_pytest
-from tests.support.cli_output import Fusion
+from tests.support.cli_output import CommandResult, Fusion
 from tests.support.library_rows import assert_typed
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 from tests.support.terminal import TMUX, terminal
@@ -84,6 +85,11 @@ def dc(up: Launched) -> Iterator[Datacenter]:
             connected.programs.wait_until_ready()
             connected.wait_until(lambda: connected.probes["port"].state == "answering")
             yield connected
+
+
+@pytest.fixture
+def fusion(capsys: pytest.CaptureFixture[str]) -> Fusion:
+    return lambda *words: CommandResult(run(words), *capsys.readouterr())
 
 
 def started(*words: str) -> subprocess.Popen[str]:

@@ -10,6 +10,7 @@ from typing import Any, Protocol
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
 from cluster.tools.console.older_runs import TableRun, has_tables
+from cluster.tools.console.recorded_programs import with_programs
 from fusion.errors import InvalidInput
 
 #: Most runs that a page offers, and those that stay in memory.
@@ -35,7 +36,7 @@ def read(folder: Path) -> Recording:
     """
     run = _as_recorded(folder)
     try:
-        run.document = with_health(run.document)
+        run.document = with_health(with_programs(run.document, folder))
     except (AttributeError, LookupError, TypeError, ValueError):
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run

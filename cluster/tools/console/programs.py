@@ -9,7 +9,7 @@ import asyncio
 import math
 from pathlib import Path
 
-from cluster.programs.overview import Overview, Row, is_missed, overview_or_unknown
+from cluster.programs.overview import Overview, is_missed, overview_or_unknown
 from cluster.programs.places import ProgramPlaces
 from cluster.programs.tail import LogTail, printable
 from cluster.telemetry.state_history.sections.section import Patch
@@ -56,7 +56,8 @@ class ProgramTables:
             kept = {key: row[key] for key in ("vm", "id", "state", "cause", "starts", "exit_code")}
             self._programs.put(row["vm"], kept | {"missed": is_missed(row)}, now_s, patch)
         for row in overview.probes:
-            state = {"name": row["name"], "state": row["state"], "failure": _failure(row)}
+            failure = kind_of_failure(row["failure"] or "")
+            state = {"name": row["name"], "state": row["state"], "failure": failure}
             self._probes.put(row["name"], state, now_s, patch)
         figures = {
             row["name"]: [row[key] and round(row[key], 4) for key in _FIGURES]
@@ -79,17 +80,17 @@ class ProgramTables:
         for vm, entries in written.items():
             if len(entries) > room:
                 lines.append((entries[-room]["at_s"], vm, None))
-            lines += [(it["at_s"], vm, _shortened(it["text"])) for it in entries[-room:]]
+            lines += [(it["at_s"], vm, shortened(it["text"])) for it in entries[-room:]]
         return lines
 
 
-def _shortened(text: str) -> str:
+def shortened(text: str) -> str:
+    """Return a line of a log for the page."""
     return printable(text[:LONGEST_LINE]) + "…" * (len(text) > LONGEST_LINE)
 
 
-def _failure(probe: Row) -> str:
+def kind_of_failure(failure: str) -> str:
     """Return the kind of a failure, without the name or the output of a command."""
-    failure: str = probe["failure"] or ""
     if failure.startswith("exit code"):
         return failure.partition(":")[0]
     return "its command cannot start" if " cannot start in " in failure else failure

@@ -13,6 +13,7 @@ from cluster.programs.places import ProgramPlaces
 from cluster.programs.tail import LogTail
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.programs import MOST_LINES, ProgramTables
+from cluster.tools.console.recorded_programs import with_programs
 from fusion.health.verdict import Observations, assess
 
 PROGRAM = {"vm": "db", "id": "i-00000001", "state": "ready", "cause": None, "starts": 1}
@@ -73,6 +74,32 @@ def test_the_console_names_no_command(tmp_path: Path, failure: str) -> None:
 def test_health_follows_programs(changes: dict[str, object], level: str, summary: str) -> None:
     health = assess(Observations(programs=Overview([PROGRAM | changes]).troubles))
     assert (health.level, health.summary) == (level, summary)
+
+
+def test_a_record_has_the_states_and_lines_of_its_logs(tmp_path: Path) -> None:
+    places, document = ProgramPlaces(tmp_path), {"tables": {}, "logs": {}}
+    assert with_programs(document, tmp_path) == document
+    events = [
+        {"kind": "started", "text": "db has started its program"},
+        {"kind": "ready", "text": "db has a program that is ready"},
+        {"kind": "paused", "text": "db is paused, because its host hangs"},
+        {"kind": "probe-failed", "text": "probe p fails: exit code 1: etcdctl", "probe": "p"},
+        {"kind": "continued", "text": "db goes on"},
+        {"kind": "failed", "text": "db cannot start its program: 'etcd'"},
+        {"kind": "ended", "text": "db has a program that cannot start", "exit_code": 127},
+    ]
+    BoundedLog(places.events).write([{"at_s": at, "vm": "db"} | it for at, it in enumerate(events)])
+    BoundedLog(places.log("db")).write(lines(1))
+    found = with_programs(document, tmp_path)
+    assert [
+        (it["began"], it["state"], it["cause"]) for it in found["tables"]["programs"].values()
+    ] == [
+        *((0, "starting", None), (1, "ready", None), (2, "paused", "its host hangs")),
+        *((4, "ready", None), (6, "ended", None)),
+    ]
+    assert found["tables"]["probes"]["1"]["failure"] == "exit code 1"
+    assert found["logs"] == {"program_lines": [(1.0, 1.0, "db", "1")]}
+    assert "etcd" not in str(found)
 
 
 def test_health_is_unknown_without_the_supervisor() -> None:
