@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import fields
+from pathlib import Path
 from typing import Any
 
 import grpc
@@ -13,6 +14,7 @@ from cluster.live.network.network import LiveNetwork
 from cluster.live.run.run_state import SIMULATED, RunState, launched_by_other_version
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import cannot_advance, status_of
+from cluster.programs.places import ProgramPlaces
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import time_pb2 as pb
 from cluster.rpc.v1.time_pb2_grpc import TimeStub
@@ -20,7 +22,8 @@ from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC
 from fusion.base.skipped_time import Obstacle, SkippedTime
 from fusion.base.time_status import TimeStatus, check_new_speed
-from fusion.errors import FusionError, NothingRuns
+from fusion.errors import FusionError, NothingRuns, Refused
+from fusion.programs.notes import NO_ADVANCE
 
 #: Wall time limit for a change; it takes a third of a second unless the launcher is starved.
 CHANGE_S = 30.0
@@ -67,6 +70,8 @@ class TimeControl:
         skips_quiet: bool = False,
     ) -> TimeStatus:
         """Let a simulated datacenter go on as fast as it can; cancelling this stops it."""
+        if self._run.folder and ProgramPlaces(Path(self._run.folder)).exist:
+            raise Refused(NO_ADVANCE)
         if self._run.world != SIMULATED:
             raise cannot_advance(self._run.datacenter)
         request = pb.AdvanceTimeRequest(duration_s=duration_s, skip_quiet=skips_quiet)

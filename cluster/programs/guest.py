@@ -109,6 +109,17 @@ class Guest:
         self._holds.append(cause)
         return release
 
+    def prolong_pause(self, duration_s: float) -> None:
+        """Keep its processes stopped for at least ``duration_s`` from now on."""
+        cause = self._pause_cause()
+
+        def release() -> None:
+            self._holds.remove(cause)
+            self.follow()
+
+        self._holds.append(cause)
+        asyncio.get_running_loop().call_later(duration_s, release)
+
     def note(self, kind: str, text: str, **details: object) -> None:
         """Log an event of this guest, and call its followers."""
         self._supervisor.log_event(kind, self.name, text, **details)

@@ -18,6 +18,9 @@ from fusion.programs.facts import GuestFact, GuestState
 #: Time between two looks at the process of a host. Nothing announces that it was stopped.
 WATCH_S = 0.005
 
+#: A pause may be too short by this much.
+_EXACT_S = 0.01
+
 
 @dataclass(slots=True)
 class _Watched:
@@ -38,6 +41,7 @@ class Sources:
         self._numbers = count(1)
         self._feeds: dict[str, Request] = {}  # the last one of each host
         self._watched: dict[str, _Watched] = {}  # by source
+        self._late_s: dict[Guest, float] = {}  # delays with which present pauses began
         self._watching: asyncio.Task[None] | None = None
         supervisor.reported.follow(self._report)
 
@@ -90,11 +94,20 @@ class Sources:
 
     def _follow_facts(self, due_wall_s: float) -> None:
         for guest in [*self._supervisor.guests.values()]:
-            if guest.facts.status != guest.status:
-                before = guest.machine, guest.is_paused
-                guest.follow()
-                if (guest.machine, guest.is_paused) != before:
-                    self._supervisor.note_delay(guest, due_wall_s)
+            if (status := guest.facts.status) == guest.status:
+                continue
+            delay_s = time.monotonic() - due_wall_s
+            if status.state is not GuestState.PAUSED:
+                # On a busy machine, a pause that began late keeps its length.
+                rest_s = self._late_s.pop(guest, 0.0) - delay_s
+                if rest_s > _EXACT_S and guest.is_paused and status.state.executes:
+                    guest.prolong_pause(rest_s)
+            elif guest.executes:
+                self._late_s[guest] = delay_s
+            before = guest.machine, guest.is_paused
+            guest.follow()
+            if (guest.machine, guest.is_paused) != before:
+                self._supervisor.note_delay(guest, due_wall_s)
 
     async def _watch(self) -> None:
         """Look at the processes that have guests with programs."""

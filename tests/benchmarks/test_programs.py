@@ -30,7 +30,7 @@ def test_pauses_of_migrations(start, tmp_path, monkeypatch):
             until(lambda before=before: a.logged("pause")[before:])
             dc.run("100ms")
             seen_s = max(each["lasted_s"] for each in a.logged("pause")[before:])
-            errors_ms.append(1000 * abs(seen_s - [*dc.migrations][-1].downtime_s))
+            errors_ms.append(1000 * abs(seen_s - [*dc.migrations][-1].progress.downtime_s))
         print(
             f"\n{dc.world}: {TRIALS} pauses differ from the model's by "
             f"{statistics.median(errors_ms):.1f} ms (median), {max(errors_ms):.1f} ms at most"

@@ -286,9 +286,9 @@ def test_a_pause_of_the_datacenter_stops_it(dc, a):
 def test_time_keeps_its_speed(dc):
     with pytest.raises(Refused, match="real programs need real time"):
         dc.time.set_speed(2)
-    with pytest.raises(Refused, match="real"):
+    with pytest.raises(Refused, match="real programs need real time"):
         dc.time.advance("1m")
-    with pytest.raises(Refused, match="real"):
+    with pytest.raises(Refused, match="real programs need real time"):
         dc.run("1m", skip_quiet=True)
     assert dc.time.speed == 1
 

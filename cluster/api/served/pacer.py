@@ -17,7 +17,7 @@ from cluster.runtime.hooks import Event
 from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
 from fusion.errors import Refused
-from fusion.programs.notes import ONLY_SPEED_1
+from fusion.programs.notes import NO_ADVANCE, ONLY_SPEED_1
 
 if TYPE_CHECKING:
     from cluster.simulated.world.programs import WorldPrograms
@@ -112,7 +112,7 @@ class Pacer:
         Raises ``SimulationFailed``, ``Refused``, and ``Closed``.
         """
         if self.programs is not None:
-            raise Refused("real programs need real time, so it cannot be advanced; wait instead")
+            raise Refused(NO_ADVANCE)
         simulation, key = self._simulation, object()
         self._advances.append(key)
         try:

@@ -100,7 +100,7 @@ def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: b
         if prepared.starts_now and datacenter.speed == 1 and datacenter.programs is None:
             page.keep_date()
     notes = [_TOO_FAST.format(speed=datacenter.speed)] if prepared.too_fast else []
-    record.update(launched_at=origin.unix_s, origin=origin, notes=notes)
+    record.update(launched_at=origin.unix_s, origin=origin, notes=[*record.state.notes, *notes])
     if prepared.starts_now:  # the file was read before Ray started
         return replace(datacenter, starts_at=origin.date())
     return datacenter

@@ -2,14 +2,17 @@
 
 import json
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 from cluster import Datacenter, InvalidInput, Refused
+from cluster.cli.chaos.survey_runs import Design, Options
 from cluster.files.datacenter.loader import NO_FILE, load
 from cluster.files.datacenter_json import from_json, to_json, to_text
+from cluster.live.launch.steps import needed_tls
 from fusion.programs import words
-from fusion.programs.notes import AS_MODELS
+from fusion.programs.notes import AS_MODELS, notes_on_limits
 from fusion.programs.published import parse_published
 
 HOSTS = [{"name": "cna-{}", "count": 2, "cores": 8, "mhz": 2400, "memory": "64GiB"}]
@@ -126,3 +129,24 @@ def test_commands_treat_the_vms_as_models(fusion, tmp_path, command):
     done = fusion(command[0], str(file), *command[1:])
     assert done.code == 0, done.err
     assert done.err.count(AS_MODELS) == 1
+
+
+def test_several_machines_are_refused():
+    prepared = SimpleNamespace(datacenter=load(NO_FILE, replaced=keys()))
+    nodes = [SimpleNamespace(here=True), SimpleNamespace(here=False)]
+    assert needed_tls(prepared, nodes[:1]) is None
+    with pytest.raises(Refused, match="real programs need one machine"):
+        needed_tls(prepared, nodes)
+
+
+def test_a_launch_names_the_limits_that_it_does_not_apply():
+    limited = VM | {"program": RUN, "cpu": {"limit": 500}}
+    (note,) = notes_on_limits(load(NO_FILE, replaced=keys(vms=[limited])))
+    assert note.startswith("processor limits do not apply to the programs of db-1")
+    assert notes_on_limits(load(NO_FILE, replaced=keys())) == []
+
+
+def test_a_survey_treats_the_vms_as_models(tmp_path, capsys):
+    (file := tmp_path / "models.yaml").write_text(json.dumps(keys()))
+    Design.of(str(file), None, Options())
+    assert AS_MODELS in capsys.readouterr().err
