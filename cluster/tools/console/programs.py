@@ -6,7 +6,6 @@ Records have these tables, so they never name a command.
 from __future__ import annotations
 
 import asyncio
-import math
 from pathlib import Path
 
 from cluster.programs.overview import Overview, is_missed, overview_or_unknown
@@ -50,7 +49,7 @@ class ProgramTables:
             if self._has_answered:  # else it starts
                 self._away.put("", {}, now_s, patch)
             return
-        self._has_answered = True
+        is_first, self._has_answered = not self._has_answered, True
         self._away.end("", now_s, patch)
         for row in overview.programs:
             kept = {key: row[key] for key in ("vm", "id", "state", "cause", "starts", "exit_code")}
@@ -63,8 +62,10 @@ class ProgramTables:
             row["name"]: [row[key] and round(row[key], 4) for key in _FIGURES]
             for row in overview.probes
         }
-        # Logs drop what is older than the first sample, and programs start before the console.
-        at_s = math.ceil(1000 * now_s) / 1000
+        # Programs start before the console, and logs drop all that is not after its first sample.
+        if is_first:
+            return
+        at_s = round(now_s, 3)
         if figures != self._figures:
             self._figures, patch.logs["probe_figures"] = figures, [[at_s, figures]]
         if lines := self._new_lines([row["vm"] for row in overview.programs]):

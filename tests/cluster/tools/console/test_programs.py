@@ -47,7 +47,10 @@ def test_a_tail_has_each_line_once_while_the_log_is_rotated(
 
 def test_the_console_marks_the_lines_that_it_leaves_out(tmp_path: Path) -> None:
     BoundedLog(ProgramPlaces(tmp_path).log("db")).write(lines(*range(5000)))
-    ProgramTables(tmp_path).add(Overview([PROGRAM]), 1.0, patch := Patch())
+    tables = ProgramTables(tmp_path)
+    for now_s in (6000.0, 6001.0):
+        tables.add(Overview([PROGRAM]), now_s, patch := Patch())
+    assert {sampled_s for sampled_s, *_ in patch.logs["program_lines"]} == {6001.0}
     texts = [text for *_, text in patch.logs["program_lines"]]
     assert texts == [None, *map(str, range(5000 - MOST_LINES, 5000))]
 
