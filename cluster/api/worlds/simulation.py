@@ -30,7 +30,6 @@ from cluster.simulated.runs.quiet import QuietTime
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
-from cluster.simulated.world.skipping import skip_time
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.base.skipped_time import SkippedTime
 from fusion.base.time_status import TimeStatus
@@ -169,7 +168,7 @@ class Simulation(Driver):
                 if not self._alone:
                     self.steps.append(skip)
                 with self._checking():
-                    skip_time(self.world, skip)
+                    quiet.take(skip)
 
     def pace(self, until_s: float) -> None:
         """Do as ``run_slice`` does, for callers that must not get a failure."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from fractions import Fraction
 
 from cluster.runtime.quiet import Outlook, Skip
@@ -12,7 +12,7 @@ from cluster.simulated.network.wires import KEEPALIVE_S
 from cluster.simulated.runs.message_counts import MessageCounts
 from cluster.simulated.time.loop import Timer
 from cluster.simulated.time.party import NO_PARTY, PARTY
-from cluster.simulated.world.skipping import is_dated, is_long
+from cluster.simulated.world.skipping import is_dated, is_long, skip_time
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.base.skipped_time import Obstacle, SkippedTime
 from fusion.chaos.faults.kinds import FaultKind
@@ -66,7 +66,7 @@ class QuietTime:
     def find(self, until_s: float = math.inf) -> Skip | None:
         """Return the skip that can begin now and ends before ``until_s``, if there is one.
 
-        The caller has to carry it out. It calls this at equal intervals, about once a tick.
+        The caller calls this at equal intervals, about once a tick.
         """
         now_s, signs = self._world.loop.now_s, self._signs_of_change()
         self._exact_s[self._why] += now_s - self._seen_s
@@ -86,10 +86,15 @@ class QuietTime:
         is_irregular = outlook.is_early and self._watched_s > PERIODS * calm_s
         self._why = outlook.obstacle or (IRREGULAR if is_irregular else CHANGES)
         if skip is not None:
-            self._seen_s = self._due_s = self._landed_s = now_s + skip.lasting_s
-            self._skipped_s += skip.lasting_s
-            self._messages.clear()
+            self._due_s = now_s
         return skip
+
+    def take(self, skip: Skip, sampled: Callable[[], None] = lambda: None) -> None:
+        """Skip the time that ``find`` has just returned; see ``skip_time``."""
+        self._seen_s = self._due_s = self._landed_s = skip.at_s + skip.lasting_s
+        self._skipped_s += skip.lasting_s
+        self._messages.clear()
+        skip_time(self._world, skip, sampled)
 
     def _plan(self, outlook: Outlook, calm_s: float) -> Skip | None:
         """Return the longest skip that meets all conditions."""

@@ -12,7 +12,7 @@ from cluster.simulated.runs.manifest import read_manifest
 from cluster.simulated.runs.provenance import current_origin
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.replay import repeat
-from cluster.simulated.runs.run import RunRequest, run
+from cluster.simulated.runs.run import RunRequest, opened, run
 from cluster.simulated.runs.summary import document_of
 from fusion.errors import InvalidInput
 from tests.support.quiet_runs import BALANCED, FULL, SHOP, described, request_with
@@ -67,6 +67,15 @@ def test_a_record_has_the_instants_of_the_calendar_and_repeats(tmp_path):
     assert len(off_s) > 10
     assert DAY_S <= min(off_s[3:]) <= max(off_s) <= DAY_S + 5 * HOUR_S + 1
     assert repeat(read_manifest(tmp_path)).identical
+
+
+def test_a_run_that_stops_within_quiet_time_goes_on_as_without_the_stop():
+    request = RunRequest(described(SHOP), 2 * DAY_S, skips_quiet=True)
+    with opened(request) as running:
+        running.advance(DAY_S)
+        assert running.now_s < DAY_S
+        outcome = running.finish()
+    assert outcome.digest == run(request).digest
 
 
 def test_the_library_skips_and_dates_everything_by_the_calendar(tmp_path):
