@@ -4,7 +4,8 @@
  * @import { Run } from "./run.js"
  */
 import { colours, prepare } from "./canvas.js";
-import { clock, number, short } from "./format.js";
+import { labelsOf } from "./charts/axis.js";
+import { number, short } from "./format.js";
 import { againstObjective, downtimes, lostUntil } from "./health.js";
 import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
 import { news } from "./words.js";
@@ -201,13 +202,13 @@ function drawGaps(c, look, run, width, top, bottom) {
 /** @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run @param {number} width @param {number} height */
 function drawAxis(c, look, run, width, height) {
   const { first, last } = run, { starts = null } = run.about;
-  const step = [5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600].find((s) => (last - first) / s * 74 < width) ?? 7200;
+  const { step, label } = labelsOf(first, last, width, starts);
   c.font = `11px ${look.font}`;
   c.fillStyle = look.faint;
   c.textAlign = "center";
   for (let t = Math.ceil(first / step) * step; t <= last; t += step) {
     const at = x(run, width, t);
-    if (at > 24 && at < width - 30) c.fillText(clock(t, starts), at, height - 6);
+    if (at > 24 && at < width - 30) c.fillText(label(t), at, height - 6);
   }
 }
 
