@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs one suite of tests, and lists at the end those that were skipped or repeated.
+# Runs one suite of tests, and lists at the end those that were skipped, repeated or failed.
 #
 #     scripts/run-tests.sh short|long|nightly|all [model|live]
 #
@@ -22,7 +22,8 @@ touch "$results/skipped.txt" "$results/repeated.txt"
 
 export PYTHONUNBUFFERED=1
 pytest=(.venv/bin/python -m pytest --skipped-to "$results/skipped.txt")
-[ "$suite" = all ] || pytest+=(--suite "$suite")
+selection=(--failed-to "$results/repeated.txt")
+[ "$suite" = all ] || selection+=(--suite "$suite")
 
 # A suite may have no test of some kind; pytest then exits with 5.
 run() {
@@ -31,28 +32,37 @@ run() {
     [ $code = 5 ] || return $code
 }
 
-# A busy machine can delay a datacenter beyond any limit, so a live test that fails runs once more.
-run_live() {
-    local tests=("${pytest[@]}" tests/live tests/browser -v -o "cache_dir=$results/cache" "$@")
-    run "${tests[@]}" --failed-to "$results/repeated.txt"
+# A busy machine can delay processes and servers beyond any limit, so a test that fails runs once
+# more, alone. $1 names the part.
+run_part() {
+    local tests=("${pytest[@]}" -o "cache_dir=$results/cache-$1" "${@:2}")
+    run "${tests[@]}" "${selection[@]}"
     local code=$?
-    [ $code = 1 ] || return $code
-    echo "The tests that failed run once more."
-    "${tests[@]}" --last-failed --last-failed-no-failures none --numprocesses 0
+    if [ $code = 1 ]; then
+        echo "The tests that failed run once more."
+        "${tests[@]}" --last-failed --last-failed-no-failures none --numprocesses 0 \
+            --failed-to "$results/failed.txt"
+        code=$?
+    fi
+    [ $code = 0 ] || echo "part $1: pytest exited with $code" >>"$results/failed.txt"
+    return $code
 }
+
+run_live() { run_part "$1" tests/live tests/browser -v "${@:2}" 2>&1 | labelled "$1"; }
 
 # awk and sed would hold the lines back on some systems.
 labelled() { while IFS= read -r line || [ -n "$line" ]; do printf '%s: %s\n' "$1" "$line"; done; }
 
 model() {
-    run nice "${pytest[@]}" tests -m "not live" -n auto --dist worksteal --durations 10 2>&1 |
-        labelled model
+    local pytest=(nice "${pytest[@]}")
+    run_part model tests -m "not live" -n auto --dist worksteal --durations 10 2>&1 | labelled model
 }
 
 live() {
-    local workers=(-n auto --dist loadfile)
+    # Launched datacenters mostly wait for the wall clock.
+    local workers=(-n $(($(getconf _NPROCESSORS_ONLN) + 1)) --dist loadfile)
     [ "$suite" != short ] || workers=()
-    run_live -m "live and not timed" "${workers[@]}" 2>&1 | labelled live
+    run_live live -m "live and not timed" "${workers[@]}"
 }
 
 list() {
@@ -72,15 +82,15 @@ else
 fi
 if [ "$part" != model ] && [ "$suite" != short ]; then
     # These mostly wait for the wall clock, and each is one process.
-    run_live --launch-world simulated -m "not timed" -n 4 --dist loadfile 2>&1 |
-        labelled simulated || failed=1
+    run_live simulated --launch-world simulated -m "not timed" -n 4 --dist loadfile || failed=1
 fi
 if [ "$part" != model ]; then
-    run_live -m timed -q 2>&1 | labelled timed || failed=1
+    run_live timed -m timed -q || failed=1
 fi
 
 list skipped.txt "Skipped tests"
 list repeated.txt "Tests that failed, and ran once more"
+list failed.txt "Tests that failed again"
 if [ $failed = 0 ]; then
     printf '\nThe %s tests have passed in %d s.\n' "$suite" $SECONDS
 else
