@@ -93,7 +93,10 @@ class ReplacedPolicy:
 
 @dataclass(frozen=True, slots=True)
 class FollowedChoices:
-    """Hosts that another VRM chose: the one of this run gives them to the same VMs, if they fit."""
+    """Hosts that another VRM chose: the one of this run gives them to the same VMs, if they fit.
+
+    Hosts start at once then, so that none is later than it was in the live datacenter.
+    """
 
     at_s: float
     chosen: tuple[ChosenHost, ...]

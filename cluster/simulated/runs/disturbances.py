@@ -111,6 +111,7 @@ class Disturbances:
                 self._world.policies.replace(change.cluster, change.policy)
             case FollowedChoices():
                 self._world.policies.follow_choices(change.chosen)
+                self._world.supply.starts_at_once = True
 
     def requests(self) -> tuple[OperatorRequest, ...]:
         """Return the requests of changes, with their outcomes at this instant."""

@@ -81,6 +81,8 @@ class SimulatedPowerSupply:
         self._delays = _delays(datacenter, self._starting)
         self._cuts = dict.fromkeys(self._chassis, 0)
         self._losses = PowerLosses()
+        #: Whether processes take no time to start.
+        self.starts_at_once = False
         self.incarnations: dict[str, int] = dict.fromkeys(self._chassis, 0)
         self.powered: dict[str, bool] = dict.fromkeys(self._chassis, False)
         self.requested: dict[str, bool] = dict.fromkeys(self._chassis, False)
@@ -148,7 +150,7 @@ class SimulatedPowerSupply:
                 self.incarnations[host] += 1
                 cuts = self._cuts[host]
                 if process is None:
-                    await self._clock.sleep(POWER_ON_S + self._delays[chassis.name].power_s)
+                    await self._clock.sleep(self._start_s(chassis))
                     self._check_power(host, cuts)
                     process = await self._start(chassis, host)
             if running is not None:
@@ -190,6 +192,9 @@ class SimulatedPowerSupply:
         """Return how long ago an incarnation lost its power; ``None`` where nothing is recorded."""
         self.chassis(host)  # raises NotFound
         return self._losses.ago_s(host, incarnation, self._clock.now())
+
+    def _start_s(self, chassis: Chassis) -> float:
+        return 0.0 if self.starts_at_once else POWER_ON_S + self._delays[chassis.name].power_s
 
     def _note_loss(self, host: str) -> None:
         if self.powered[host]:

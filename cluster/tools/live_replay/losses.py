@@ -11,11 +11,9 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from cluster.runtime.parties import VRM, VRM_NODES
-from cluster.simulated.world.power import LONGEST_DELAY_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
-from fusion.hosts.heartbeats import POWER_ON_S
 from fusion.spec import Datacenter
 
 #: Faults after which hosts register again, and those after which the VRM starts again.
@@ -25,9 +23,8 @@ _RESTARTED = "vrm.restarted"
 #: Heartbeats by which the VRM detects a loss later than its own limit, at most.
 _LATE = 3
 
-#: Longest time from the power of a simulated host to its registration. A host that is back a little
-#: early can have all VMs that were started there; one that is late cannot.
-_START_S = POWER_ON_S + LONGEST_DELAY_S
+#: Time by which a host is back early. Then it can have all VMs that were started there.
+_START_S = 0.5
 
 
 class HostEvent(NamedTuple):

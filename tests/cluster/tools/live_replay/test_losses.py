@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.runtime.parties import VRM
-from cluster.simulated.runs.changes import AddedFault
+from cluster.simulated.runs.changes import AddedFault, FollowedChoices
 from cluster.simulated.runs.journal import Journal
 from cluster.simulated.runs.run import run
 from cluster.tools.live_replay.losses import HostEvent, Losses
@@ -41,8 +41,8 @@ def test_a_host_is_away_until_it_registers_again() -> None:
     ]
     found = losses(events, fault(FaultKind.HOST_CRASH, 100.0, 20.0, "a", "b"))
     assert spans(found) == [
-        ("host_crash", ("a",), 100.0, 129.0),
-        ("host_crash", ("b",), 100.0, 123.0),
+        ("host_crash", ("a",), 100.0, 130.5),
+        ("host_crash", ("b",), 100.0, 124.5),
     ]
 
 
@@ -52,7 +52,7 @@ def test_a_simulated_host_is_back_when_the_live_one_was() -> None:
     events = [(40.0, "host.registered", host) for host in hosts]
     crashes = losses(events, fault(FaultKind.HOST_CRASH, 20.0, 10.0, *hosts)).faults
     journal = Journal()
-    changes = [AddedFault(crash) for crash in crashes]
+    changes = [FollowedChoices(0.0, ()), *map(AddedFault, crashes)]
     run(small_request(for_s=60.0).with_changes(changes), journal=journal)
     back_s = [
         event.time_s
@@ -65,7 +65,7 @@ def test_a_simulated_host_is_back_when_the_live_one_was() -> None:
 
 def test_a_death_without_a_fault_is_a_crash() -> None:
     events = [(103.0, "host.disconnected", "a"), (160.0, "host.registered", "a")]
-    assert spans(losses(events)) == [("host_crash", ("a",), 100.0, 158.0)]
+    assert spans(losses(events)) == [("host_crash", ("a",), 100.0, 159.5)]
 
 
 def test_a_host_that_never_returned_is_away_beyond_the_end() -> None:
