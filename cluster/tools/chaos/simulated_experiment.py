@@ -51,7 +51,7 @@ def carry_out(
         )
     else:
         before = CompletedRun(control, "")
-    if before.run.aborted and (interrupted() or loaded.datacenter.programs):
+    if (interrupted() or loaded.datacenter.programs) and before.run.aborted:
         disturbed = before
     else:
         disturbed = run_in_new_world(
