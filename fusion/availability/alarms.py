@@ -37,6 +37,7 @@ class AlarmClass(IntEnum):
 _CLASSES = {
     "vm": AlarmClass.VM,
     "template": AlarmClass.VM,
+    "program": AlarmClass.VM,
     "vrm": AlarmClass.MANAGEMENT,
     "drs": AlarmClass.MANAGEMENT,
 }
@@ -235,6 +236,13 @@ ALARMS.register(
     "the guest of a VM hangs or has crashed, and its host does not boot it again",
     source=AGENT,
     cleared_by=("vm.guest-fault", "vm.reboot", "vm.stop", "vm.start", "vm.failover.running"),
+)
+ALARMS.register(
+    "program.ended",
+    ERROR,
+    "the real program of a VM has failed, or cannot start",
+    source=AGENT,
+    cleared_by=("program.started", "vm.stop"),
 )
 ALARMS.register(
     "vm.discarded", ERROR, "a host dropped a copy of a VM that is elsewhere now", source=AGENT

@@ -17,12 +17,13 @@ ROLES = ("vrm", "agent", "storage")
 
 @cache
 def nodes() -> tuple[ast.AST, ...]:
-    """Return all nodes of the source of the roles."""
+    """Return all nodes of the source of the roles, and of the events of real programs."""
     files = [
         file
         for role in ROLES
         for file in (Path(cluster.__path__[0]) / "roles" / role).rglob("*.py")
     ]
+    files.append(Path(cluster.__path__[0]) / "programs" / "program.py")
     return tuple(
         node for file in files for node in ast.walk(ast.parse(file.read_text(encoding="utf-8")))
     )
