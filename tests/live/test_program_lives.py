@@ -269,6 +269,8 @@ def test_its_policy_decides_after_its_own_end(dc, vm, code, again):
     if not again:
         dc.run("300ms")
         assert (witness.status["state"], witness.status["exit_code"]) == ("ended", code)
+        failed = [it.vm for it in dc.alarms if it.name == "program.ended"]
+        assert failed == ([vm] if code else [])
         witness.vm.reboot("force")
     witness.wait_for_new_start(token)
 

@@ -67,7 +67,7 @@ class EventFollower:
 
     def _object(self, alarm: Alarm, event: Event) -> AlarmObject:
         match alarm.name.partition(".")[0]:
-            case "vm" if event.vm:
+            case "vm" | "program" if event.vm:
                 vm = self._inventory.known_vm(event.vm)
                 name = vm.name if vm is not None else event.vm
                 return AlarmObject(event.vm, event.cluster, event.host, event.vm, name)
