@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -32,7 +33,7 @@ VM = {"vcpus": 1, "mhz": 1000, "memory": "256MiB", "boot": "100ms", "shutdown": 
 PROGRAM = {"run": [sys.executable, "-I", "-S", "-c", WRITER], "files": {"configuration": "${DATA}"}}
 FILE = {
     "datacenter": "folders",
-    "heartbeat": {"interval": "500ms", "misses": 20},
+    "heartbeat": {"interval": "500ms", "misses": 10},
     "hosts": [{"name": "cna-{}", "count": 2, "cores": 8, "mhz": 2400, "memory": "64GiB"}],
     "vms": [{"name": "db-{}", "count": 3, "program": PROGRAM, **VM}, {"name": "model", **VM}],
 }
@@ -189,3 +190,20 @@ def test_saved_states_have_it_with_clones_and_snapshots(peers: Peers, tmp_path: 
         archive.write(b"damage")
     with pytest.raises(Refused, match=r"programs\.tar is not as it was saved"):
         Datacenter.simulate(tmp_path / "second", run_programs=True)
+
+
+def test_a_host_that_dies_during_a_copy_leaves_everything_whole(peers: Peers) -> None:
+    vm, places = peers.dc.vms["db-2"], peers.supervisor.places
+    data, before = places.data("db-2"), copies(places)
+    (data / "many").mkdir()
+    for number in range(3000):
+        (data / "many" / str(number)).touch()
+    task = vm.snapshot("last", memory=True, wait=False)
+    eventually("the copy", lambda: copies(places) != before, every_s=0.002)
+    with peers.dc.fault("reboot", vm.host), suppress(FusionError):
+        task.wait()
+    becomes(lambda: boots(data), ["db-2"] * 2)
+    counts_on(data)
+    becomes(lambda: len(copies(places)), len(before) + len(vm.snapshots))
+    for folder in (data, *set(copies(places)) - set(before)):
+        assert len([*(folder / "many").iterdir()]) == 3000

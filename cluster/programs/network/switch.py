@@ -112,6 +112,8 @@ class Switch:
                 link, switch = guest.link.name, self._of_host.get(host)
                 on_switch = (switch.port(guest.number, host), switch.view()) if switch else ()
                 self._places[link] = End(link, host, *on_switch)
+            elif not guest.status.state.has_processes:  # another port may get its address
+                self._places.pop(guest.link.name, None)
         return [End.of_clients(supervisor.clients_link.name), *self._places.values()]
 
     async def _apply(self) -> None:
