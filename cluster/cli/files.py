@@ -92,7 +92,10 @@ def validate(
 def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None:
     from cluster.tools.chaos.file import load
 
-    found = load(source, datasets=datasets).experiment
+    loaded = load(source, datasets=datasets)
+    found = loaded.experiment
+    if loaded.datacenter.programs is not None:
+        output.note("its programs, probes and checks were not tried; they need --run-programs")
     conditions = len(found.hypotheses) + len(found.expectations)
     if json:
         counts = {"faults": len(found.faults), "conditions": conditions}
