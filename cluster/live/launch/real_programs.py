@@ -84,7 +84,8 @@ class RealPrograms:
                 faults = (each.fault for each in (*active, *links.plane_cuts(active)))
                 lanes = lanes_under(faults, clock.now(), lambda it: self._sharing.get(it, [it]))
                 if lanes != sent:
-                    self.supervisor.set_lanes(sent := lanes, time.monotonic())  # noqa: TID251
+                    changed_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
+                    self.supervisor.set_lanes(sent := lanes, changed_s)
 
     async def _send_inventory(self, network: Network) -> None:
         revision = ""

@@ -65,7 +65,8 @@ def written(folder: Path, name: str = "plug", **changes: Any) -> str:
     return str(path)
 
 
-def test_the_list_has_every_question(fusion: Fusion) -> None:
+def test_the_list_has_every_question(fusion: Fusion, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
     lines = fusion("chaos", "list").out.splitlines()
     assert [line.split()[0] for line in lines if line[0] != " "] == experiments()
     assert max(map(len, lines)) <= 80
