@@ -12,9 +12,7 @@ from fusion.spec import ClientSpec, Datacenter, Durability
 def probe_clients(datacenter: Datacenter) -> tuple[ClientSpec, ...]:
     """Return a client for each probe. It has the name of the probe in place of a VM."""
     return tuple(
-        ClientSpec(
-            f"probe {it.name}", it.name, it.every_s, it.timeout_s, durability=Durability.RAM
-        )
+        ClientSpec(f"probe {it.name}", it.name, it.every_s, it.timeout_s, durability=Durability.RAM)
         for it in (datacenter.programs.probes if datacenter.programs else ())
     )
 

@@ -10,15 +10,14 @@ from typing import Any
 from cluster.cli.terminal import output
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
+from cluster.tools.chaos.consent import command_lines
 from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
+from cluster.tools.chaos.report.programs import printable
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
 from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
-from cluster.tools.chaos.consent import command_lines
-from cluster.tools.chaos.report.programs import printable
-from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import (
     Evidence,
@@ -35,6 +34,7 @@ from fusion.chaos.experiment.formatting import (
     format_hypothesis,
     format_seconds,
 )
+from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.experiment.verdict import explain_waits

@@ -257,7 +257,9 @@ class Observer:
             return requests
         found, ahead_s = await self._programs.attempts(), self.gateway_zero_s - self.zero_s
         rows = found.client + self._first_probe
-        moved = ClientRequests(rows, found.sent_s + ahead_s, found.ended_s + ahead_s, found.answered)
+        moved = ClientRequests(
+            rows, found.sent_s + ahead_s, found.ended_s + ahead_s, found.answered
+        )
         return ClientRequests.joined([requests, moved])
 
     def _ours(self, attempts: service_pb2.ReadAttemptsReply) -> ClientRequests:

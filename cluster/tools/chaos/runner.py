@@ -105,7 +105,10 @@ async def settle(experiment: Experiment, context: RunContext) -> None:
 
 
 async def wait_until_up(experiment: Experiment, context: RunContext) -> None:
-    """Wait until all hosts serve and all wanted VMs run. Raises ``FusionError`` after ``READY_S``."""
+    """Wait until all hosts serve and all wanted VMs run, for ``READY_S`` at most.
+
+    Raises ``FusionError``.
+    """
     observer = _observer(experiment, replace(context, programs=None))
     began_s = context.clock.now()
     while _missing(look := await observer.measure(), context.datacenter):
@@ -199,7 +202,10 @@ class _ExperimentRun:
         orders = await self._orders.outcomes()
         looks, struck = tuple(self._looks), self._faults.struck()
         run = await collect_run(self._experiment, self._observer, self._clock, looks, struck)
-        run, programs = replace(run, aborted=self._abort_reason, orders=orders), self._context.programs
+        run, programs = (
+            replace(run, aborted=self._abort_reason, orders=orders),
+            self._context.programs,
+        )
         return run if programs is None else await programs.complete(run)
 
     async def _take(self, step: Step, under_way: asyncio.TaskGroup) -> bool:

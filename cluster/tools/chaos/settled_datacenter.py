@@ -86,7 +86,9 @@ def settled_datacenter(
 class SettledDatacenter:
     """A settled datacenter for one run. Failures are recorded in the evidence of the run."""
 
-    def __init__(self, world: SimulatedWorld, context: RunContext, loaded: Loaded, programs: ExitStack) -> None:
+    def __init__(
+        self, world: SimulatedWorld, context: RunContext, loaded: Loaded, programs: ExitStack
+    ) -> None:
         self._programs = programs
         self._world = world
         self._context = context

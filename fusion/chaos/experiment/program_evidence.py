@@ -92,7 +92,7 @@ class ProgramEvidence:
 
 
 def thinned(lines: Sequence[LogLine], most: int) -> list[LogLine]:
-    """Return ``most`` of ``lines``. Repetitions, which differ in numbers only, are left out first."""
+    """Return ``most`` of ``lines``. Those that repeat others but for numbers go first."""
     seen: Counter[str] = Counter()
     ranks = []
     for row, line in enumerate(lines):

@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
-from cluster.files.datacenter.expansion.service_expansion import members, patterns, probe_members, services
+from cluster.files.datacenter.expansion.service_expansion import (
+    members,
+    patterns,
+    probe_members,
+    services,
+)
 from cluster.files.datacenter.expansion.traffic_expansion import traffic
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile

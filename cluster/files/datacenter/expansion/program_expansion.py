@@ -8,9 +8,9 @@ from pathlib import Path
 
 from cluster.files.datacenter.expansion.plan import VmPlan
 from cluster.files.datacenter.schema.program_schema import Probe, Program, Ready
-from fusion.spec import Datacenter
 from fusion.programs.measured import probed
 from fusion.programs.spec import Contact, ProbeSpec, Programs, ProgramSpec, Restart
+from fusion.spec import Datacenter
 
 
 def programs(probes: Sequence[Probe], vms: Sequence[VmPlan], folder: Path) -> Programs:

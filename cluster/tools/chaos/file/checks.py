@@ -11,6 +11,7 @@ from cluster.tools.chaos.file.contradictions import check_contradictions
 from fusion.availability.alarms import ALARMS
 from fusion.chaos.experiment.figures import EXIT_CODE, FIGURES, FigureKind, FigureScope
 from fusion.chaos.experiment.links import check_links
+from fusion.chaos.experiment.missing_requests import OF_LEDGERS
 from fusion.chaos.experiment.selection import Parties, candidates, size_of
 from fusion.chaos.experiment.spec import (
     DATASTORE_ACTIONS,
@@ -31,7 +32,6 @@ from fusion.chaos.faults.kinds import ENDS, PartyRole
 from fusion.chaos.faults.parameters import LinkFault, key_of
 from fusion.chaos.faults.validation import find_problem
 from fusion.errors import NotFound
-from fusion.chaos.experiment.missing_requests import OF_LEDGERS
 from fusion.programs.measured import probe_clients, with_probes
 from fusion.spec import Datacenter
 from fusion.units import format_duration
@@ -57,7 +57,9 @@ OF_BALANCING = ("moves", "returns")
 OF_FAILOVERS = ("rto_s", "detection_s")
 
 
-def check(experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes, checks: Sequence[str] = ()) -> None:
+def check(
+    experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes, checks: Sequence[str] = ()
+) -> None:
     """Add to ``mistakes`` every reason why ``experiment`` with ``checks`` cannot be judged."""
     parties = Parties.of(datacenter)
     _check_times(experiment, mistakes)
@@ -208,7 +210,13 @@ def _check_names(experiment: Experiment, mistakes: Mistakes) -> None:
 class _Conditions:
     """Checks whether conditions can be evaluated."""
 
-    def __init__(self, experiment: Experiment, datacenter: Datacenter, checks: Sequence[str], mistakes: Mistakes) -> None:
+    def __init__(
+        self,
+        experiment: Experiment,
+        datacenter: Datacenter,
+        checks: Sequence[str],
+        mistakes: Mistakes,
+    ) -> None:
         self._checks = checks
         self._probes = [client.vm for client in probe_clients(datacenter)]
         self._experiment = experiment

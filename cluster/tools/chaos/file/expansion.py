@@ -8,6 +8,7 @@ from typing import Any
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
+from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import format_condition
 from fusion.chaos.experiment.spec import (
     DATASTORE_ACTIONS,
@@ -29,7 +30,6 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
 from fusion.errors import InvalidInput
 from fusion.programs.spec import CheckSpec
-from fusion.chaos.experiment.figures import EXIT_CODE
 
 #: Kinds of the targets of orders that are not about VMs.
 _ROLES = {

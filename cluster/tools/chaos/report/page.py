@@ -30,7 +30,9 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         verdict(evidence),
         warnings(evidence),
         measures(evidence),
-        element("p", " ".join(run.programs.remarks()), class_="note explained") if run.programs else None,
+        element("p", " ".join(run.programs.remarks()), class_="note explained")
+        if run.programs
+        else None,
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
         if evidence.verdict.findings
