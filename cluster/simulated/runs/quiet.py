@@ -18,12 +18,11 @@ from fusion.base.skipped_time import Obstacle, SkippedTime
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.units import format_duration
 
-#: Faults that act by chance or on loads, or deliver messages at their end. During all others,
-#: the same happens again and again.
+#: Faults that act by chance or on loads. During all others, the same happens again and again.
 RESTLESS = (
     *(FaultKind.LOSSY_LINK, FaultKind.FLAPPING, FaultKind.SLOW_LINK, FaultKind.BANDWIDTH),
     *(FaultKind.LOAD_BURST, FaultKind.GUEST_MEMORY_HOG, FaultKind.GUEST_NETWORK_HOG),
-    *(FaultKind.UPLINK_FLAPPING, FaultKind.PARTITION),
+    FaultKind.UPLINK_FLAPPING,
 )
 
 #: Heartbeat intervals between two attempts to skip, and before the end of a skip in which the VRM
@@ -147,8 +146,10 @@ class QuietTime:
         outlook.intervals_s.add(self._settling_s)
         if world.second_site is not None:
             outlook.refuse("there is a second site")
+        # The messages that a partition holds back arrive at its end, and cannot be counted.
+        restless = (*RESTLESS, FaultKind.PARTITION) if self._counts_messages else RESTLESS
         for span in world.faults:
-            if span.fault.kind in RESTLESS and span.ended_s is None:
+            if span.fault.kind in restless and span.ended_s is None:
                 outlook.refuse(f"a fault {span.fault.kind} lasts")
         if outlook.obstacle or unchanged_s < max(outlook.intervals_s):
             return outlook
