@@ -61,6 +61,8 @@ def launched(request, tmp_path_factory):
             patch.setenv(name, value)
         start = Datacenter.launch if request.param == "live" else Datacenter.simulate
         with start(FILE, run_programs=True, publish=[f"0={vm['name']}:{PORT}" for vm in VMS]) as dc:
+            # Its start must not meet the fault of some test.
+            dc.wait_until(lambda: "later" in dc.vms and dc.vms["later"].state == "running")
             witnesses = [Witness(dc, vm["name"]) for vm in VMS]
             yield dc
             assert [it.name for it in witnesses if it.logged("twice")] == []
