@@ -1,4 +1,4 @@
-"""How exactly a real program gets the pauses of its VM."""
+"""Accuracy with which a real program gets the pauses of its VM."""
 
 from __future__ import annotations
 

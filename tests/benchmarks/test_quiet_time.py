@@ -1,4 +1,4 @@
-"""How long a year takes when its quiet time is skipped."""
+"""Processor time of a year whose quiet time is skipped."""
 
 from __future__ import annotations
 

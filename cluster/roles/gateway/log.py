@@ -102,7 +102,7 @@ class ClientLog:
         self._attempts, self._foreign = self._read()
         self.count = self.summed + len(self._attempts)  # of all attempts
         self._packed = self._written = self.count
-        #: Quiet time whose requests were counted in this session.
+        #: Quiet time whose requests were counted since the log was opened.
         self.skipped_s = 0.0
         self._fresh: list[Row] = []  # not in the array yet, since adding single rows is slow
 
