@@ -38,7 +38,7 @@ test-long: .venv/installed
 test-nightly: .venv/installed
 	@./scripts/run-tests.sh nightly $(PART)
 
-# A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG. See docs/kubernetes.md.
+# A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG. See docs/guides/kubernetes.md.
 test-kubernetes:
 	@./scripts/kubernetes/test.sh
 

@@ -6,7 +6,7 @@ from pathlib import Path
 from setuptools import setup
 from setuptools.command.build_py import build_py
 
-MANUAL = ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs", "examples")
+MANUAL = ("README.md", "CONTRIBUTING.md", "docs", "examples")
 
 
 class BuildWithManual(build_py):

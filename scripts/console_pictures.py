@@ -1,4 +1,4 @@
-"""Take the pictures of ``docs/console.md`` while a simulated datacenter loses a rack.
+"""Take the pictures of ``docs/start/console.md`` while a simulated datacenter loses a rack.
 
     PYTHONPATH=. python scripts/console_pictures.py [FOLDER]
 
@@ -79,4 +79,4 @@ def ask(live: LiveDatacenter, method: Callable[..., Awaitable[Any]], request: ob
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path("docs/console"))
+    main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path("docs/pictures"))

@@ -1,4 +1,4 @@
-# Datacenter of the pictures in docs/console.md: something of everything that the page shows.
+# Datacenter of the pictures in docs/start/console.md: something of everything that the page shows.
 datacenter: paris
 starts_at: 2026-03-02 09:00
 seed: 4

@@ -1,4 +1,4 @@
-"""Write docs/library-reference.md from the docstrings and comments of the library."""
+"""Write docs/reference/library-reference.md from the docstrings and comments of the library."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from types import ModuleType
 import cluster
 from cluster.api import public
 
-PAGE = Path(__file__).parent.parent / "docs" / "library-reference.md"
+PAGE = Path(__file__).parent.parent / "docs" / "reference/library-reference.md"
 
 _HEAD = """\
 # Reference of the library
 
-All names that `from cluster import …` offers; [the library](library.md) introduces them.
+All names that `from cluster import …` offers; [the library](../guides/library.md) introduces them.
 `scripts/write_library_reference.py` writes this page from their docstrings.
 """
 

@@ -1,4 +1,4 @@
-"""The worked example of docs/new-capability.md fits the code that it extends."""
+"""The worked example of docs/internals/new-capability.md fits the code that it extends."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs" / "new-capability.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "internals/new-capability.md").read_text(encoding="utf-8")
 
 #: A new file by its path, as a line of its own; or a block of code, which belongs to the last file.
 PARTS = re.compile(r"^`(?P<new>[\w/.]+)`, new$|^```(?P<kind>\w+)\n(?P<code>.*?)^```$", re.M | re.S)

@@ -31,7 +31,7 @@ UP = ("up", f"{DISK}/spread.yaml", "--detach", "--ray-address=auto")
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Machine]]:
-    manual = (ROOT / "docs" / "ray-clusters.md").read_text(encoding="utf-8")
+    manual = (ROOT / "docs" / "guides/ray-clusters.md").read_text(encoding="utf-8")
     variables = dict(re.findall(r"export (RAY_\w+)=(\S+)", manual))
     variables["RAY_gcs_storage_path"] = f"{DISK}/ray-tables"
     with ray_machines(tmp_path_factory.mktemp("machines"), **variables) as machines:

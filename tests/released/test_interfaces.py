@@ -10,7 +10,7 @@ from tests.released.interfaces import DATA, INTERFACES, PROMISED_SERVICES, ROOT
 
 
 def test_the_documentation_promises_what_is_checked() -> None:
-    page = (ROOT / "docs" / "commands.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "reference/commands.md").read_text(encoding="utf-8")
     section = page.partition("## gRPC clients")[2].partition("All other services")[0]
     services = " ".join(re.findall(r"^\| (`.+?) \|", section, re.MULTILINE))
     named = set(re.findall(r"`(\w+)`", services))

@@ -40,7 +40,7 @@ class ReadBack:
 
 @dataclass(frozen=True, slots=True)
 class Availability:
-    """Failovers and clients of one run or of several; docs/simulation.md defines every figure.
+    """Failovers and clients of one run or of several; the page simulation defines every figure.
 
     ``failover_s`` has the duration of each outage that ended with a running VM. ``gave_up`` counts
     VMs that were lost, should have been restarted, and do not run at the end.

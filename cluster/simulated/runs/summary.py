@@ -13,7 +13,7 @@ from fusion.chaos.experiment.evidence import OperatorRequest
 
 
 def document_of(outcome: RunOutcome) -> dict[str, Any]:
-    """Return one run; docs/simulation.md defines every figure."""
+    """Return one run; docs/guides/simulation.md defines every figure."""
     document = {
         "seed": outcome.seed,
         "digest": outcome.digest,

@@ -53,8 +53,8 @@ _BIRKE = "Birke et al., DSN 2014"
 _VISHWANATH = "Vishwanath and Nagappan, SoCC 2010"
 _HALF_AN_HOUR = LogNormal(30 * MINUTE_S, 1.0)
 
-#: Defaults by kind of fault, and for racks and hosts that lose their storage. docs/failure-rates.md
-#: has the figures behind them.
+#: Defaults by kind of fault, and for racks and hosts that lose their storage.
+#: docs/reference/failure-rates.md has the figures behind them.
 DEFAULTS: Mapping[str, Sequence[Rate]] = {
     each[0].kind: each
     for each in (

@@ -348,7 +348,7 @@ class Judgement(StrEnum):
     ABORTED = "aborted"
 
 
-#: Exit codes of commands (docs/chaos.md).
+#: Exit codes of commands (docs/guides/chaos.md).
 EXIT_CODES = {
     Judgement.PASS: 0,
     Judgement.FAIL: 1,

@@ -21,14 +21,14 @@ def test_every_page_is_in_the_list(fusion: Fusion) -> None:
     assert "numa " in fusion("docs").out
 
 
-@pytest.mark.parametrize("reference", ["numa", "NUMA.md", "docs/numa.md"])
+@pytest.mark.parametrize("reference", ["numa", "NUMA.md", "docs/features/numa.md"])
 def test_a_page_is_printed_as_it_is(fusion: Fusion, reference: str) -> None:
     said = fusion("docs", reference)
-    assert (said.code, said.out) == (0, (ROOT / "docs" / "numa.md").read_text("utf-8"))
+    assert (said.code, said.out) == (0, (ROOT / "docs" / "features/numa.md").read_text("utf-8"))
 
 
 def test_every_link_between_pages_leads_somewhere() -> None:
-    files = [*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md")]
+    files = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")]
     anchors = {file: set(pages.anchors(file.read_text("utf-8"))) for file in files}
     broken = []
     for file in files:

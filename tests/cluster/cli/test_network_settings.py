@@ -241,7 +241,7 @@ def test_a_trace_shows_copies(fusion: Fusion) -> None:
     assert "Mirror web-1.0 copies it to plain.0\n" in fusion(*question).out
 
 
-MANUAL = Path(__file__).parents[3] / "docs" / "network.md"
+MANUAL = Path(__file__).parents[3] / "docs" / "features/network.md"
 EXAMPLES = [
     line.strip()
     for line in MANUAL.read_text(encoding="utf-8").splitlines()

@@ -18,7 +18,7 @@ DOCS = Path(__file__).parents[3] / "docs"
 WRITTEN = sorted(
     {
         line.strip()
-        for page in DOCS.glob("*.md")
+        for page in DOCS.rglob("*.md")
         for line in page.read_text(encoding="utf-8").splitlines()
         if line.strip().startswith("fusion study ")
     }

@@ -10,7 +10,7 @@ import pytest
 from tests.support.cli_output import Fusion
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "start/tutorial.md").read_text(encoding="utf-8")
 FILES = ("shop.yaml", "database-host-dies.yaml")
 
 

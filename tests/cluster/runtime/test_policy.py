@@ -55,7 +55,9 @@ def made(tmp_path: Path, body: str, name: str = "Mine") -> PlacementPolicy:
 
 
 def test_the_examples_are_short_and_stand_in_the_documentation() -> None:
-    shown = re.findall(r"```python\n(.*?)```", (ROOT / "docs" / "policies.md").read_text(), re.S)
+    shown = re.findall(
+        r"```python\n(.*?)```", (ROOT / "docs" / "guides/policies.md").read_text(), re.S
+    )
     assert shown == [BEST_FIT.read_text(), PEAKS.read_text()]
     assert all(len(text.splitlines()) < 30 for text in shown)
 

@@ -428,11 +428,13 @@ def share_one_launch() -> None:
 
 @cache
 def documented_alarms(columns: int = 2) -> dict[str, set[str]]:
-    """Return the alarms of each packaged experiment by a table in ``docs/alarms.md``.
+    """Return the alarms of each packaged experiment by a table in ``docs/guides/alarms.md``.
 
     That with three columns has those that depend on the seed.
     """
-    page = Path(__file__).parents[3].joinpath("docs", "alarms.md").read_text(encoding="utf-8")
+    page = (
+        Path(__file__).parents[3].joinpath("docs", "guides/alarms.md").read_text(encoding="utf-8")
+    )
     found: dict[str, set[str]] = {}
     for row in re.findall(r"^\| (`.*) \|$", page.partition("## Alarms of")[2], re.MULTILINE):
         name, alarms, *conditions = row.split(" | ")

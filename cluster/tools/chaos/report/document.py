@@ -18,7 +18,7 @@ FORMAT = "fusion-chaos-report/1"
 
 
 def to_json(evidence: Evidence) -> dict[str, Any]:
-    """Return ``evidence`` as a JSON document (docs/chaos-report.md), its verdict first."""
+    """Return ``evidence`` as a JSON document (docs/guides/chaos-report.md), its verdict first."""
     verdict = evidence.verdict
     facts = asdict(evidence)
     findings = facts.pop("verdict")["findings"]

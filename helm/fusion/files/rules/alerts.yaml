@@ -18,7 +18,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=2'
-      manual: docs/alerts.md#fusionhostdown
+      manual: docs/guides/alerts.md#fusionhostdown
   - alert: FusionHeartbeatLate
     expr: (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) > @late@
       unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]) <=
@@ -39,7 +39,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
-      manual: docs/alerts.md#fusionheartbeatlate
+      manual: docs/guides/alerts.md#fusionheartbeatlate
   - alert: FusionHostSwapping
     expr: (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}
@@ -57,7 +57,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
-      manual: docs/alerts.md#fusionhostswapping
+      manual: docs/guides/alerts.md#fusionhostswapping
   - alert: FusionRealtimeVmsWait
     expr: (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}
@@ -75,7 +75,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
-      manual: docs/alerts.md#fusionrealtimevmswait
+      manual: docs/guides/alerts.md#fusionrealtimevmswait
   - alert: FusionVrmDown
     expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}) unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"}
       == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))) unless
@@ -92,7 +92,7 @@ groups:
       description: VMs keep running, but none is placed, migrated or restarted until the VRM is back.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
-      manual: docs/alerts.md#fusionvrmdown
+      manual: docs/guides/alerts.md#fusionvrmdown
   - alert: FusionVrmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -106,7 +106,7 @@ groups:
       description: It resumes operations from its store; its logs have the reason for the restart.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
-      manual: docs/alerts.md#fusionvrmrestarted
+      manual: docs/guides/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
     expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
       "process", "$1", "host", "(.*)")) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
@@ -122,7 +122,7 @@ groups:
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
-      manual: docs/alerts.md#fusionprocessdown
+      manual: docs/guides/alerts.md#fusionprocessdown
   - alert: FusionNoStandby
     expr: (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) ==
       0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}
@@ -139,7 +139,7 @@ groups:
         or too slow; it joins by itself once that is over.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
-      manual: docs/alerts.md#fusionnostandby
+      manual: docs/guides/alerts.md#fusionnostandby
   - alert: FusionWitnessAway
     expr: (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}
@@ -156,7 +156,7 @@ groups:
         stands still. Check the arbiter, and the management network.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
-      manual: docs/alerts.md#fusionwitnessaway
+      manual: docs/guides/alerts.md#fusionwitnessaway
   - alert: FusionStandbyLags
     expr: (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}
@@ -173,7 +173,7 @@ groups:
         reach the witness either.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
-      manual: docs/alerts.md#fusionstandbylags
+      manual: docs/guides/alerts.md#fusionstandbylags
   - alert: FusionTakeover
     expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
       group_right () max by (datacenter, pair) (fusion_node_last_takeover_seconds{datacenter="@datacenter@",kind="unplanned"})
@@ -187,7 +187,7 @@ groups:
       description: The node that was active fell silent. Nothing that it had acknowledged is lost.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
-      manual: docs/alerts.md#fusiontakeover
+      manual: docs/guides/alerts.md#fusiontakeover
   - alert: FusionNodeDiskFailed
     expr: (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1)
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNodeDiskFailed"}
@@ -204,7 +204,7 @@ groups:
         joins by itself.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
-      manual: docs/alerts.md#fusionnodediskfailed
+      manual: docs/guides/alerts.md#fusionnodediskfailed
   - alert: FusionSiteCopyLate
     expr: (fusion_site_copy_late{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}))
@@ -220,7 +220,7 @@ groups:
         is silent, or the link is too slow for what the VMs write.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
-      manual: docs/alerts.md#fusionsitecopylate
+      manual: docs/guides/alerts.md#fusionsitecopylate
   - alert: FusionSiteSilent
     expr: (fusion_site_peer_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}))
@@ -236,7 +236,7 @@ groups:
         that.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
-      manual: docs/alerts.md#fusionsitesilent
+      manual: docs/guides/alerts.md#fusionsitesilent
   - alert: FusionSiteOvertaken
     expr: (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}
@@ -253,7 +253,7 @@ groups:
         last copy.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
-      manual: docs/alerts.md#fusionsiteovertaken
+      manual: docs/guides/alerts.md#fusionsiteovertaken
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -268,7 +268,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
-      manual: docs/alerts.md#fusionvmrestarted
+      manual: docs/guides/alerts.md#fusionvmrestarted
   - alert: FusionGuestFaulty
     expr: (fusion_vm_guest_fault{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}))
@@ -285,7 +285,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
-      manual: docs/alerts.md#fusionguestfaulty
+      manual: docs/guides/alerts.md#fusionguestfaulty
   - alert: FusionMigrationNotConverging
     expr: (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
       and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"}
@@ -303,7 +303,7 @@ groups:
         down as far as its cluster allows. Cancel it, or retry at lower load.
       dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
-      manual: docs/alerts.md#fusionmigrationnotconverging
+      manual: docs/guides/alerts.md#fusionmigrationnotconverging
   - alert: FusionVmUnprotected
     expr: (fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
@@ -321,7 +321,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
-      manual: docs/alerts.md#fusionvmunprotected
+      manual: docs/guides/alerts.md#fusionvmunprotected
   - alert: FusionCheckpointsLate
     expr: (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}
@@ -339,7 +339,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
-      manual: docs/alerts.md#fusioncheckpointslate
+      manual: docs/guides/alerts.md#fusioncheckpointslate
   - alert: FusionHibernationPlanLate
     expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
@@ -355,7 +355,7 @@ groups:
         name a VM and its reason.
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
-      manual: docs/alerts.md#fusionhibernationplanlate
+      manual: docs/guides/alerts.md#fusionhibernationplanlate
   - alert: FusionServiceDown
     expr: (fusion_service_up{datacenter="@datacenter@"} < 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
@@ -371,7 +371,7 @@ groups:
         the VMs that are silent, and their hosts.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
-      manual: docs/alerts.md#fusionservicedown
+      manual: docs/guides/alerts.md#fusionservicedown
   - alert: FusionDatastoreNearlyFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
       <= 0.95) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}
@@ -388,7 +388,7 @@ groups:
       description: Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
-      manual: docs/alerts.md#fusiondatastorenearlyfull
+      manual: docs/guides/alerts.md#fusiondatastorenearlyfull
   - alert: FusionDatastoreFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring
       (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}
@@ -405,7 +405,7 @@ groups:
       description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
-      manual: docs/alerts.md#fusiondatastorefull
+      manual: docs/guides/alerts.md#fusiondatastorefull
   - alert: FusionArrayOverloaded
     expr: (array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}
@@ -423,7 +423,7 @@ groups:
         array.
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
-      manual: docs/alerts.md#fusionarrayoverloaded
+      manual: docs/guides/alerts.md#fusionarrayoverloaded
   - alert: FusionGuestClusterDown
     expr: (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
       == 0 unless on (guest_cluster) fusion_guest_cluster_forming{datacenter="@datacenter@"} == 1) unless
@@ -440,7 +440,7 @@ groups:
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
-      manual: docs/alerts.md#fusionguestclusterdown
+      manual: docs/guides/alerts.md#fusionguestclusterdown
   - alert: FusionGuestClusterNoWrites
     expr: (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
       == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestClusterNoWrites"}
@@ -457,7 +457,7 @@ groups:
         has the reason.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
-      manual: docs/alerts.md#fusionguestclusternowrites
+      manual: docs/guides/alerts.md#fusionguestclusternowrites
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:
@@ -470,7 +470,7 @@ groups:
         }}'' has the reason.'
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
-      manual: docs/alerts.md#fusionclusterunbalanced
+      manual: docs/guides/alerts.md#fusionclusterunbalanced
   - alert: FusionRecommendationsWaiting
     expr: (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
@@ -487,7 +487,7 @@ groups:
         apply them with 'fusion drs apply --all'.
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
-      manual: docs/alerts.md#fusionrecommendationswaiting
+      manual: docs/guides/alerts.md#fusionrecommendationswaiting
   - alert: FusionUplinkDown
     expr: (fusion_uplink_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}))
@@ -504,7 +504,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
-      manual: docs/alerts.md#fusionuplinkdown
+      manual: docs/guides/alerts.md#fusionuplinkdown
   - alert: FusionUplinkFull
     expr: (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"} + (time()
@@ -522,7 +522,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
-      manual: docs/alerts.md#fusionuplinkfull
+      manual: docs/guides/alerts.md#fusionuplinkfull
   - alert: FusionDom0Full
     expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}
@@ -540,7 +540,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
-      manual: docs/alerts.md#fusiondom0full
+      manual: docs/guides/alerts.md#fusiondom0full
   - alert: FusionNetworkOutdated
     expr: (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
       < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
@@ -559,7 +559,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
-      manual: docs/alerts.md#fusionnetworkoutdated
+      manual: docs/guides/alerts.md#fusionnetworkoutdated
   - alert: FusionRequestsBlocked
     expr: increase(fusion_port_refused_requests_total{datacenter="@datacenter@",reason="security-rule"}[@window@])
       > 0
@@ -573,7 +573,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
-      manual: docs/alerts.md#fusionrequestsblocked
+      manual: docs/guides/alerts.md#fusionrequestsblocked
   - alert: FusionExperimentRunning
     expr: fusion_experiment_running{datacenter="@datacenter@"} > 0
     labels:
@@ -584,4 +584,4 @@ groups:
       description: It injects faults until it ends; expect alerts about their effects.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
-      manual: docs/alerts.md#fusionexperimentrunning
+      manual: docs/guides/alerts.md#fusionexperimentrunning

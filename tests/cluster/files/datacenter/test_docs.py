@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.cli.manual.pages import pages
 from cluster.files.datacenter import load
 from cluster.files.datacenter.schema import (
     balancing_schema,
@@ -21,11 +22,11 @@ from cluster.files.datacenter.schema import (
 from cluster.files.datacenter.schema.entry import Entry
 from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind
 
-REFERENCE = Path(__file__).parents[4] / "docs" / "datacenter-file.md"
+REFERENCE = Path(__file__).parents[4] / "docs" / "reference/datacenter-file.md"
 #: Pages whose examples are whole files too.
 PAGES = [
     REFERENCE,
-    *(REFERENCE.with_name(f"{name}.md") for name in ("hosting", "virtual-desktops", "scheduling")),
+    *(pages()[name] for name in ("hosting", "virtual-desktops", "scheduling")),
 ]
 EXAMPLES = [
     example

@@ -112,7 +112,9 @@ def test_mistakes_have_a_place_and_a_remedy(tmp_path: Path, traffic: str, senten
 
 
 def test_the_manual_has_all_keys_with_their_defaults(tmp_path: Path) -> None:
-    manual = (Path(__file__).parents[4] / "docs" / "traffic.md").read_text(encoding="utf-8")
+    manual = (Path(__file__).parents[4] / "docs" / "features/traffic.md").read_text(
+        encoding="utf-8"
+    )
     rows = re.findall(r"^\| (`.+?`) \| (.+?) \|", manual, re.MULTILINE)
     assert {key for keys, _ in rows for key in re.findall(r"\w+", keys)} == {*Traffic.key_names()}
     (example,) = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)

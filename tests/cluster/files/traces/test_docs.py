@@ -10,7 +10,7 @@ from cluster.files.datacenter.schema.schema import TracesLoad
 from cluster.files.traces.formats import Format
 from tests.cluster.files.traces.files import bitbrains
 
-PAGE = (Path(__file__).parents[4] / "docs" / "traces.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[4] / "docs" / "guides/traces.md").read_text(encoding="utf-8")
 
 
 def test_the_example_is_a_whole_file(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 from cluster.frontends.accounts.rights import BUILT_IN_ROLES, Right
 from cluster.frontends.http import errors
 
-PAGE = (Path(__file__).parents[4] / "docs" / "rest.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[4] / "docs" / "guides/rest.md").read_text(encoding="utf-8")
 
 
 def test_page_has_every_error_code_right_and_role():

@@ -1,4 +1,4 @@
-"""docs/chaos.md is true: its example loads, and it names every figure, kind and mode."""
+"""docs/guides/chaos.md is true: its example loads, and it names every figure, kind and mode."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from fusion.chaos.experiment.spec import When
 from fusion.chaos.faults.kinds import FaultKind
 
 PAGES = Path(__file__).parents[4] / "docs"
-DOCS = (PAGES / "chaos.md").read_text(encoding="utf-8")
+DOCS = (PAGES / "guides/chaos.md").read_text(encoding="utf-8")
 
 
 def test_the_example_is_an_experiment(tmp_path: Path) -> None:
@@ -60,7 +60,7 @@ def test_the_keys_of_an_experiment_are_those_of_the_schema() -> None:
 
 
 def test_the_table_of_alarms_is_the_registry() -> None:
-    page = (PAGES / "alarms.md").read_text(encoding="utf-8")
+    page = (PAGES / "guides/alarms.md").read_text(encoding="utf-8")
     table = re.findall(r"^\| `([a-z.-]+)` \| (\w+) \| (.+) \| (.+) \|$", page, flags=re.MULTILINE)
     expected = [
         (alarm.name, alarm.severity, alarm.meaning, _listed(alarm.cleared_by))

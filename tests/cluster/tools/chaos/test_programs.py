@@ -158,7 +158,7 @@ def test_the_gap_of_a_probe_grows_while_it_fails() -> None:
 
 
 def test_the_example_of_the_manual_loads(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[4] / "docs" / "programs.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[4] / "docs" / "guides/programs.md").read_text(encoding="utf-8")
     example = re.findall(r"```yaml\n(.*?)```", page.partition("## Probes and checks")[2], re.S)[0]
     (tmp_path / "e.yaml").write_text(example, encoding="utf-8")
     assert load(str(tmp_path / "e.yaml")).checks

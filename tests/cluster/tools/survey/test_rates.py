@@ -15,7 +15,7 @@ from cluster.tools.survey.services import services_of
 from cluster.tools.survey.sources import sources_of
 from fusion.spec import Datacenter
 
-MANUAL = Path(__file__).parents[4] / "docs" / "failure-rates.md"
+MANUAL = Path(__file__).parents[4] / "docs" / "reference/failure-rates.md"
 DAY_S = 86_400.0
 
 FILE = """

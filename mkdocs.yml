@@ -1,0 +1,99 @@
+site_name: FusionCompute emulator
+theme:
+  font: false
+  features:
+  - navigation.tabs
+  - navigation.sections
+  - content.code.copy
+  - search.highlight
+nav:
+- index.md
+- Get started:
+  - start/tutorial.md
+  - start/console.md
+- Guides:
+  - Run a datacenter:
+    - guides/import.md
+    - guides/one-process.md
+    - guides/time.md
+    - guides/saved-states.md
+    - guides/long-runs.md
+    - guides/ray-clusters.md
+    - guides/kubernetes.md
+    - guides/support.md
+  - Test failures:
+    - guides/chaos.md
+    - guides/chaos-live.md
+    - guides/chaos-report.md
+    - guides/survey.md
+    - guides/simulation.md
+    - guides/quiet-time.md
+    - guides/branches.md
+    - guides/black-box.md
+  - Test your own software:
+    - guides/library.md
+    - guides/programs.md
+    - guides/program-examples.md
+  - Monitor and connect:
+    - guides/observability.md
+    - guides/alerts.md
+    - guides/alarms.md
+    - guides/rest.md
+    - guides/libvirt.md
+  - Plan capacity:
+    - guides/planning.md
+    - guides/study.md
+    - guides/traces.md
+    - guides/consolidation.md
+    - guides/virtual-desktops.md
+    - guides/hosting.md
+  - Write policies:
+    - guides/policies.md
+    - guides/study-api.md
+    - guides/agents.md
+- Features:
+  - Availability:
+    - features/availability.md
+    - features/fault-tolerance.md
+    - features/guest-faults.md
+    - features/guest-clusters.md
+    - features/vrm-pair.md
+    - features/array-pairs.md
+    - features/sites.md
+  - Compute:
+    - features/model.md
+    - features/migration.md
+    - features/balancing.md
+    - features/memory.md
+    - features/scheduling.md
+    - features/numa.md
+    - features/gpus.md
+  - VMs:
+    - features/hot-plug.md
+    - features/snapshots.md
+    - features/clones.md
+    - features/hibernation.md
+    - features/exports.md
+  - Storage:
+    - features/datastores.md
+    - features/volumes.md
+    - features/volume-moves.md
+    - features/shared-volumes.md
+    - features/disk-load.md
+  - Network:
+    - features/network.md
+    - features/traffic.md
+    - features/bandwidth.md
+- Reference:
+  - reference/commands.md
+  - reference/datacenter-file.md
+  - reference/library-reference.md
+  - reference/failure-rates.md
+  - reference/glossary.md
+- Internals:
+  - internals/architecture.md
+  - internals/internals.md
+  - internals/development.md
+  - internals/new-capability.md
+  - internals/protocol-models.md
+  - internals/launch.md
