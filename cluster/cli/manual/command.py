@@ -32,10 +32,10 @@ def docs(
     if page is None:
         entries = list(pages.index())
         if json:
-            rows = [{"pages": each.pages, "content": each.content} for each in entries]
+            rows = [{"pages": [each.page], "content": each.content} for each in entries]
             output.document({"documentation": rows})
             return
-        _print_list((", ".join(each.pages), each.content) for each in entries)
+        _print_list((each.page, each.content) for each in entries)
         print("\nShow a page with 'fusion docs PAGE'; 'fusion example' has files to begin with.")
         return
     text = pages.read(page)

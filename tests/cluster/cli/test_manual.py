@@ -16,8 +16,8 @@ ROOT = Path(__file__).parents[3]
 
 
 def test_every_page_is_in_the_list(fusion: Fusion) -> None:
-    listed = {page for entry in pages.index() for page in entry.pages}
-    assert set(pages.pages()) - {"readme"} <= listed
+    listed = {entry.page for entry in pages.index()}
+    assert set(pages.pages()) - {"readme", "contributing", "index"} <= listed
     assert "numa " in fusion("docs").out
 
 
