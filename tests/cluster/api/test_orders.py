@@ -17,7 +17,7 @@ from fusion.errors import InvalidInput
 #: Commands that work without a datacenter, or on its launch or its time.
 ABOUT_RUNS = {
     *("up", "down", "state", "time", "console", "observe", "collect", "audit", "chaos"),
-    *("sim", "study", "replay", "validate", "import", "traces", "docs", "example"),
+    *("sim", "study", "replay", "validate", "import", "traces", "docs", "example", "schema"),
 }
 #: Last words of commands that change nothing.
 QUESTIONS = {
