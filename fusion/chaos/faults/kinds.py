@@ -82,7 +82,8 @@ class FaultSpec:
     possible only in datacenters with a distributed switch.
     """
 
-    effect: str  # a sentence for the docs
+    effect: str  # a clause for the reference of faults, the console and completion
+    details: str = ""  # further sentences for the reference
     sort: FaultSort = FaultSort.PROCESS
     targets: tuple[PartyRole, ...] = (PartyRole.HOST,)
     parameters: type[FaultParameters] | None = None
@@ -128,7 +129,10 @@ class FaultKind(StrEnum):
     HOST_CRASH = (
         "host_crash",
         FaultSpec(
-            effect="a host loses its power with all its VMs, and is switched on again at the end",
+            effect="a host loses power with all its VMs, and is switched on again when the fault "
+            "ends",
+            details="Power control does not record it as off. In a live datacenter, the "
+            "process of the host is killed, and the launcher detects that.",
             stops_target=True,
             stops_vms=True,
             by_rack=True,
@@ -137,8 +141,9 @@ class FaultKind(StrEnum):
     HOST_HANG = (
         "host_hang",
         FaultSpec(
-            effect="the process of a host stands still, and then continues with everything that "
-            "was queued; hosts of one process hang together",
+            effect="a host freezes, and continues with everything that was queued when the fault "
+            "ends",
+            details="Hosts that share a process hang together.",
             stops_target=True,
             stops_vms=True,
         ),
@@ -146,7 +151,10 @@ class FaultKind(StrEnum):
     POWER_OFF = (
         "power_off",
         FaultSpec(
-            effect="power control switches a host off, and on again at the end",
+            effect="power control switches a host off, and on again when the fault ends",
+            details="Power control (the BMC of the host) records the host as off. The VRM is not "
+            "notified, so it sees the same as in `host_crash`. In a simulation, both kinds are "
+            "the same.",
             stops_target=True,
             stops_vms=True,
             in_plans=False,
@@ -155,7 +163,9 @@ class FaultKind(StrEnum):
     REBOOT = (
         "reboot",
         FaultSpec(
-            effect="a host loses its power with all its VMs, and gets it back at once",
+            effect="a host loses power with all its VMs, and boots again at once",
+            details="Power control switches the host off and on in one request, so the fault "
+            "needs no healing.",
             has_duration=False,
             stops_target=True,
             stops_vms=True,
@@ -165,7 +175,8 @@ class FaultKind(StrEnum):
         "slow_host",
         FaultSpec(
             sort=FaultSort.HOST,
-            effect="`percent` of the processors of a host are not available to its VMs",
+            effect="a host loses `percent` of the CPU capacity for its VMs",
+            details="Several faults of one host add up.",
             parameters=StolenCpu,
             outlasts_stops=True,
             example={"percent": 50},
@@ -175,7 +186,10 @@ class FaultKind(StrEnum):
         "clock_offset",
         FaultSpec(
             sort=FaultSort.HOST,
-            effect="the clock of a host is `offset` ahead or behind",
+            effect="the clock of a host is ahead or behind by `offset`",
+            details="The VRM receives the event `host.clock`, and events of the host have the "
+            "wrong time. No timer is affected, because leases, time limits and heartbeats use a "
+            "steady clock.",
             parameters=ClockOffset,
             outlasts_stops=True,
             example={"offset": "-30s"},
@@ -184,7 +198,10 @@ class FaultKind(StrEnum):
     NODE_LOSS = (
         "node_loss",
         FaultSpec(
-            effect="the node that carries a host is lost, with all its hosts",
+            effect="the machine that emulates a host is lost, with all hosts on it",
+            details="A live datacenter loses a Ray node, and needs several. A simulated "
+            "experiment loses the process of the host, which has several hosts if "
+            "`hosts_per_process` is more than one.",
             stops_target=True,
             stops_vms=True,
             in_plans=False,
@@ -193,7 +210,7 @@ class FaultKind(StrEnum):
     VRM_CRASH = (
         "vrm_crash",
         FaultSpec(
-            effect="the process of the VRM dies, and is started again at the end",
+            effect="the VRM crashes, and is started again when the fault ends",
             targets=(PartyRole.VRM,),
             stops_target=True,
         ),
@@ -201,8 +218,7 @@ class FaultKind(StrEnum):
     ARRAY_CRASH = (
         "array_crash",
         FaultSpec(
-            effect="a storage array dies, and comes up at the end with everything that was written "
-            "to it",
+            effect="a storage array crashes, and returns with all its data when the fault ends",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -211,7 +227,7 @@ class FaultKind(StrEnum):
         "partition",
         FaultSpec(
             sort=FaultSort.LINK,
-            effect="links are cut: no message arrives",
+            effect="links are cut, so that no message arrives",
             targets=ENDS,
             parameters=LinkCut,
         ),
@@ -220,7 +236,7 @@ class FaultKind(StrEnum):
         "slow_link",
         FaultSpec(
             sort=FaultSort.LINK,
-            effect="messages take `latency` longer, and a random time with the mean `jitter`",
+            effect="messages are delayed by `latency`, plus a random time with the mean `jitter`",
             targets=ENDS,
             parameters=LinkImpairment,
             plan_keys=("latency_s", "jitter_s"),
@@ -232,7 +248,8 @@ class FaultKind(StrEnum):
         "lossy_link",
         FaultSpec(
             sort=FaultSort.LINK,
-            effect="shares of the calls never arrive (`loss`), or arrive twice (`duplication`)",
+            effect="the share `loss` of the calls never arrives, and the share `duplication` "
+            "arrives twice",
             targets=ENDS,
             parameters=LinkImpairment,
             plan_keys=("loss", "duplication"),
@@ -243,8 +260,9 @@ class FaultKind(StrEnum):
         "guest_crash",
         FaultSpec(
             sort=FaultSort.GUEST,
-            effect="the guest of a VM dies, and its host boots it again, which takes its `boot` "
-            "time, or responds as its `on_guest_fault` says",
+            effect="the guest of a VM crashes",
+            details="The host boots the guest again, which takes the `boot` time of the VM, "
+            "unless `on_guest_fault` sets another response.",
             targets=(PartyRole.VM,),
             has_duration=False,
             stops_vms=True,
@@ -254,7 +272,7 @@ class FaultKind(StrEnum):
         "load_burst",
         FaultSpec(
             sort=FaultSort.GUEST,
-            effect="the load of a VM rises by `percent` of its vCPUs × MHz, to 100 % at most",
+            effect="the CPU demand of a VM rises by `percent` of its vCPUs × MHz, to 100 % at most",
             targets=(PartyRole.VM,),
             parameters=ExtraLoad,
             example={"percent": 60},
@@ -263,7 +281,7 @@ class FaultKind(StrEnum):
     VRM_HANG = (
         "vrm_hang",
         FaultSpec(
-            effect="the process of the VRM stands still",
+            effect="the VRM freezes until the fault ends",
             targets=(PartyRole.VRM,),
             stops_target=True,
             in_plans=False,
@@ -273,8 +291,8 @@ class FaultKind(StrEnum):
         "bandwidth",
         FaultSpec(
             sort=FaultSort.LINK,
-            effect="each direction of each link, on each plane, is limited to `bandwidth`, which "
-            "its messages share",
+            effect="links are limited to `bandwidth`, which their messages share",
+            details="The limit applies to each direction of each link, on each plane.",
             targets=ENDS,
             parameters=BandwidthLimit,
             example={"bandwidth": "1Mbit/s"},
@@ -284,7 +302,7 @@ class FaultKind(StrEnum):
         "flapping",
         FaultSpec(
             sort=FaultSort.LINK,
-            effect="links are cut for `down` and restored for `up`, in turns",
+            effect="links are cut for the time `down` and work for the time `up`, in turns",
             targets=ENDS,
             parameters=LinkFlapping,
             example={"down": "2s", "up": "4s"},
@@ -293,8 +311,8 @@ class FaultKind(StrEnum):
     ARRAY_HANG = (
         "array_hang",
         FaultSpec(
-            effect="a storage array does not respond, and then continues with everything that was "
-            "queued",
+            effect="a storage array freezes, and continues with everything that was queued when "
+            "the fault ends",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -302,7 +320,7 @@ class FaultKind(StrEnum):
     GATEWAY_CRASH = (
         "gateway_crash",
         FaultSpec(
-            effect="the gateway dies with all clients, and is started again at the end",
+            effect="the gateway crashes with all clients, and is started again when the fault ends",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -311,7 +329,7 @@ class FaultKind(StrEnum):
     GATEWAY_HANG = (
         "gateway_hang",
         FaultSpec(
-            effect="the gateway stands still, with all clients",
+            effect="the gateway freezes with all clients until the fault ends",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -321,7 +339,9 @@ class FaultKind(StrEnum):
         "full_datastore",
         FaultSpec(
             sort=FaultSort.DATASTORE,
-            effect="a ballast fills a datastore to `percent` of its capacity",
+            effect="a datastore is filled to `percent` of its capacity",
+            details="VMs whose writes need more space are frozen until there is some. New thick "
+            "volumes are refused; thin volumes can still be created.",
             targets=(PartyRole.DATASTORE,),
             parameters=DatastoreFill,
         ),
@@ -330,7 +350,9 @@ class FaultKind(StrEnum):
         "guest_memory_hog",
         FaultSpec(
             sort=FaultSort.GUEST,
-            effect="a guest writes `rate` more, evenly over the memory that it uses",
+            effect="a guest writes to its memory faster by `rate`",
+            details="The writes are spread evenly over the memory that the guest uses, and keep "
+            "its migrations from converging. The guest writes less when it gets less CPU time.",
             targets=(PartyRole.VM,),
             parameters=MemoryHog,
             example={"rate": "1GB/s"},
@@ -340,7 +362,7 @@ class FaultKind(StrEnum):
         "uplink_down",
         FaultSpec(
             sort=FaultSort.UPLINK,
-            effect="an uplink of a host fails",
+            effect="an uplink (a network card) of a host fails",
             targets=(PartyRole.UPLINK,),
             of_network=True,
         ),
@@ -349,7 +371,7 @@ class FaultKind(StrEnum):
         "uplink_flapping",
         FaultSpec(
             sort=FaultSort.UPLINK,
-            effect="an uplink fails for `down` and works for `up`, in turns",
+            effect="an uplink fails for the time `down` and works for the time `up`, in turns",
             targets=(PartyRole.UPLINK,),
             parameters=UplinkFlapping,
             example={"down": "2s", "up": "4s"},
@@ -360,7 +382,7 @@ class FaultKind(StrEnum):
         "slow_uplink",
         FaultSpec(
             sort=FaultSort.UPLINK,
-            effect="`percent` of the bandwidth of an uplink are not available",
+            effect="an uplink loses `percent` of its bandwidth",
             targets=(PartyRole.UPLINK,),
             parameters=LostBandwidth,
             example={"percent": 90},
@@ -371,7 +393,7 @@ class FaultKind(StrEnum):
         "switch_down",
         FaultSpec(
             sort=FaultSort.UPLINK,
-            effect="a physical switch fails, and with it all uplinks that lead there",
+            effect="a physical switch fails, and with it all uplinks that lead to it",
             targets=(PartyRole.PHYSICAL_SWITCH,),
             of_network=True,
         ),
@@ -380,7 +402,7 @@ class FaultKind(StrEnum):
         "late_ports",
         FaultSpec(
             sort=FaultSort.UPLINK,
-            effect="ports of VMs that start or arrive on a host work only after `delay`",
+            effect="the ports of VMs that start or arrive on a host work only after `delay`",
             parameters=LateActivation,
             example={"delay": "5s"},
             of_network=True,
@@ -399,7 +421,7 @@ class FaultKind(StrEnum):
         "wrong_vlan",
         FaultSpec(
             sort=FaultSort.PORT,
-            effect="the ports of a VM get the VLAN `vlan`",
+            effect="an operator puts the ports of a VM in the wrong VLAN, `vlan`",
             targets=(PartyRole.VM,),
             parameters=WrongVlan,
             of_network=True,
@@ -409,7 +431,7 @@ class FaultKind(StrEnum):
         "blocked_clients",
         FaultSpec(
             sort=FaultSort.PORT,
-            effect="a rule at the ports of a VM refuses its clients",
+            effect="a wrong security rule at the ports of a VM refuses its clients",
             targets=(PartyRole.VM,),
             of_network=True,
         ),
@@ -418,7 +440,7 @@ class FaultKind(StrEnum):
         "guest_network_hog",
         FaultSpec(
             sort=FaultSort.GUEST,
-            effect="a guest sends `rate` more, to clients",
+            effect="a guest sends extra traffic to clients, at `rate`",
             targets=(PartyRole.VM,),
             parameters=NetworkHog,
             example={"rate": "10Gbit/s"},
@@ -429,8 +451,8 @@ class FaultKind(StrEnum):
         "guest_hang",
         FaultSpec(
             sort=FaultSort.GUEST,
-            effect="the guest of a VM hangs; its host detects that after 30 s, and responds as to "
-            "a crash",
+            effect="the guest of a VM hangs",
+            details="The host detects that after 30 s, and responds as to `guest_crash`.",
             targets=(PartyRole.VM,),
             has_duration=False,
             stops_vms=True,
@@ -439,8 +461,8 @@ class FaultKind(StrEnum):
     VRM_NODE_CRASH = (
         "vrm_node_crash",
         FaultSpec(
-            effect="the process of a node of the VRM dies, active or standby, and is started again "
-            "at the end",
+            effect="the active or the standby node of the VRM crashes, and is started again when "
+            "the fault ends",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -448,7 +470,7 @@ class FaultKind(StrEnum):
     VRM_NODE_HANG = (
         "vrm_node_hang",
         FaultSpec(
-            effect="a node of the VRM, active or standby, stands still",
+            effect="the active or the standby node of the VRM freezes until the fault ends",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -456,8 +478,9 @@ class FaultKind(StrEnum):
     VRM_NODE_LOSS = (
         "vrm_node_loss",
         FaultSpec(
-            effect="a node of the VRM loses its machine, and gets one with an empty disk at the "
-            "end; a node that alone has all records keeps its disk",
+            effect="a node of the VRM loses its machine, and gets one with an empty disk when "
+            "the fault ends",
+            details="A node that has the only complete copy of the records keeps its disk.",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -466,8 +489,8 @@ class FaultKind(StrEnum):
         "site_loss",
         FaultSpec(
             sort=FaultSort.SITE,
-            effect="a whole site loses its power: hosts, arrays and VRM; it returns at the end "
-            "with everything that was written",
+            effect="a whole site loses power: hosts, arrays and VRM",
+            details="The site returns with all its data when the fault ends.",
             targets=(PartyRole.SITE,),
             stops_target=True,
             stops_vms=True,
@@ -477,15 +500,16 @@ class FaultKind(StrEnum):
         "site_partition",
         FaultSpec(
             sort=FaultSort.SITE,
-            effect="the line between both sites is cut; clients and operators reach both",
+            effect="the link between the two sites is cut",
+            details="Clients and operators still reach both sites.",
             targets=(PartyRole.SITE,),
         ),
     )
     ARRAY_NODE_CRASH = (
         "array_node_crash",
         FaultSpec(
-            effect="the process of a node of an array dies, active or standby, and is started "
-            "again at the end",
+            effect="the active or the standby node of an array crashes, and is started again "
+            "when the fault ends",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -493,7 +517,7 @@ class FaultKind(StrEnum):
     ARRAY_NODE_HANG = (
         "array_node_hang",
         FaultSpec(
-            effect="a node of an array, active or standby, stands still",
+            effect="the active or the standby node of an array freezes until the fault ends",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -501,8 +525,9 @@ class FaultKind(StrEnum):
     ARRAY_NODE_LOSS = (
         "array_node_loss",
         FaultSpec(
-            effect="a node of an array loses its machine, and gets one with an empty disk at the "
-            "end; a node that alone has all data keeps its disk",
+            effect="a node of an array loses its machine, and gets one with an empty disk when "
+            "the fault ends",
+            details="A node that has the only complete copy of the data keeps its disk.",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -511,7 +536,7 @@ class FaultKind(StrEnum):
         "lost_limits",
         FaultSpec(
             sort=FaultSort.HOST,
-            effect="a host forgets the limits of all volumes, until the VRM restores them",
+            effect="a host forgets the load limits of all volumes, until the VRM restores them",
             has_duration=False,
         ),
     )

@@ -20,7 +20,6 @@ from cluster.files.datacenter.schema import (
     study_schema,
 )
 from cluster.files.datacenter.schema.entry import Entry
-from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind
 
 REFERENCE = Path(__file__).parents[4] / "docs" / "reference/datacenter-file.md"
 #: Pages whose examples are whole files too.
@@ -64,11 +63,6 @@ def test_every_key_is_explained() -> None:
     explained = set(re.findall(r"`([a-z0-9_]+)`", REFERENCE.read_text(encoding="utf-8")))
     assert len(keys) > 50
     assert keys <= explained
-
-
-@pytest.mark.parametrize("kind", PLANNED_KINDS)
-def test_effects_of_faults_are_those_of_the_table_of_kinds(kind: FaultKind) -> None:
-    assert f"\n| `{kind}` | {kind.spec.effect} |" in REFERENCE.read_text(encoding="utf-8")
 
 
 def test_defaults_are_those_that_the_reference_states(tmp_path: Path) -> None:

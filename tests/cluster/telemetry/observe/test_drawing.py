@@ -184,8 +184,3 @@ def test_every_alert_links_to_its_dashboard_and_its_section_of_the_manual() -> N
         assert {"datacenter"} <= set(re.findall(r"var-(\w+)=", selection)) <= known
         assert sections[int(links["runbook_url"].split("viewPanel=")[1])] == rule["alert"]
         assert links["manual"] == f"docs/guides/alerts.md#{rule['alert'].lower()}"
-
-
-def test_the_documentation_has_the_manual_of_alerts() -> None:
-    page = (ROOT / manual.PAGE).read_text(encoding="utf-8")
-    assert " ".join(manual.markdown().split()) in " ".join(page.split())

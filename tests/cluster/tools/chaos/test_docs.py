@@ -9,7 +9,6 @@ import pytest
 
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.file.schema import ExperimentFile
-from fusion.availability.alarms import ALARMS, ERROR, WARNING
 from fusion.chaos.experiment.evidence import EXIT_CODES
 from fusion.chaos.experiment.figures import FIGURES
 from fusion.chaos.experiment.spec import When
@@ -32,14 +31,6 @@ def test_it_names_everything(word: str) -> None:
     assert f"`{word}`" in DOCS
 
 
-@pytest.mark.parametrize("kind", FaultKind)
-def test_effects_and_keys_of_faults_are_those_of_the_table_of_kinds(kind: FaultKind) -> None:
-    row, *_ = re.findall(rf"^\| `{kind}` \| (.*) \|$", DOCS, flags=re.MULTILINE)
-    effect, _, keys = row.partition(" | ")
-    assert effect.removesuffix(" |") == kind.spec.effect
-    assert re.findall(r"`(\w+)` \(", keys) == [key.name for key in kind.spec.keys]
-
-
 def test_exit_codes_are_as_it_says() -> None:
     found = re.findall(r"^\| (\d) \| (\w+) \|", DOCS, flags=re.MULTILINE)
     assert {name: int(code) for code, name in found} == {k.value: v for k, v in EXIT_CODES.items()}
@@ -57,17 +48,3 @@ def test_the_keys_of_an_experiment_are_those_of_the_schema() -> None:
     for key, default in keys.items():
         if default in defaults:
             assert getattr(ExperimentFile, key) == defaults[default], key
-
-
-def test_the_table_of_alarms_is_the_registry() -> None:
-    page = (PAGES / "guides/alarms.md").read_text(encoding="utf-8")
-    table = re.findall(r"^\| `([a-z.-]+)` \| (\w+) \| (.+) \| (.+) \|$", page, flags=re.MULTILINE)
-    expected = [
-        (alarm.name, alarm.severity, alarm.meaning, _listed(alarm.cleared_by))
-        for alarm in ALARMS.values()
-    ]
-    assert [row for row in table if row[1] in (WARNING, ERROR)] == expected
-
-
-def _listed(kinds: tuple[str, ...]) -> str:
-    return ", ".join(f"`{kind}`" for kind in kinds) or "–"

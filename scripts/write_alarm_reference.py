@@ -1,0 +1,77 @@
+"""Write docs/reference/alarm-list.md, and the section of each alert in docs/guides/alerts.md."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from pathlib import Path
+
+from cluster.telemetry.observe import manual
+from fusion.availability.alarms import ALARMS, Alarm
+
+ROOT = Path(__file__).parent.parent
+PAGE = ROOT / "docs" / "reference/alarm-list.md"
+ALERTS_PAGE = ROOT / manual.PAGE
+
+_HEAD = """\
+<!-- Written by scripts/write_alarm_reference.py from the registry of alarms. Do not edit. -->
+
+# List of alarms
+
+These are all [alarms](../guides/alarms.md) of the VRM, by the first part of their names.
+
+- An event of severity warning or error raises the alarm of the same name. Alarms about usage are
+  raised by [thresholds](../guides/alarms.md#thresholds), which also decide their level.
+- An event in the last column clears the alarm if the event has the severity info. An alarm without
+  such an event reports a single incident, and is cleared at once.
+- Numbers have the form of FusionCompute's, of which no full list is public. Those that begin with
+  15.19 are the emulator's own, and stay the same in all versions.
+"""
+
+#: The text of the page on alerts is generated from this line on.
+_ALERTS_MARK = "<!-- The rest is written by scripts/write_alarm_reference.py. Do not edit. -->\n"
+
+
+def reference() -> str:
+    """Return the text of the list of alarms."""
+    groups: dict[str, list[Alarm]] = {}
+    for name, alarm in sorted(ALARMS.items()):
+        groups.setdefault(name.partition(".")[0], []).append(alarm)
+    lines = [_HEAD]
+    for subject, alarms in groups.items():
+        lines += [
+            f"## {subject}\n",
+            "| alarm | meaning | severity | level | number | cleared by |",
+            "|---|---|---|---|---|---|",
+            *(_row(alarm) for alarm in alarms),
+            "",
+        ]
+    return "\n".join(lines)
+
+
+def _row(alarm: Alarm) -> str:
+    level = "by threshold" if alarm.measured else alarm.level.name.lower()
+    cleared_by = ", ".join(f"`{kind}`" for kind in alarm.cleared_by) or "–"
+    cells = f"`{alarm.name}`", alarm.meaning, alarm.severity, level, alarm.number, cleared_by
+    return f"| {' | '.join(cells)} |"
+
+
+def alerts() -> str:
+    """Return the page on alerts, with its written beginning as it is."""
+    written, _ = ALERTS_PAGE.read_text(encoding="utf-8").split(_ALERTS_MARK)
+    return (
+        written
+        + _ALERTS_MARK
+        + "".join(f"{_wrapped(line)}\n" for line in manual.markdown().splitlines())
+    )
+
+
+def _wrapped(line: str) -> str:
+    """Return ``line`` broken for a terminal, but never within code."""
+    joined = re.sub(r"`[^`]*`", lambda code: code[0].replace(" ", "\0"), line)
+    return textwrap.fill(joined, 100, break_on_hyphens=False).replace("\0", " ")
+
+
+if __name__ == "__main__":
+    PAGE.write_text(reference(), encoding="utf-8")
+    ALERTS_PAGE.write_text(alerts(), encoding="utf-8")
