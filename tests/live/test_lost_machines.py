@@ -16,6 +16,8 @@ pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
 #: Ray and the restarts of processes are slow on a busy machine.
 PATIENCE_S = 150.0
 
+NODES = ("vrm-1", "vrm-2", "san-1-a", "san-1-b")
+
 FILE = """
 datacenter: spread
 heartbeat: {interval: 1s, misses: 8}
@@ -57,6 +59,11 @@ def state_on(machine: Machine) -> dict[str, Any]:
     return json.loads((machine.folder / "fusion" / "spread" / "run.json").read_text())
 
 
+def machines_of(head: Machine, *parties: str) -> list[str]:
+    state = state_on(head)
+    return [state["routes"][state["addresses"][name]].partition(":")[0] for name in parties]
+
+
 def wait_until_whole(machine: Machine) -> None:
     becomes(lambda: column(machine, "state", "host", "list"), ["normal"] * 3, PATIENCE_S)
     for pair in ("vrm", "array"):
@@ -81,9 +88,7 @@ def wait_until_clients_are_answered(machine: Machine) -> None:
 def test_the_nodes_of_each_pair_are_apart_from_each_other_and_their_witness(cluster) -> None:
     head, launching, other = cluster
     wait_until_whole(other)
-    state = state_on(head)
-    names = ("arbiter", "vrm-1", "vrm-2", "san-1-a", "san-1-b")
-    found = [state["routes"][state["addresses"][name]].partition(":")[0] for name in names]
+    found = machines_of(head, "arbiter", *NODES)
     assert found == [each.address for each in (head, launching, other, other, launching)]
 
 
@@ -100,6 +105,9 @@ def test_it_serves_without_a_machine_and_is_whole_after_its_return(cluster, numb
 
     lost.switch_on()
     lost.start_ray(head)
+    # A node that had to start beside the witness moves on, and its pair is not whole meanwhile.
+    apart = [lost.address, staying.address] * 2
+    becomes(lambda: sorted(machines_of(head, *NODES)), sorted(apart), PATIENCE_S)
     wait_until_whole(lost)
     becomes(lambda: column(lost, "lost", "client", "list", "--verify"), [0] * 3, PATIENCE_S)
 

@@ -26,7 +26,7 @@ _LEASES = 3
 
 
 class PairMoves:
-    """Moves one node at a time, and only a standby; ``end`` ends the process of a node."""
+    """Moves one standby at a time, while its partner is active; ``end`` ends a node's process."""
 
     def __init__(
         self,
@@ -53,14 +53,18 @@ class PairMoves:
     async def _move(self, pair: PinnedProcess, node: NodeLayout) -> None:
         names = [each.name for each in pair.nodes]
         client = PairClient(names, pair.name, self._network, self._clock)
-        standby = (await client.state()).standby
-        if standby == node.name:
+        state = await client.state()
+        if state.active is None:
+            return  # the standby is about to take over
+        if state.standby == node.name:
             log.info("moving away from the witness", process_name=node.name)
             with self._placement.leaving(node), suppress(TimeoutError):
                 await self._end(node.name)
                 async with self._clock.timeout(_LEASES * self._lease_s):
                     while self._placement.can_leave_witness(pair, node):
+                        if (await client.state()).active is None:
+                            return  # only the store on this machine can continue the pair
                         await self._clock.sleep(self._lease_s / 10)
-        elif standby:
+        elif state.standby:
             with suppress(Refused):  # it is tried again
                 await client.switch()
