@@ -23,6 +23,7 @@ from cluster.rpc.errors import status_of
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import migration_pb2
+from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.network import Network, Stubs
 from fusion.availability.fault_tolerance.primary import Phase
 from fusion.errors import FusionError, NotFound, Refused
@@ -221,8 +222,15 @@ def _trim(pairs: OrderedDict[tuple[str, str], Any]) -> None:
 
 
 async def _next_change(state: PairState, context: MigrationContext) -> None:
+    """Wait for an interval at most. While the pair is protected, waits end at its multiples.
+
+    Otherwise the latency of each call would shift the instants at which the VRM checks the pair.
+    """
+    limit_s = context.interval_s
+    if state.phase is Phase.PROTECTED:
+        limit_s -= (context.clock.now() + ROUNDING_S) % limit_s - ROUNDING_S
     try:
-        async with context.clock.timeout(context.interval_s):
+        async with context.clock.timeout(limit_s):
             await state.next_change()
     except TimeoutError:
         pass

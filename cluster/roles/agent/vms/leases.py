@@ -28,7 +28,7 @@ from cluster.roles.agent.vms.vm_copy import (
     extend_leases,
 )
 from cluster.rpc.v1 import storage_pb2
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import ROUNDING_S, Clock
 from cluster.runtime.hooks import Event
 from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
 from fusion.storage.pairs import ANSWER_SHARE
@@ -58,7 +58,8 @@ class _RenewalTimes:
     def note_sent(self) -> bool:
         """Note that a renewal was sent; return whether the array is silent for too long."""
         now_s, beats = self._clock.now(), self._beats
-        silent = self._until_s is not None and now_s > beats.due_s + beats.interval_s
+        overdue = now_s > beats.due_s + beats.interval_s + ROUNDING_S
+        silent = self._until_s is not None and overdue
         if silent:
             self._failures.note_failure("no answer for longer than an interval")
         self._until_s = now_s + self._answer_limit_s
