@@ -1,6 +1,6 @@
 """Live migration as the VRM controls it, from the request to the source until the outcome.
 
-Messages, in their order (``docs/features/migration.md`` has the failures at each):
+Messages, in their order (``docs/internals/protocols.md`` has the failures at each):
 
     VRM          -> source       Agent.MigrateVm: settings, and two epochs reserved for it
     source       -> destination  Migration.Receive, one call: Begin, Pages, RoundEnd, Final
