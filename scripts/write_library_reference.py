@@ -18,10 +18,11 @@ from cluster.api import public
 PAGE = Path(__file__).parent.parent / "docs" / "reference/library-reference.md"
 
 _HEAD = """\
+<!-- Written by scripts/write_library_reference.py from the docstrings. Do not edit. -->
+
 # Reference of the library
 
 All names that `from cluster import …` offers; [the library](../guides/library.md) introduces them.
-`scripts/write_library_reference.py` writes this page from their docstrings.
 """
 
 

@@ -58,8 +58,10 @@ class Browser:
             self._hear()
 
     def answer(self, expression: str) -> Any:
-        """Return the value of a JavaScript ``expression`` in the open page."""
-        said = self._ask("Runtime.evaluate", expression=expression, returnByValue=True)
+        """Return the value of a JavaScript ``expression`` in the open page, or of its promise."""
+        said = self._ask(
+            "Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True
+        )
         assert "exceptionDetails" not in said, said
         return said["result"].get("value")
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
+from dataclasses import asdict
+from difflib import get_close_matches
+from itertools import groupby
 from pathlib import Path
 from typing import Annotated
 
@@ -17,34 +20,100 @@ from cluster.cli.terminal.text import paragraph, table_width
 
 #: Widest column of names; longer lists of names have a line of their own.
 NAMES_WIDTH = 24
+#: Pages that a search lists.
+HITS = 5
 
 
 def docs(
-    page: Annotated[
-        str | None,
-        typer.Argument(metavar="[PAGE]", help="Page, such as network, or network#captures."),
+    words: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[PAGE | WORDS...]",
+            help="Page, such as network or network#captures; or words to search for.",
+        ),
     ] = None,
     json: Json = False,
 ) -> None:
-    """Show a page of the documentation, or the list of all pages."""
+    """Show a page of the manual, search the manual, or list all its pages.
+
+    Words that are not the name of a page are searched for, and the best pages are listed. They can
+    be a whole question, with or without quotes.
+    """
     from cluster.cli.manual import pages
 
-    if page is None:
-        entries = list(pages.index())
-        if json:
-            rows = [{"pages": [each.page], "content": each.content} for each in entries]
-            output.document({"documentation": rows})
-            return
-        _print_list((each.page, each.content) for each in entries)
-        print("\nShow a page with 'fusion docs PAGE'; 'fusion example' has files to begin with.")
-        return
-    text = pages.read(page)
+    written = " ".join(words or ())
+    if not words:
+        _list_pages(json)
+    elif _names_a_page(written, pages.pages()):
+        _print_page(written, json)
+    else:
+        _search(written, json)
+
+
+def _names_a_page(written: str, names: Container[str]) -> bool:
+    from cluster.cli.manual.pages import name_in
+
+    is_path = written.lower().endswith(".md")
+    one_word = len(written.split()) == 1
+    return is_path or (one_word and (name_in(written) in names or "#" in written))
+
+
+def _list_pages(json: bool) -> None:
+    from cluster.cli.manual import pages
+
+    entries = list(pages.index())
     if json:
-        output.document({"page": page, "text": text})
+        rows = [
+            {"pages": [each.page], "content": each.content, "part": each.part, "group": each.group}
+            for each in entries
+        ]
+        output.document({"documentation": rows})
+        return
+    for (part, group), listed in groupby(entries, lambda each: (each.part, each.group)):
+        print(f"{part}: {group}" if group else part)
+        _print_list((f"  {each.page}", each.content) for each in listed)
+        print()
+    _print_hint(
+        "Show a page with 'fusion docs PAGE', or search with 'fusion docs WORDS'. "
+        "'fusion example' has files to begin with."
+    )
+
+
+def _print_page(reference: str, json: bool) -> None:
+    from cluster.cli.manual import markup, pages
+
+    text = pages.read(reference)
+    if json:
+        output.document({"page": reference, "text": text})
     elif sys.stdout.isatty():
-        _show(pages.without_paths(text))
+        _show(markup.for_terminal(text))
     else:
         print(text, end="")
+
+
+def _search(question: str, json: bool) -> None:
+    from cluster.cli.manual import pages, search
+
+    index = search.Index()
+    hits, unknown = index.search(question)[:HITS], index.unknown(question)
+    if not hits:
+        close = get_close_matches(question.lower(), pages.pages(), n=1, cutoff=0.75)
+        raise pages.no_page(question, " ".join(close or filter(None, unknown.values())))
+    for word, meant in unknown.items():
+        output.note(f"No page has the word {word!r}{f'; did you mean {meant}?' if meant else '.'}")
+    if json:
+        output.document({"search": question, "results": [asdict(hit) for hit in hits]})
+        return
+    for hit in hits:
+        print(hit.place)
+        for text in (f"{hit.title} > {hit.section}" if hit.section else hit.title, hit.content):
+            print(*paragraph(text, "    ", width=table_width()), sep="\n")
+    print()
+    _print_hint(f"Show one with 'fusion docs {hits[0].place}'.")
+
+
+def _print_hint(text: str) -> None:
+    print(*paragraph(text), sep="\n")
 
 
 def example(

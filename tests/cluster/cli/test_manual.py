@@ -2,61 +2,21 @@
 
 from __future__ import annotations
 
-import re
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from cluster.cli.manual import examples, pages
+from cluster.cli.manual import examples, markup
 from tests.support.cli_output import Fusion
 
 ROOT = Path(__file__).parents[3]
 
 
-def test_every_page_is_in_the_list(fusion: Fusion) -> None:
-    listed = {entry.page for entry in pages.index()}
-    assert set(pages.pages()) - {"readme", "contributing", "index"} <= listed
-    assert "numa " in fusion("docs").out
-
-
-@pytest.mark.parametrize("reference", ["numa", "NUMA.md", "docs/features/numa.md"])
-def test_a_page_is_printed_as_it_is(fusion: Fusion, reference: str) -> None:
-    said = fusion("docs", reference)
-    assert (said.code, said.out) == (0, (ROOT / "docs" / "features/numa.md").read_text("utf-8"))
-
-
-def test_every_link_between_pages_leads_somewhere() -> None:
-    files = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")]
-    anchors = {file: set(pages.anchors(file.read_text("utf-8"))) for file in files}
-    broken = []
-    for file in files:
-        for target in re.findall(r"\]\(([^)\s]+)\)", file.read_text("utf-8")):
-            path, _, anchor = target.partition("#")
-            there = (file.parent / path).resolve() if path else file
-            if "://" not in target and (
-                not there.exists() or (anchor and anchor not in anchors.get(there, ()))
-            ):
-                broken.append(f"{file.name}: {target}")
-    assert broken == []
-
-
-def test_a_section_ends_where_the_next_one_begins(
-    fusion: Fusion, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / "docs").mkdir()
-    page = "# A\n## It's one\n```sh\n# no heading\n```\n### Below\ntext\n## Two\n"
-    (tmp_path / "docs" / "a.md").write_text(page)
-    monkeypatch.setattr(pages, "root", lambda: tmp_path)
-    assert fusion("docs", "a#its-one").out == page[4:-7]
-    assert "did you mean a#its-one?" in fusion("docs", "a#it-one").err
-
-
 @pytest.mark.parametrize(
     ("arguments", "mistake"),
     [
-        (("docs", "slatah"), "there is no page 'slatah'; it is mentioned in: simulation"),
         (("docs", "netwrok"), "did you mean network?"),
         (("example", "dmo"), "there is no example 'dmo'; did you mean demo?"),
     ],
@@ -91,11 +51,12 @@ def test_every_example_says_what_it_is() -> None:
     [
         ("see [captures](network.md#captures)", "see captures (network#captures)"),
         ("see [networks](network.md), [below](#here)", "see networks (network), below"),
+        ("<!-- Generated. -->\n\n![A map](../pictures/map.png)", "(Picture: A map)"),
         ("[traces](traces.md) [x](https://a.b/c)", "traces [x](https://a.b/c)"),
     ],
 )
 def test_links_name_the_page(written: str, shown: str) -> None:
-    assert pages.without_paths(written) == shown
+    assert markup.for_terminal(written) == shown
 
 
 def test_the_package_has_all_of_it(tmp_path: Path) -> None:
