@@ -5,7 +5,7 @@ BIN := .venv/bin
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: demo test test-long test-nightly test-kubernetes test-times coverage check lint benchmark protos clean
+.PHONY: demo test test-long test-nightly test-kubernetes test-times coverage check lint benchmark protos references docs clean
 
 define install
 	@./scripts/make-venv.sh .venv
@@ -24,6 +24,11 @@ collect = $(BIN)/python -m pytest --collect-only -p no:cacheprovider >/dev/null
 	@# Bytecode of all tests and of what they import; else each worker would compile all of it.
 	@$(collect) tests/cluster & $(collect) tests --ignore tests/cluster; wait
 	@touch .venv/running $@
+
+# The project is not installed again, so this can run beside a datacenter.
+.venv/documenting: .venv/running
+	$(BIN)/pip install --quiet --disable-pip-version-check --constraint constraints.txt zensical
+	@touch $@
 
 demo: .venv/running
 	./scripts/demo.sh
@@ -67,6 +72,13 @@ benchmark: .venv/installed
 
 protos:
 	./scripts/generate-protos.sh
+
+# Writes all pages and files that are generated from the code; tests fail while one is outdated.
+references: .venv/installed
+	@for script in scripts/write_*.py; do echo $$script; $(BIN)/python $$script || exit; done
+
+docs: .venv/documenting
+	$(BIN)/python scripts/site/build.py
 
 clean:
 	rm -rf .venv .venv-codegen

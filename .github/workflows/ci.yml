@@ -31,7 +31,7 @@ jobs:
         part: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["nightly", "coverage", "versions"]'
-            || '["lint short", "long-model", "long-live demo"]') }}
+            || '["lint docs short", "long-model", "long-live demo"]') }}
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run ${{ matrix.part }}

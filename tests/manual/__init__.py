@@ -1,0 +1,1 @@
+"""The manual: rules for all pages, the search, released names, and the site."""
