@@ -29,11 +29,13 @@ def validate(
     datasets: Datasets = None,
     json: Json = False,
 ) -> None:
-    """Check a datacenter file or an experiment, and list all its mistakes.
+    """Check a datacenter file or an experiment, and list all mistakes with their lines.
 
-    Nothing is launched.
+    Nothing is launched. Notes name assumed values, and VMs that would be lost with one rack.
     """
-    from cluster.files.datacenter import check_heartbeat_speed, check_pair_speed, load
+    from cluster.files.datacenter import check_heartbeat_speed, check_pair_speed
+    from cluster.files.datacenter.assumptions import assumptions
+    from cluster.files.datacenter.loader import load_checked
     from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
     from cluster.tools.chaos.file import is_experiment
     from fusion.base.shared_reasons import grouped, sentences
@@ -46,10 +48,11 @@ def validate(
             )
         _validate_experiment(source, datasets, json)
         return
-    found = load(source, speed=speed, datasets=datasets)
+    found, file = load_checked(source, speed=speed, datasets=datasets)
     cpu_mhz = sum(host.vm_cpu_mhz for host in found.hosts)
     memory_bytes = sum(host.vm_memory_bytes for host in found.hosts)
-    notes = [*found.notes, *notes_on_models(found)]
+    assumed = () if file is None else assumptions(file.hosts, file.vms)
+    notes = [*assumed, *found.notes, *notes_on_models(found)]
     try:
         launch = foreseen_launch(found)
         crowded_out = grouped(launch.why_none)
@@ -65,7 +68,7 @@ def validate(
     except InvalidInput as error:  # on one machine, such a speed is only not reached
         notes.append(f"a launch on several machines will be refused: {error}")
     for note in notes:
-        output.note(note)
+        output.message("note", note, colour="36")
     if json:
         output.document(
             {
@@ -95,7 +98,8 @@ def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None
     loaded = load(source, datasets=datasets)
     found = loaded.experiment
     if loaded.datacenter.programs is not None:
-        output.note("its programs, probes and checks were not tried; they need --run-programs")
+        note = "its programs, probes and checks were not tried; they need --run-programs"
+        output.message("note", note, colour="36")
     conditions = len(found.hypotheses) + len(found.expectations)
     if json:
         counts = {"faults": len(found.faults), "conditions": conditions}

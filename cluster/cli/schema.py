@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from typing import Annotated, Literal
 
 import typer
 
-from cluster.cli.terminal import output
+FileKind = Literal["datacenter", "experiment"]
 
 
 def schema(
     kind: Annotated[
-        Literal["datacenter", "experiment"],
+        FileKind,
         typer.Argument(metavar="[KIND]", help="Kind of file: datacenter or experiment."),
     ] = "datacenter",
 ) -> None:
@@ -19,8 +20,13 @@ def schema(
 
     Example: fusion schema > datacenter.schema.json
     """
+    print(schema_text(kind), end="")
+
+
+def schema_text(kind: FileKind) -> str:
+    """Return the JSON Schema of a kind of file."""
     from cluster.files.datacenter.schema.schema import DatacenterFile
     from cluster.tools.chaos.file.schema import ExperimentFile
 
     entry = DatacenterFile if kind == "datacenter" else ExperimentFile
-    output.document({"type": "object", "properties": {key: {} for key in entry.key_names()}})
+    return json.dumps({"type": "object", "properties": {key: {} for key in entry.key_names()}})

@@ -58,6 +58,8 @@ def parse_kind(written: str) -> HostGroup:
     except Unreadable as error:
         why = "; ".join(sentences(error.flaws, keys))
         raise InvalidInput(f"--buy: {why}") from None
+    if "mhz" not in kind.given:  # the answer depends on it too much for a default
+        raise InvalidInput("--buy: mhz: missing; write for example mhz: 2600")
     if kind.memory <= kind.dom0.memory:
         raise InvalidInput("--buy: Dom0 takes all the memory of such a host; write more")
     return kind

@@ -1,4 +1,4 @@
-"""Consolidator: asks a small network for one VM after the other on which host it should be.
+"""Consolidator: a small neural network that chooses the host of each VM.
 
 `train.py` has trained the network, whose weights are in `consolidator.npz`.
 """

@@ -1,5 +1,5 @@
-# For the training of examples/agents/consolidator.py: a small cluster, so that a day takes half a
-# second. Other loads and other numbers of hosts are for tests.
+# The datacenter on which train.py trains consolidator.py: a small cluster, so that a day takes half
+# a second. Other loads and other numbers of hosts are for tests.
 datacenter: training
 
 clusters:

@@ -17,6 +17,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.columns import GAP
 from cluster.cli.terminal.options import Json
 from cluster.cli.terminal.text import paragraph, table_width
+from fusion.errors import InvalidInput
 
 #: Widest column of names; longer lists of names have a line of their own.
 NAMES_WIDTH = 24
@@ -118,32 +119,45 @@ def _print_hint(text: str) -> None:
 
 def example(
     name: Annotated[
-        str | None, typer.Argument(metavar="[NAME]", help="Example that is copied.")
+        str | None, typer.Argument(metavar="[NAME]", help="Example to copy, such as shop.")
     ] = None,
     folder: Annotated[
-        Path, typer.Argument(metavar="[FOLDER]", help="Where to; default: the current folder.")
+        Path, typer.Argument(metavar="[FOLDER]", help="Destination; default: the current folder.")
     ] = Path(),
+    everything: Annotated[
+        bool, typer.Option("--all", help="Also list the stress tests of the emulator itself.")
+    ] = False,
     json: Json = False,
 ) -> None:
-    """Copy an example: a datacenter file, an experiment or a policy; without a name, list all."""
+    """List the examples, or copy one: a datacenter file, an experiment or a Python program.
+
+    A YAML file is copied with its JSON Schema, so that editors can complete and check it.
+    """
     from cluster.cli.manual import examples
 
     if name is not None:
-        written = examples.copy(name, folder)
+        if everything:
+            raise InvalidInput("--all is for the list of examples; leave out --all or the name")
+        written, note = examples.copy(examples.find(name), folder)
         if json:
             output.document({"file": str(written)})
         else:
-            print(f"{written} written")
+            print(f"{written} written", flush=True)
+        if note:
+            output.message("note", note, colour="36")
         return
     found = list(examples.examples())
     if json:
         rows = [{"name": each.name, "kind": each.kind, "summary": each.summary} for each in found]
         output.document({"examples": rows})
         return
-    kinds = dict.fromkeys(each.kind for each in found)
-    for kind in kinds:
-        print(f"{kind}:")
-        _print_list((f"  {each.name}", each.summary) for each in found if each.kind == kind)
+    shown = [each for each in found if everything or not each.is_stress_test]
+    for kind, heading in examples.HEADINGS.items():
+        print(f"{heading}:")
+        _print_list((f"  {each.name}", each.summary) for each in shown if each.kind == kind)
+        print()
+    more = "" if everything else f" --all lists {len(found) - len(shown)} stress tests too."
+    print(f"Copy one with 'fusion example NAME'.{more}")
 
 
 def _print_list(rows: Iterable[tuple[str, str]]) -> None:

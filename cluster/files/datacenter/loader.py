@@ -22,6 +22,7 @@ from cluster.files.datacenter.expansion.plan import (
 )
 from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.lines import WrittenFile
 from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.datacenter.reading.totals import excesses
@@ -70,22 +71,36 @@ def load(
     Trace files are searched for beside the file, in ``datasets`` and in the current folder. Raises
     ``DatacenterFileError`` with all mistakes found.
     """
+    return load_checked(source, speed=speed, datasets=datasets, policy=policy, replaced=replaced)[0]
+
+
+def load_checked(
+    source: str,
+    *,
+    speed: float | None = None,
+    datasets: Path | None = None,
+    policy: str | None = None,
+    replaced: Mapping[str, Any] | None = None,
+) -> tuple[Datacenter, CheckedFile | None]:
+    """Return the datacenter as ``load`` does, and its file unless that is in resolved form."""
     text, _ = _read(source)
     if is_resolved(text):
-        return read_resolved(text, source, speed=speed, policy=policy, replaced=replaced or {})
+        found = read_resolved(text, source, speed=speed, policy=policy, replaced=replaced or {})
+        return found, None
     checked = check_file(source, speed=speed, datasets=datasets, policy=policy, replaced=replaced)
     datacenter = checked.expand()
-    if checked.file.second_site is None:
-        return datacenter
-    from cluster.files.datacenter.sites import with_second_site
+    if checked.file.second_site is not None:
+        from cluster.files.datacenter.sites import with_second_site
 
-    return with_second_site(
-        datacenter,
-        checked.file.second_site,
-        checked.file.site_groups,
-        Path(source).parent,
-        partial(load, speed=speed, datasets=datasets, policy=policy),
-    )
+        with checked.written.adding_lines():
+            datacenter = with_second_site(
+                datacenter,
+                checked.file.second_site,
+                checked.file.site_groups,
+                Path(source).parent,
+                partial(load, speed=speed, datasets=datasets, policy=policy),
+            )
+    return datacenter, checked
 
 
 def has_groups(source: str) -> bool:
@@ -100,7 +115,8 @@ class CheckedFile:
     file: DatacenterFile
     hosts: Sequence[HostPlan]
     vms: Sequence[VmPlan]
-    folder: Path = Path()
+    folder: Path
+    written: WrittenFile
 
     def expand(self) -> Datacenter:
         """Return the datacenter. Raises ``DatacenterFileError`` if its VMs leave too little room
@@ -111,7 +127,8 @@ class CheckedFile:
         datacenter, mistakes = expand(self.file, self.hosts, self.vms), Mistakes()
         check_admission(datacenter, mistakes)
         if mistakes.sentences:
-            raise DatacenterFileError(mistakes.sentences)
+            with self.written.adding_lines():
+                raise DatacenterFileError(mistakes.sentences)
         if self.file.has_programs:
             from cluster.files.datacenter.expansion.program_expansion import programs, with_programs
 
@@ -135,28 +152,33 @@ def check_file(
         raise DatacenterFileError(
             [f"{source} is the state of a datacenter; this needs the file that describes it"]
         )
-    file = _validate(text, source, replaced or {})
-    if speed is not None:
-        file = file.changed(speed=speed)
-    places = [place for place in (folder, datasets, Path()) if place is not None]
-    mistakes = Mistakes()
-    hosts = host_plans(file, mistakes)
-    vms = vm_plans(file, TraceFinder([place.absolute() for place in places]), mistakes)
-    checks.check(file, hosts, vms, mistakes)
-    if policy is not None or any({"policy", "drs"} & each.given for each in file.clusters):
-        from cluster.files.datacenter.policies import with_policies
-
-        file = with_policies(file, folder or Path(), policy, mistakes)
-    if mistakes.sentences:
-        raise DatacenterFileError(mistakes.sentences)
-    if folder is None and source != NO_FILE:
-        return CheckedFile(file, hosts, vms, Path(str(resources.files("cluster.files.scenarios"))))
-    return CheckedFile(file, hosts, vms, folder or Path())
-
-
-def _validate(text: str, source: str, replaced: Mapping[str, Any]) -> DatacenterFile:
+    fixed = (*(replaced or ()), *(() if speed is None else ("speed",)))
+    # Users cannot edit a packaged scenario, so its lines would not help them.
+    written = WrittenFile(source, "" if folder is None else text, fixed)
+    places = [place.absolute() for place in (folder, datasets, Path()) if place is not None]
     tree, found = document.parse(text, source)
-    mistakes = list(found)
+    with written.adding_lines():
+        file = _validate(tree, list(found), source, replaced or {})
+        if speed is not None:
+            file = file.changed(speed=speed)
+        mistakes = Mistakes()
+        hosts = host_plans(file, mistakes)
+        vms = vm_plans(file, hosts, TraceFinder(places), mistakes)
+        checks.check(file, hosts, vms, mistakes)
+        if policy is not None or any({"policy", "drs"} & each.given for each in file.clusters):
+            from cluster.files.datacenter.policies import with_policies
+
+            file = with_policies(file, folder or Path(), policy, mistakes)
+        if mistakes.sentences:
+            raise DatacenterFileError(mistakes.sentences)
+    if folder is None and source != NO_FILE:
+        folder = Path(str(resources.files("cluster.files.scenarios")))
+    return CheckedFile(file, hosts, vms, folder or Path(), written)
+
+
+def _validate(
+    tree: object, mistakes: list[str], source: str, replaced: Mapping[str, Any]
+) -> DatacenterFile:
     written: dict[str, str] = {}
     if isinstance(tree, dict) and "question" in tree:
         raise DatacenterFileError(
@@ -170,7 +192,7 @@ def _validate(text: str, source: str, replaced: Mapping[str, Any]) -> Datacenter
     try:
         file = DatacenterFile.read(tree)
     except Unreadable as error:
-        for sentence in sentences(error.flaws, tree):
+        for sentence in sentences(error.flaws, tree, top=DatacenterFile):
             key = sentence.partition(":")[0]
             mistakes.append(sentence.replace(key, written.get(key, key)))
     if mistakes:

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from cluster.runtime.policies import loading as policy
 from fusion.base.shared_reasons import SharedReason, grouped, sentences
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.one_rack import groups_in_one_rack
 from fusion.spec import Datacenter
+from fusion.units import format_count
+
+#: Groups in one rack that a note names after the first.
+_MOST_NAMED = 3
 
 
 def foreseen_launch(datacenter: Datacenter) -> Launch:
@@ -27,14 +33,20 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     found = list(groups_in_one_rack(datacenter, launch))
     if not found:
         return ""
-    vms, rack = found[0]
-    others = f", and {len(found) - 1} more groups in one each" if len(found) > 2 else ""
-    others = ", and another group in one rack too" if len(found) == 2 else others
-    named = f"{vms[0]} and {vms[1]}" if len(vms) == 2 else f"all of {vms[0]} to {vms[-1]}"
+    (vms, rack), *others = found
+    parts = [f"{_named(vms)} are {'both' if len(vms) == 2 else 'all'} in rack {rack}"]
+    parts += [f"{_named(vms)} in rack {rack}" for vms, rack in others[:_MOST_NAMED]]
+    if more := len(others[_MOST_NAMED:]):
+        parts.append(f"{format_count(more, 'more group')} in a single rack")
+    listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
     return (
-        f"{named} start in {rack}{others}; a rule of the kind keep-apart with "
-        "'across: racks' spreads them"
+        f"{listed}; to survive the loss of a rack, add a rule with 'kind: keep-apart' and "
+        "'across: racks'"
     )
+
+
+def _named(vms: Sequence[str]) -> str:
+    return f"{vms[0]} {'and' if len(vms) == 2 else 'to'} {vms[-1]}"
 
 
 def why_unprotected(launch: Launch) -> str:

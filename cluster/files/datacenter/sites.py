@@ -64,9 +64,9 @@ def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
     try:
         return load(source)
     except DatacenterFileError as error:
-        raise DatacenterFileError(
-            f"second_site.file: {sentence}" for sentence in error.mistakes
-        ) from None
+        key = "second_site.file: "
+        located = {key + mistake: message for mistake, message in error.located.items()}
+        raise DatacenterFileError((key + each for each in error.mistakes), located) from None
 
 
 def _equal_site(first: Datacenter, name: str) -> Datacenter:

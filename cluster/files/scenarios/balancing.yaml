@@ -1,6 +1,6 @@
-# For balancing: 40 VMs start on 2 of 8 hosts. DRS spreads them within minutes, and then follows the
-# day: offices are busy at noon, shops in the evening, reports at night, and builds whenever they
-# like, so that other hosts get hot every few hours.
+# Load balancing (DRS): 40 VMs start on 2 of 8 hosts. DRS spreads them within minutes, and then
+# follows the day: offices are busy at noon, shops in the evening, reports at night, and builds
+# whenever they like, so that other hosts get hot every few hours.
 #
 #   fusion up balancing                              # then: fusion drs show, fusion drs history
 #   fusion sim balancing --for 24h                   # the whole day, and with --drs off without DRS

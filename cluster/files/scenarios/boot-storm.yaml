@@ -1,6 +1,6 @@
-# For boot storms: 100 desktops on one array, which are off at first. A desktop boots in 30 s if its
-# disk never waits. Started together they want 15,000 operations a second, and the array serves
-# 6,000. Three web servers share it, and have clients.
+# Boot storm: 100 desktops on one storage array, all powered off at first. A desktop boots in 30 s
+# if its disk never waits. Started together they want 15,000 operations a second, and the array
+# serves 6,000. Three web servers share it, and have clients.
 #
 #   fusion chaos run a-boot-storm-at-eight-oclock
 datacenter: boot-storm

@@ -1,4 +1,4 @@
-# For guest clusters on shared volumes: a database with an active and a standby VM, and one whose
+# Guest clusters on shared volumes: one database with an active and a standby VM, and one whose
 # three VMs all write.
 #
 #   fusion up clustered-database --detach

@@ -1,5 +1,5 @@
-# For server consolidation: 60 servers, each with the one application that it was bought for. They
-# use 5 to 25 % of their processors, and draw power day and night. As VMs they share a few hosts.
+# Server consolidation: 60 physical servers with one application each. They use 5 to 25 % of their
+# processors, and draw power day and night. As VMs they share a few hosts.
 #
 #   fusion study consolidation --policy static --policy thr-mmt
 datacenter: consolidation

@@ -1,7 +1,7 @@
-# For a first look: a small datacenter that has something of everything and fits on a laptop.
-# Two racks of four hosts carry forty VMs; the web servers breathe, batch jobs come and go,
-# databases have processors reserved, and builds are kept short. Clients write to the ledgers of web
-# servers and databases, so that what a failure costs is measured.
+# A first look: a small datacenter that uses the main features and fits on a laptop. Two racks of
+# four hosts carry forty VMs; the web servers breathe, batch jobs come and go, databases have
+# processors reserved, and builds are kept short. Clients write to the ledgers of web servers and
+# databases, so that what a failure costs is measured.
 datacenter: demo
 seed: 1
 heartbeat: {interval: 1s, misses: 3}

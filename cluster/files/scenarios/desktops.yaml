@@ -1,5 +1,5 @@
-# For memory overcommitment: 300 desktops on hosts with memory for 150. Hosts share zero pages, and
-# take memory that idle desktops do not need. After ten minutes all desktops wake, and need more than
+# Memory overcommitment: 300 desktops on hosts with memory for 150. Hosts share zero pages, and take
+# memory that idle desktops do not need. After ten minutes all desktops wake, and need more than
 # there is: hosts swap, and only desktops with reserved memory stay fast.
 #
 #   fusion up desktops

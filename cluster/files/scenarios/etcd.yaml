@@ -1,5 +1,5 @@
-# For real programs: three unchanged etcd servers in three racks, and a client that writes to them.
-# It needs etcd and etcdctl, and the option --run-programs; see 'fusion docs program-examples'.
+# Real programs: three unchanged etcd servers in three racks, and a client that writes to them. It
+# needs etcd and etcdctl, and the option --run-programs; see 'fusion docs program-examples'.
 datacenter: etcd
 seed: 1
 heartbeat: {interval: 1s, misses: 3}

@@ -1,4 +1,5 @@
-# For datastores that grow: a small one that its databases fill in a minute, and a free device.
+# Datastore expansion: databases fill a small datastore in a minute, and a free device can extend
+# it.
 #
 #   fusion chaos run a-datastore-fills-up-and-grows
 #   fusion up growth --detach; fusion datastore expand gold --device lun-2

@@ -1,7 +1,7 @@
-# For high availability: what becomes of VMs, and of what their clients were told, when hosts, the
-# VRM, arrays and links fail. Two clusters share two arrays: production acts on every fault (an
-# isolated host halts its VMs, VMs that lose their storage are restarted elsewhere), development
-# waits for better times. Either has room for the VMs of one host that is lost.
+# High availability: what happens to VMs and to acknowledged writes when hosts, the VRM, arrays and
+# links fail. Two clusters share two arrays: production acts on every fault (an isolated host halts
+# its VMs, VMs that lose their storage are restarted elsewhere), development waits for better times.
+# Either has room for the VMs of one host that is lost.
 #
 #   fusion sim ha --for 20m --seeds 1..1000 --faults random
 datacenter: ha

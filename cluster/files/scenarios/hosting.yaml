@@ -1,6 +1,6 @@
-# For service tiers with prices: the VMs of customers share the hosts of an Internet data centre.
-# Gold ones have their processors reserved, silver ones half of them, and bronze ones get what is
-# left. The bill has what each tier pays, and credits for VMs that got less than was promised.
+# Hosting provider: customers' VMs share hosts, in service tiers with prices. Gold ones have their
+# processors reserved, silver ones half of them, and bronze ones get what is left. The bill has what
+# each tier pays, and credits for VMs that got less than was promised.
 #
 #   fusion study hosting --vary hosts=8..12
 datacenter: hosting

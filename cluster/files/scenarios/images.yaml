@@ -1,5 +1,5 @@
-# For searching defects of hibernation, snapshots, clones, volumes and exports with many seeds: 3
-# hosts and 4 VMs, so that a run takes about a second.
+# Stress test of hibernation, snapshots, clones, volumes and exports with many seeds: 3 hosts and 4
+# VMs, so that a run takes about a second.
 #
 #   fusion sim images --for 6m --seeds 1..1000 --orders 1s --orders-for images
 #

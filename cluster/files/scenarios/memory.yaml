@@ -1,5 +1,5 @@
-# For searching defects of memory overcommitment, hot plug and faults of guests with many seeds: 4
-# hosts and 8 VMs with more memory than there is, so that hosts swap.
+# Stress test of memory overcommitment, hot plug and guest faults with many seeds: 4 hosts and 8 VMs
+# with more memory than the hosts have, so that hosts swap.
 #
 #   fusion sim memory --for 8m --seeds 1..1000 --orders 1s --orders-for memory
 #

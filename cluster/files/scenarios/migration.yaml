@@ -1,6 +1,6 @@
-# For live migration: guests of every kind, which move over a migration network of 1 Gbit/s while
-# their clients write. Web servers and databases have clients that ask often enough to see how long a
-# hand-over keeps them waiting; one guest writes faster than any link, and is slowed down to move.
+# Live migration: guests of every kind move over a 1 Gbit/s network while their clients write. Web
+# servers and databases have clients that ask often enough to see how long a hand-over keeps them
+# waiting; one guest writes faster than any link, and is slowed down to move.
 #
 #   fusion vm migrate web-01 --dry-run
 #   fusion vm migrate web-01 --compression none

@@ -1,6 +1,6 @@
-# For power management: 8 hosts are busy by day and idle at night, except for an hour of backups.
-# Hosts that are not needed are emptied and switched off, and are on again before the morning,
-# though they take minutes to boot. At any time the cluster can lose a host.
+# Power management: 8 hosts are busy by day and idle at night, except for an hour of backups. Hosts
+# that are not needed are emptied and switched off, and are on again before the morning, though they
+# take minutes to boot. At any time the cluster can lose a host.
 #
 #   fusion sim nights --for 24h                      # and with --power-management off
 datacenter: nights

@@ -1,4 +1,5 @@
-# For an array with a standby: databases write to it all the time, and their clients keep ledgers.
+# Storage array with a standby node: databases write all the time, and clients check that no write
+# is lost.
 #
 #   fusion chaos run an-array-loses-its-machine
 datacenter: paired-array

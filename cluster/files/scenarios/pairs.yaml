@@ -1,5 +1,5 @@
-# For searching defects of fault tolerance with many seeds: 5 hosts and 3 protected VMs, small enough
-# for a thousand runs.
+# Stress test of fault tolerance with many seeds: 5 hosts and 3 protected VMs, small enough for a
+# thousand runs.
 #
 #   fusion sim pairs --for 6m --seeds 1..1000 --faults aimed --orders 2s --orders-for pairs
 #

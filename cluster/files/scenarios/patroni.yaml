@@ -1,5 +1,5 @@
-# For real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes.
-# It needs Patroni, PostgreSQL and etcd, and the option --run-programs; see
+# Real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes. It
+# needs Patroni, PostgreSQL and etcd, and the option --run-programs; see
 # 'fusion docs program-examples'.
 datacenter: patroni
 seed: 1

@@ -1,6 +1,6 @@
-# For consolidation, energy and DRS on real load: the PlanetLab day that CloudSim's studies use
-# (Beloglazov and Buyya, CCPE 2012): 800 small hosts of two kinds, and one VM for each of the
-# 1,052 traces of 2011-03-03. The files, sorted by name, make four equal blocks of flavours.
+# Consolidation, energy and DRS on measured load: 800 small hosts of two kinds, and one VM for each
+# of 1,052 PlanetLab traces. They are those of 2011-03-03, which CloudSim's studies use (Beloglazov
+# and Buyya, CCPE 2012). The files, sorted by name, make four equal blocks of flavours.
 #
 # Put the folder planetlab-20110303 beside you or under FUSION_DATASETS. Without the real one:
 #   fusion traces planetlab-20110303 --count 1052

@@ -1,5 +1,5 @@
-# For real programs: a Redis primary with two replicas, three Sentinels, and a client that writes.
-# It needs redis-server and redis-cli, and the option --run-programs; see
+# Real programs: a Redis primary with two replicas, three Sentinels, and a client that writes. It
+# needs redis-server and redis-cli, and the option --run-programs; see
 # 'fusion docs program-examples'.
 datacenter: redis
 seed: 1

@@ -1,5 +1,5 @@
-# For searching defects with many seeds: 6 hosts and 12 VMs, small enough for a thousand runs, with
-# every capability in use. The last three minutes of a run are without faults.
+# Stress test with many seeds: 6 hosts and 12 VMs, small enough for a thousand runs, with every
+# capability in use. The last three minutes of a run are without faults.
 #
 #   fusion sim seeds --for 8m --seeds 1..1000                        # faults of all kinds
 #   fusion sim seeds --for 8m --seeds 1..1000 --faults random --orders 5s

@@ -1,5 +1,6 @@
-# For scale: 1,000 hosts in ten racks and 10,000 VMs, packed into four agent processes, so that two
-# cores carry them at speed 1 with a heartbeat a second. The guests take 10 s to boot.
+# Large scale: 1,000 hosts in ten racks and 10,000 VMs. The hosts are packed into four agent
+# processes, so that two cores run them at speed 1 with a heartbeat a second. The guests take 10 s
+# to boot.
 datacenter: thousand
 seed: 1
 heartbeat: {interval: 1s, misses: 3}

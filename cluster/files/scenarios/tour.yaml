@@ -1,5 +1,6 @@
-# For the dashboards: a small datacenter in which each of them has something to show. It has a service
-# with an objective, networks, balancing, a VRM and an array with standbys, and a protected VM.
+# Dashboards: a small datacenter in which every Grafana dashboard has something to show. It has a
+# service with an objective, networks, balancing, a VRM and an array with standbys, and a protected
+# VM.
 #
 #   fusion up tour --observe
 #   fusion chaos inject host_crash cna-02 --for 70s

@@ -1,4 +1,5 @@
-# For two sites: a shop is copied to a second one, so that at most a minute of it can be lost.
+# Disaster recovery: a shop is replicated to a second site, so that at most a minute of data can be
+# lost.
 #
 #   fusion chaos run a-site-dies
 #   fusion sim two-sites --for 15m --seeds 1..20 --faults random --orders 10s

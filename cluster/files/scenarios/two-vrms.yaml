@@ -1,4 +1,4 @@
-# For a VRM with a standby: the loss of its machine, and of a host with a hundred VMs at the same time.
+# Standby VRM: the active VRM and a host with a hundred VMs fail at the same time.
 #
 #   fusion chaos run the-vrm-loses-its-machine
 datacenter: two-vrms

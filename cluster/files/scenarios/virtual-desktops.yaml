@@ -1,5 +1,5 @@
-# For the number of hosts that virtual desktops need: 400 employees work on VMs in place of PCs.
-# What they do takes 100 ms of a processor, and longer if it has to wait for one.
+# Sizing for virtual desktops (VDI): how many hosts 400 employees need who work on VMs in place of
+# PCs. What they do takes 100 ms of a processor, and longer if it has to wait for one.
 #
 #   fusion study virtual-desktops --vary hosts=10..16
 datacenter: virtual-desktops

@@ -1,5 +1,6 @@
-# For searching defects of the active and the standby VRM with many seeds: the scenario `seeds` with a
-# standby. Its nodes crash, hang and lose their machines, and links to each other and to the witness fail.
+# Stress test of the active and the standby VRM with many seeds: the scenario `seeds` with a
+# standby. Its nodes crash, hang and lose their machines, and links to each other and to the witness
+# fail.
 #
 #   fusion sim vrm-seeds --for 8m --seeds 1..1000 --orders 5s
 datacenter: vrm-seeds

@@ -72,7 +72,9 @@ def test_every_mistake_is_a_sentence(tmp_path: Path, capsys: pytest.CaptureFixtu
     mistakes = document["error"]["mistakes"]
     assert any(one.startswith("hosts[0].memory: 'lots' is not a size") for one in mistakes)
     assert any("cuont" in one for one in mistakes)
-    assert captured.err.splitlines() == [f"error: {mistake}" for mistake in mistakes]
+    assert captured.err.splitlines() == [
+        f"error: {file}, line {line}: {each}" for line, each in zip((4, 6), mistakes, strict=True)
+    ]
 
 
 @pytest.mark.parametrize("source", ["demo", "thousand"])
@@ -93,7 +95,7 @@ def test_an_experiment_is_told_from_a_datacenter(
     assert run(["validate", str(file), "--json"]) == 2
     mistakes = json.loads(capsys.readouterr().out)["error"]["mistakes"]
     assert [each.partition(":")[0] for each in mistakes] == ["hypotheses[0]", "faults"]
-    assert mistakes[0].startswith("hypotheses[0]: hosts_norml is no figure; did you mean")
+    assert mistakes[0].startswith("hypotheses[0]: hosts_norml is not a known figure; did you mean")
 
 
 def test_a_file_that_is_not_there(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -140,7 +142,7 @@ def test_groups_that_one_rack_would_take_down_are_named(
     vms = "vms: [{name: 'web-{}', count: 3, vcpus: 1, mhz: 2000, memory: 1GiB}]\n"
     file = tmp_path / "dc.yaml"
     for rule, notes in (
-        ("", ["all of web-1 to web-3 start in a"]),
+        ("", ["web-1 to web-3 are all in rack a"]),
         ("{name: r, kind: keep-apart, vms: 'web-*', strength: should, across: racks}", []),
     ):
         cluster = f"clusters: [{{name: c, placement: pack, rules: [{rule}]}}]\n"

@@ -69,9 +69,9 @@ def test_a_dead_application_does_not_hide_that_the_database_is_down(
 @pytest.mark.parametrize(
     ("condition", "words"),
     [
-        ("service_lost_s of shp <= 1s", "no service is called so; did you mean shop?"),
-        ("service_lost_s of db* <= 1s", "no service is called so; there is: shop, site"),
-        ("service_up_share >= 1", "is measured at instants"),
+        ("service_lost_s of shp <= 1s", "no service has that name; did you mean shop?"),
+        ("service_lost_s of db* <= 1s", "no service has that name; there is: shop, site"),
+        ("service_up_share >= 1", "is measured repeatedly"),
     ],
 )
 def test_conditions_on_unknown_services_are_refused(
@@ -90,4 +90,6 @@ def test_without_services_their_figures_are_refused(fusion: Fusion, file: Path) 
     file.write_text(text, encoding="utf-8")
     found = fusion("chaos", "run", str(file))
     assert found.code == 2
-    assert "service_lost_s is of services, and the datacenter has none; add services" in found.err
+    assert (
+        "service_lost_s measures services, but the datacenter has none; add services" in found.err
+    )

@@ -1,6 +1,7 @@
 """The packaged scenarios are what they say."""
 
 import os
+import re
 from collections import Counter
 from dataclasses import replace
 from importlib import resources
@@ -42,7 +43,7 @@ def test_every_scenario_starts_with_what_it_is_for() -> None:
         text = (resources.files("cluster.files.scenarios") / f"{name}.yaml").read_text(
             encoding="utf-8"
         )
-        assert text.startswith("# For ")
+        assert re.match(r"# [A-Z][^.]+: ", text), name
         assert f"\ndatacenter: {name}\n" in text
 
 

@@ -193,7 +193,7 @@ def test_a_file_names_a_policy_beside_it(tmp_path: Path) -> None:
 
 
 def test_a_mistake_in_the_file_names_its_place(tmp_path: Path) -> None:
-    with pytest.raises(DatacenterFileError, match=r"^clusters\[0\]\.policy: no file mine\.py in "):
+    with pytest.raises(DatacenterFileError, match=r": clusters\[0\]\.policy: no file mine\.py in "):
         load(written(tmp_path, "mine.py:Mine"))
     with pytest.raises(InvalidInput, match=r"^--policy: 'x' names no policy"):
         load("demo", policy="x")

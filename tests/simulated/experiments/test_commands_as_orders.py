@@ -89,7 +89,10 @@ def test_an_experiment_gives_commands_shows_them_and_records_them(tmp_path: Path
         ({"do": "vm stop", "targets": {"count": 9}}, "orders[0].targets.count: 9 of 3"),
         ({"do": "vm stop web-1", "targets": "web-2"}, "'web-1' is one word too many"),
         ({"do": "drs run", "targets": "web-2"}, "drs run has no targets to select"),
-        ({"do": "vm migrate web-1", "to": "gold"}, "orders[0].to: a command has its options in do"),
+        (
+            {"do": "vm migrate web-1", "to": "gold"},
+            "orders[0].to: write this as an option of the command",
+        ),
         ({"do": "drs run", "start": "web-1"}, "do and start are separate requests"),
         ({"start": "web-1", "targets": "web-2"}, "orders[0].targets: start has its own"),
     ],

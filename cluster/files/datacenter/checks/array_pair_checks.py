@@ -28,7 +28,7 @@ def check_array_pairs(
         if spec.standby and reserved.fullmatch(spec.name):
             mistakes.add(
                 f"{place}.name",
-                f"{spec.name!r} is the name of another party of the datacenter; "
+                f"{spec.name!r} is reserved for another component of the datacenter; "
                 "choose another name",
             )
         if file.vrm.standby and spec.name in VRM_NODES:

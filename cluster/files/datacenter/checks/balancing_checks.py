@@ -51,7 +51,7 @@ def _check_settings(place: str, cluster: Cluster, members: Members, mistakes: Mi
     if least > max(count, 1):
         mistakes.add(
             f"{place}.power_management.least_hosts",
-            f"{least} hosts are to stay on, and cluster {cluster.name} has {count}; write at most "
+            f"{least} hosts must stay on, but cluster {cluster.name} has {count}; write at most "
             f"{max(count, 1)}",
         )
 

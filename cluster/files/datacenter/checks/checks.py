@@ -82,12 +82,14 @@ def check(
     _check_unique(((plan.place, plan.names) for plan in hosts), mistakes)
     _check_unique(((plan.place, plan.names) for plan in vms), mistakes)
     for plan in hosts:
-        _check_names(plan, RESERVED, "is the name of another party of the datacenter", mistakes)
+        _check_names(
+            plan, RESERVED, "is reserved for another component of the datacenter", mistakes
+        )
         if file.vrm.standby:
             _check_names(plan, _VRM_NODES, "is the name of a node of the VRM", mistakes)
         _check_host(plan, mistakes)
     for vm_plan in vms:
-        _check_names(vm_plan, IDENTITY, "looks like the identity of a VM", mistakes)
+        _check_names(vm_plan, IDENTITY, "looks like the ID of a VM", mistakes)
     for index, group in enumerate(file.vms):
         _check_workload(f"vms[{index}]", group.workload, mistakes)
         for violation in plan_violations(
@@ -216,14 +218,14 @@ def _check_host(plan: HostPlan, mistakes: Mistakes) -> None:
     if dom0.vcpus >= cpus:
         mistakes.add(
             f"{plan.place}.dom0",
-            f"{dom0.vcpus} vCPUs{kind} leave VMs none of the {cpus} {what}; "
+            f"{dom0.vcpus} vCPUs{kind} for Dom0 leave VMs none of the {cpus} {what}; "
             "give it fewer, or write dom0: none",
         )
     if dom0.memory >= group.memory:
         mistakes.add(
             f"{plan.place}.dom0",
-            f"{format_size(dom0.memory)}{kind} leave VMs nothing of {format_size(group.memory)}; "
-            "give it less, or write dom0: none",
+            f"{format_size(dom0.memory)}{kind} for Dom0 leave VMs nothing of "
+            f"{format_size(group.memory)}; give it less, or write dom0: none",
         )
     if cores % group.numa_nodes:
         mistakes.add(

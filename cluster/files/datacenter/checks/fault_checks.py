@@ -54,11 +54,13 @@ def check_faults(
                 mistakes.add(
                     f"{key}.{kind}.{name}.high",
                     f"{format_duration(time.high)} is not above the low of "
-                    f"{format_duration(time.low)}; write more, or exchange the two",
+                    f"{format_duration(time.low)}; raise it, or swap the two",
                 )
     lossy = faults.lossy_link
     if lossy is not None and not (lossy.loss or lossy.duplication):
         mistakes.add(f"{key}.lossy_link.loss", "missing; write a loss or a duplication, or both")
     slow = faults.slow_link
     if slow is not None and not (slow.latency or slow.jitter):
-        mistakes.add(f"{key}.slow_link.latency", "0s slows nothing; write for example 200ms")
+        mistakes.add(
+            f"{key}.slow_link.latency", "a latency of 0s has no effect; write for example 200ms"
+        )

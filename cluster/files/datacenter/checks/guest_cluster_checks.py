@@ -63,7 +63,7 @@ def check_guest_clusters(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: 
 def _of_settings(entry: GuestCluster, file: DatacenterFile) -> _Found:
     rule = rule_name(entry.name)
     if entry.name.startswith("vol-") or entry.name.isdecimal() or IDENTITY.fullmatch(entry.name):
-        yield "name", f"{entry.name!r} looks like an identity or an index; choose another name"
+        yield "name", f"{entry.name!r} looks like an ID or an index; choose another name"
     elif len(rule) > MAX_NAME_LENGTH:
         most = MAX_NAME_LENGTH - len(rule_name(""))
         yield "name", f"{entry.name!r} is too long; write at most {most} characters"
@@ -72,7 +72,8 @@ def _of_settings(entry: GuestCluster, file: DatacenterFile) -> _Found:
     if entry.takeover < SIGN_S:
         yield (
             "takeover",
-            f"{format_duration(entry.takeover)} would make a late sign of life a failure; write at "
+            f"{format_duration(entry.takeover)} is so short that a late heartbeat would count as a "
+            "failure; write at "
             f"least {format_duration(SIGN_S)}",
         )
 
@@ -125,9 +126,15 @@ def _of_members(entry: GuestCluster, vms: Sequence[VmPlan], cluster_of: dict[str
 def _of_group(plan: VmPlan) -> _Found:
     group = plan.group
     if group.fault_tolerance is not None:
-        yield "fault_tolerance", "stand by for each other, and cannot be protected; leave it out"
+        yield (
+            "fault_tolerance",
+            "stand by for each other, and cannot use fault tolerance; leave the key out",
+        )
     if group.hibernation.idle:
-        yield "hibernation.idle", "do not hibernate when idle, as standbys are; leave it out"
+        yield (
+            "hibernation.idle",
+            "cannot hibernate when idle, since standby members are always idle; leave the key out",
+        )
     reserves = (group.memory_reservation.of(size.memory) >= size.memory for _, size in plan.sizes)
     if "memory_reservation" in group.given and not all(reserves):
         yield "memory_reservation", "reserve all their memory; leave it out, or write 100%"
@@ -154,7 +161,7 @@ def _check_clients(
         elif cluster not in known:
             hint = did_you_mean(cluster, known, "there is") if known else "add guest_clusters"
             mistakes.add(
-                f"{place}.guest_cluster", f"{cluster!r} is no guest cluster of this file; {hint}"
+                f"{place}.guest_cluster", f"{cluster!r} is not a guest cluster of this file; {hint}"
             )
         elif (first := places.setdefault(f"{entry.name}-{cluster}", place)) != place:
             mistakes.add(
@@ -165,8 +172,8 @@ def _check_clients(
             for key in _unfit_keys(entry):
                 mistakes.add(
                     f"{place}.{key}",
-                    "a guest cluster appends each entry to its volume before it answers; leave it "
-                    "out",
+                    "a guest cluster appends each entry to its volume before it answers; leave the "
+                    "key out",
                 )
 
 

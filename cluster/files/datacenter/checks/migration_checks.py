@@ -43,7 +43,7 @@ def _check_rate(place: str, rate: shape.MigrationRate | None, mistakes: Mistakes
         mistakes.add(
             f"{place}.floor",
             f"{format_rate(rate.floor)} is above the ceiling of {format_rate(rate.ceiling)}; "
-            "exchange the two",
+            "swap the two",
         )
 
 
@@ -63,7 +63,7 @@ def _check_profile(place: str, name: str, profile: shape.MemoryProfile, mistakes
         mistakes.add(
             f"{place}.writes",
             f"the sets are {100 * written:.4g} % of the memory, of which only "
-            f"{100 * (1 - profile.zero):.4g} % are not zero; make them smaller, or zero less",
+            f"{100 * (1 - profile.zero):.4g} % are not zero; make the sets smaller, or reduce zero",
         )
 
 
@@ -86,7 +86,7 @@ def _check_generation(plan: HostPlan, file: DatacenterFile, mistakes: Mistakes) 
     if generation and baseline and not has_all_of(generation, baseline):
         mistakes.add(
             f"{plan.place}.cpu_generation",
-            f"{generation!r} does not have all of the baseline {baseline!r} of the cluster "
+            f"{generation!r} lacks features of the baseline {baseline!r} of the cluster "
             f"{plan.cluster}, so no VM could move here; lower the baseline",
         )
 

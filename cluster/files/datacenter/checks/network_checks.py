@@ -76,7 +76,7 @@ def _check_physical(written: shape.Networks, hosts: Sequence[HostPlan], mistakes
         for rack in each.racks:
             if hosts and rack not in racks:
                 hint = did_you_mean(rack, racks, "there is")
-                mistakes.add(f"{place}.racks", f"{rack!r} is the rack of no host; {hint}")
+                mistakes.add(f"{place}.racks", f"{rack!r} is not the rack of any host; {hint}")
         for other in each.connected_to:
             if other not in names[:index]:
                 hint = did_you_mean(other, names[:index], "there is")
@@ -93,7 +93,7 @@ def _check_physical(written: shape.Networks, hosts: Sequence[HostPlan], mistakes
         for rack in [rack for rack in racks if rack not in served]:
             mistakes.add(
                 "networks.physical_switches",
-                f"none has the rack {rack!r} of some hosts; write racks: [{rack}] in one",
+                f"no switch connects the rack {rack!r}; add racks: [{rack}] to one",
             )
 
 
@@ -118,7 +118,7 @@ def _checked_port_groups(
     for index, entry in enumerate(written.port_groups):
         place = f"networks.port_groups[{index}]"
         if entry.trunk is not None and entry.vlan is not None:
-            mistakes.add(f"{place}.trunk", "given beside vlan; keep one of the two")
+            mistakes.add(f"{place}.trunk", "cannot be combined with vlan; keep one of the two")
             continue
         group = groups[entry.name] = expansion.port_group(entry, written)
         _add(place, port_group_violations(group, config), mistakes)
@@ -172,7 +172,10 @@ class _CardChecks:
         own = ("port_group", "address", "ip_mac_binding")
         if not self._switched and (given := [key for key in own if getattr(nic, key) is not None]):
             key = given[0]
-            add(f"{place}.{key}", "this file has no port groups; write networks")
+            add(
+                f"{place}.{key}",
+                "this file has no port groups; define them in networks.port_groups",
+            )
             return
         security = self._config.security_groups
         for name in nic.security_groups:

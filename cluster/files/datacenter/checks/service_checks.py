@@ -33,7 +33,8 @@ def check_services(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
         if not 0.0 < entry.objective < 1.0:
             mistakes.add(
                 f"{place}.objective",
-                f"{100 * entry.objective:g}% is no objective; write one below 100%, such as 99.95%",
+                f"{100 * entry.objective:g}% is not a possible objective; write one below 100%, "
+                "such as 99.95%",
             )
         for key, groups in {"needs": entry.needs, "wants": entry.wants}.items():
             for row, group in enumerate(groups):
@@ -42,7 +43,9 @@ def check_services(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
         try:
             in_order(services(file.services, vms))
         except ValueError as circle:
-            mistakes.add("services", f"{circle} is a circle; no service can need itself")
+            mistakes.add(
+                "services", f"{circle} is a circular dependency; a service cannot need itself"
+            )
 
 
 def _check_group(
@@ -61,12 +64,12 @@ def _check_group(
     if group.over and group.over not in (each.name for each in file.traffic):
         names = [each.name for each in file.traffic]
         hint = did_you_mean(group.over, names, "there is")
-        mistakes.add(f"{place}.over", f"{group.over!r} is no traffic of this file; {hint}")
+        mistakes.add(f"{place}.over", f"{group.over!r} is not a traffic entry of this file; {hint}")
     if kind == "service":
         names = [service.name for service in file.services]
         if wanted not in names:
             hint = did_you_mean(wanted, names, "there is")
-            mistakes.add(f"{place}.service", f"{wanted!r} is no service of this file; {hint}")
+            mistakes.add(f"{place}.service", f"{wanted!r} is not a service of this file; {hint}")
         return
     if len(vms) != len(file.vms):
         return  # the names of an invalid group are unknown
@@ -80,12 +83,12 @@ def _check_group(
         what = "VM or probe" if probes else "VM"
         mistakes.add(f"{place}.{key}", f"{nobody[0]!r} names no {what} of this file; {hint}")
     elif group.at_least is not None and group.at_least > len(ours):
-        mistakes.add(f"{place}.at_least", f"{group.at_least} of {len(ours)} VMs cannot answer")
+        mistakes.add(f"{place}.at_least", f"{group.at_least} of {len(ours)} VMs can never answer")
     elif entries := [each for each in file.traffic if each.name == group.over]:
         asked = {request.receiver for request in traffic(entries, vms).requests}
         if unasked := [vm for vm in ours if vm not in asked]:
             mistakes.add(
                 f"{place}.over",
-                f"{group.over} has no requests to {unasked[0]}, so nothing would be known of it; "
+                f"{group.over} has no requests to {unasked[0]}, which would not be measured; "
                 "name other traffic, or leave it out",
             )

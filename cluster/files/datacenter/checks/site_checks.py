@@ -31,7 +31,9 @@ def check_sites(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes)
     if site.name == file.datacenter:
         mistakes.add("second_site.name", f"{site.name!r} is the name of the first site")
     if not 0.0 <= site.loss < 1.0:
-        mistakes.add("second_site.loss", "with all messages lost there is no line; write less")
+        mistakes.add(
+            "second_site.loss", "a loss of 100% cuts the link between the sites; write less"
+        )
     if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
         _check_groups(file, vms, mistakes)
 
@@ -49,7 +51,7 @@ def _check_groups(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistake
                 f"{group.name!r} is also the name of {first}; give one of them another name",
             )
         if not SHORTEST_S <= group.every <= LONGEST_S:
-            mistakes.add(f"{place}.every", "copies are possible every 10 s to 7 days")
+            mistakes.add(f"{place}.every", "the interval is out of range; write 10s to 7d")
         wanted = {"vms": patterns(group.vms), "order": group.order}
         ours = set(members(group.vms, vms))
         for key, written in wanted.items():

@@ -112,7 +112,7 @@ def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
                 mistakes.add(f"{spot}[{index}]", sentence)
             users.setdefault(name, datastore.name)
         if datastore.capacity_bytes > MAX_SIZE_BYTES:
-            mistakes.add(spot, "together they are too much for any array; make them smaller")
+            mistakes.add(spot, "the total size is too large for an array; write smaller sizes")
 
 
 def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> None:
@@ -120,7 +120,7 @@ def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> 
     for index, volume in enumerate(plan.group.volumes or []):
         place = f"{plan.place}.volumes[{index}]"
         if not index and volume.disk is not None and plan.group.disk is not None:
-            both = "the disk of the VM is the load on its first volume already; leave one out"
+            both = "the VM's disk already sets the load on its first volume; keep one"
             mistakes.add(f"{place}.disk", both)
         datastore = volume.datastore or next(iter(capacity))
         if datastore not in capacity:

@@ -30,7 +30,8 @@ def check_traffic(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistake
         if entry.packet is not None and not _LEAST_PACKET <= entry.packet <= 1 << 16:
             mistakes.add(
                 f"{place}.packet",
-                f"{entry.packet} bytes are no size of a packet; write {_LEAST_PACKET} to {1 << 16}",
+                f"{entry.packet} bytes is out of range for a packet; write {_LEAST_PACKET} to "
+                f"{1 << 16}",
             )
         if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
             _check_ends(entry, place, vms, mistakes)

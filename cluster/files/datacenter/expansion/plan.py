@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, sizes_of
 from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading.totals import MOST, too_many
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.files.datacenter.schema.schema import (
+    DEFAULT_MHZ,
     ConstantLoad,
     DatacenterFile,
     Flavour,
@@ -66,6 +67,7 @@ class VmPlan:
     created_s: Sequence[float] = (0.0,)
     deleted_s: Sequence[float] = (math.inf,)
     notes: Sequence[str] = ()  # on corrections of its traces
+    assumed_mhz: float = 0.0  # of the sizes that have no clock speed in the file
 
     @property
     def distinct_sizes(self) -> list[tuple[str, Flavour]]:
@@ -100,9 +102,11 @@ def host_plans(file: DatacenterFile, mistakes: Mistakes) -> list[HostPlan]:
     return plans
 
 
-def vm_plans(file: DatacenterFile, finder: TraceFinder, mistakes: Mistakes) -> list[VmPlan]:
+def vm_plans(
+    file: DatacenterFile, hosts: Sequence[HostPlan], finder: TraceFinder, mistakes: Mistakes
+) -> list[VmPlan]:
     """Return the plans of valid VM groups; the others are added to ``mistakes``."""
-    plans, total = [], 0
+    plans, total, slowest = [], 0, _slowest_mhz(hosts)
     for index, group in enumerate(file.vms):
         place = f"vms[{index}]"
         cluster = _cluster(group.cluster, place, file, mistakes)
@@ -118,8 +122,28 @@ def vm_plans(file: DatacenterFile, finder: TraceFinder, mistakes: Mistakes) -> l
         if names:
             lifetimes = _lifetimes(group, place, traces, mistakes)
             loads, notes = traces.workloads, traces.notes
-            plans.append(VmPlan(place, group, cluster, names, sizes, loads, *lifetimes, notes))
+            plan = VmPlan(place, group, cluster, names, sizes, loads, *lifetimes, notes)
+            plans.append(_with_mhz(plan, slowest.get(cluster, DEFAULT_MHZ)))
     return plans
+
+
+def _slowest_mhz(hosts: Sequence[HostPlan]) -> dict[str, float]:
+    """Return the clock speed of the slowest host of each cluster."""
+    slowest: dict[str, float] = {}
+    for plan in hosts:
+        mhz = min(plan.group.mhz[: len(plan.names)])
+        slowest[plan.cluster] = min(mhz, slowest.get(plan.cluster, mhz))
+    return slowest
+
+
+def _with_mhz(plan: VmPlan, mhz: float) -> VmPlan:
+    """Return ``plan`` with ``mhz`` for the sizes that have no clock speed."""
+    lacking = {id(size): size for _, size in plan.sizes if not size.mhz}
+    if not lacking:
+        return plan
+    whole = {key: size.changed(mhz=mhz) for key, size in lacking.items()}
+    sizes = [(place, whole.get(id(size), size)) for place, size in plan.sizes]
+    return replace(plan, sizes=sizes, assumed_mhz=mhz)
 
 
 def _cluster(
@@ -190,7 +214,9 @@ def _sizes(
     named = [key for key in ("flavour", "flavours") if getattr(group, key) is not None]
     if len(named) == 2 or (named and own):
         keys = named + own
-        mistakes.add(f"{place}.{keys[-1]}", f"given beside {keys[0]}; keep one of the two")
+        mistakes.add(
+            f"{place}.{keys[-1]}", f"cannot be combined with {keys[0]}; keep one of the two"
+        )
         return []
     if named:
         return _flavours(group, place, file, mistakes)
@@ -203,15 +229,15 @@ def _sizes(
             lacking = next(key for key in _SIZE if f"{key}: " in str(error))
             mistakes.add(f"{place}.{lacking}", str(error))
             return []
-    if group.vcpus is None or group.mhz is None or group.memory is None:
-        missing = [key for key in ("vcpus", "mhz", "memory") if key not in own]
+    if group.vcpus is None or group.memory is None:
+        missing = [key for key in ("vcpus", "memory") if key not in own]
         examples = ", ".join(f"{key}: {_SIZE[key]}" for key in missing)
         sentence = f"missing; write for example {examples}"
         if not own:
-            sentence = "missing; write a flavour, or vcpus, mhz and memory"
+            sentence = "missing; write a flavour, or vcpus and memory"
         mistakes.add(f"{place}.{missing[0] if own else 'flavour'}", sentence)
         return []
-    return [(place, Flavour(vcpus=group.vcpus, mhz=group.mhz, memory=group.memory))]
+    return [(place, Flavour(vcpus=group.vcpus, mhz=group.mhz or 0.0, memory=group.memory))]
 
 
 def _flavours(

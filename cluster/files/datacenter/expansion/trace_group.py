@@ -11,8 +11,8 @@ from cluster.files.traces.trace_set import TraceSet, workload_of
 from fusion.errors import InvalidInput
 from fusion.spec import Workload
 
-#: Keys of a size, what a trace calls them, and an example.
-_SIZE_KEYS = {"vcpus": "vcpus: 2", "mhz": "mhz: 2500", "memory": "memory: 4GiB"}
+#: Required keys of a size, with examples.
+_SIZE_KEYS = {"vcpus": "vcpus: 2", "memory": "memory: 4GiB"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,14 +45,14 @@ def from_set(found: TraceSet, percent: float) -> GroupTraces:
 def sizes_of(traces: GroupTraces, group: VmGroup) -> list[Flavour]:
     """Return the size of each VM; what ``group`` has replaces what the trace has.
 
-    Raises ``InvalidInput`` if both lack something.
+    Raises ``InvalidInput`` if both lack the vCPUs or the memory. An unknown clock speed is 0.
     """
     flavours: dict[tuple[float, ...], Flavour] = {}
     found = []
     for vcpus, mhz, memory in traces.sizes:
         size = (group.vcpus or vcpus, group.mhz or mhz, group.memory or memory)
         if size not in flavours:
-            lacking = [key for key, value in zip(_SIZE_KEYS, size, strict=True) if not value]
+            lacking = [key for key, value in zip(_SIZE_KEYS, size[::2], strict=True) if not value]
             if lacking:
                 examples = " and ".join(_SIZE_KEYS[key] for key in lacking)
                 raise InvalidInput(f"missing, and the trace does not have it; write {examples}")

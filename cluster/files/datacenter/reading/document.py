@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 import yaml
+from yaml.reader import ReaderError
 
 from cluster.files.datacenter.reading.totals import written_excesses
-from cluster.files.datacenter.reading.tree import TooDeep, TooLarge, Tree
+from cluster.files.datacenter.reading.tree import BadValue, TooDeep, Tree
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 
@@ -21,22 +22,23 @@ def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
     Raises ``DatacenterFileError`` with ``source``, line and column if the text is not YAML.
     """
     if too_large := written_excesses(text):
-        raise DatacenterFileError(too_large)
-    tree = Tree(text)
+        located = {each: f"{source}, line {line}: {each}" for each, line in too_large.items()}
+        raise DatacenterFileError(too_large, located)
     try:
+        tree = Tree(text)
         found = tree.read()
-    except TooDeep:
-        raise DatacenterFileError([f"{source} is nested too deeply"]) from None
-    except TooLarge as excess:
-        raise DatacenterFileError([f"{source}, {excess}"]) from None
+    except TooDeep as line:
+        mistake = f"{source} is nested too deeply"
+        raise DatacenterFileError([mistake], {mistake: f"{mistake} in {line}"}) from None
+    except BadValue as error:
+        raise DatacenterFileError([f"{source}, {error}"]) from None
     except yaml.MarkedYAMLError as error:
         raise DatacenterFileError([_sentence(error, text, source)]) from error
-    except yaml.YAMLError as error:
-        raise DatacenterFileError([f"{source} is not YAML: {error}"]) from error
-    except (ValueError, OverflowError) as error:  # an invalid date or number
-        raise DatacenterFileError(
-            [f"{source} has a value that YAML cannot read: {error}"]
-        ) from error
+    except ReaderError as error:
+        character = chr(int(error.character))
+        line_number = text.count("\n", 0, max(0, text.find(character))) + 1
+        sentence = f"this is not YAML: it has the control character {character!r}; remove it"
+        raise DatacenterFileError([f"{source}, line {line_number}: {sentence}"]) from error
     if found is None:
         raise DatacenterFileError([f"{source} is empty; write for example datacenter: demo"])
     return found, tuple(tree.mistakes)

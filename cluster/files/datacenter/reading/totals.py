@@ -58,20 +58,19 @@ def excesses(tree: Entry) -> list[str]:
     return [f"{key}: {too_many(kind, total)}" for key, kind, total in totals if total > MOST[kind]]
 
 
-def written_excesses(text: str) -> list[str]:
-    """Return a sentence for each list in ``text`` that has too many entries, whatever they say.
+def written_excesses(text: str) -> dict[str, int]:
+    """Return a sentence and the line for each list in ``text`` that has too many entries.
 
     This counts lines, since the tree of so many entries takes several seconds.
     """
-    found = []
+    found = {}
     for start in _LIST.finditer(text) if len(text) > MOST["hosts"] else ():
         key, kind = start["key"], "VMs" if start["key"] == "vms" else start["key"]
         end = _NEXT_KEY.search(text, start.end())
         entries = text.count(start["entry"], start.start(), end.start() if end else None)
         if entries > MOST[kind]:
-            found.append(
-                f"{key}: {entries:,} entries are too many; a file has at most {MOST[kind]:,} {kind}"
-            )
+            sentence = f"{entries:,} entries are too many; a file has at most {MOST[kind]:,} {kind}"
+            found[f"{key}: {sentence}"] = text.count("\n", 0, start.start()) + 1
     return found
 
 

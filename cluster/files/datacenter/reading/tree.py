@@ -18,7 +18,7 @@ from cluster.files.datacenter.schema.mistakes import place_of
 from fusion.units import decimal_comma, with_point
 
 # libyaml's parser is ten times as fast, but optional.
-_Loader: type[yaml.SafeLoader] | type[yaml.CSafeLoader] = getattr(
+Loader: type[yaml.SafeLoader] | type[yaml.CSafeLoader] = getattr(
     yaml, "CSafeLoader", yaml.SafeLoader
 )
 
@@ -45,11 +45,14 @@ _COLLECTIONS = ("tag:yaml.org,2002:map", "tag:yaml.org,2002:seq")
 
 
 class TooDeep(Exception):
-    """The document has more than ``MAX_DEPTH`` levels."""
+    """The document has more than ``MAX_DEPTH`` levels at ``event``."""
+
+    def __init__(self, event: Any) -> None:
+        super().__init__(f"line {event.start_mark.line + 1}")
 
 
-class TooLarge(Exception):
-    """The document is past a limit at ``event``."""
+class BadValue(Exception):
+    """The document is past a limit at ``event``, or has an impossible date or number there."""
 
     def __init__(self, event: Any, sentence: str) -> None:
         super().__init__(f"line {event.start_mark.line + 1}: {sentence}")
@@ -68,7 +71,7 @@ class Tree:
     """Builder of the tree. ``mistakes`` are duplicate keys, and decimal commas inside braces."""
 
     def __init__(self, text: str) -> None:
-        self._loader: Any = _Loader(text)
+        self._loader: Any = Loader(text)
         self._next: Callable[[], Any] = self._loader.get_event  # events differ between loaders
         self._path: list[Any] = []
         self._anchors: dict[str, Any] = {}
@@ -86,8 +89,7 @@ class Tree:
     def read(self) -> Any:
         """Return the only document of the text, or ``None`` if it has none.
 
-        Raises ``yaml.YAMLError``, ``ValueError`` or ``OverflowError`` if it is not YAML, and
-        ``TooDeep`` or ``TooLarge``.
+        Raises ``yaml.YAMLError`` if it is not YAML, ``TooDeep`` or ``BadValue``.
         """
         try:
             self._next()  # start of the stream
@@ -131,7 +133,7 @@ class Tree:
         self._values += size
         self._aliased += size
         if self._aliased > MAX_ALIASED:
-            raise TooLarge(
+            raise BadValue(
                 event, f"aliases stand for more than {MAX_ALIASED:,} values; use count instead"
             )
         return self._anchors[event.anchor]
@@ -139,7 +141,7 @@ class Tree:
     def _collection(self, event: Any) -> Any:
         kind = type(event)
         if len(self._path) >= MAX_DEPTH:
-            raise TooDeep
+            raise TooDeep(event)
         if event.tag not in (None, "!", *_COLLECTIONS):
             problem = f"could not determine a constructor for the tag {event.tag!r}"
             raise ConstructorError(None, None, problem, event.start_mark)
@@ -178,7 +180,10 @@ class Tree:
         if tag in _NUMBERS and len(event.value) > MAX_DIGITS:
             raise _too_long(event, event.value)  # also in other bases than ten
         node = yaml.ScalarNode(tag, event.value, event.start_mark, event.end_mark)
-        return self._loader.construct_object(node, deep=True)
+        try:
+            return self._loader.construct_object(node, deep=True)
+        except (ValueError, OverflowError) as error:  # an invalid date or number
+            raise BadValue(event, f"this is a value that YAML cannot read: {error}") from error
 
     def _is_time_of_day(self) -> bool:
         """Return whether a plan of hibernation is read: YAML reads its ``20:00`` as 1200."""
@@ -247,9 +252,9 @@ class Tree:
             self._twice.append((mark.index, f"{place}: written twice, {where}; keep one"))
 
 
-def _too_long(event: Any, number: str) -> TooLarge:
+def _too_long(event: Any, number: str) -> BadValue:
     sentence = f"a number of {len(number):,} digits is too long; at most {MAX_DIGITS:,}"
-    return TooLarge(event, sentence)
+    return BadValue(event, sentence)
 
 
 def _text_of(pair: _Pair) -> str:

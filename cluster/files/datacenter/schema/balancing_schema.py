@@ -51,6 +51,10 @@ def _level(value: object) -> int:
 
 def _switch(value: object) -> object:
     """Return the mapping that ``true`` or ``false`` stands for."""
+    if isinstance(value, str):
+        manual = any(word in value.lower() for word in ("manual", "partial"))
+        mapping = f"{{automation: {'manual' if manual else 'automatic'}}}"
+        raise InvalidInput(f"{shown(value)} is not possible; write true, false or {mapping}")
     return {"automation": value} if isinstance(value, bool) else value
 
 

@@ -49,7 +49,7 @@ class Entry:
     def read(cls, written: object) -> Self:
         """Return the entry in ``written``. Raises ``Unreadable`` with all flaws."""
         if not isinstance(written, dict):
-            raise Unreadable([Flaw("mapping", written)])
+            raise Unreadable([Flaw("mapping", written, {"possible": cls.key_names()})])
         values: dict[str, Any] = {}
         flaws: dict[Any, list[Flaw]] = {}
         for key, value in cls.prepared(written).items():

@@ -19,4 +19,6 @@ class Gpus(Entry):
 
     def check(self) -> None:
         if not self.passthrough + self.shared:
-            raise InvalidInput("there are none; write for example passthrough: 2, shared: 1")
+            raise InvalidInput(
+                "the number of GPUs is missing; write for example passthrough: 2, shared: 1"
+            )

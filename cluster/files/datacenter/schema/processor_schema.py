@@ -19,7 +19,9 @@ from fusion.units import format_duration
 
 def _time_slice(duration_s: float) -> float:
     if not spec.LEAST_RUN_S <= duration_s <= spec.LONGEST_SLICE_S:
-        raise InvalidInput(f"{format_duration(duration_s)} is no time slice; write 1ms to 1s")
+        raise InvalidInput(
+            f"{format_duration(duration_s)} is out of range for a time slice; write 1ms to 1s"
+        )
     return duration_s
 
 

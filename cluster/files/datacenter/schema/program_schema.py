@@ -45,21 +45,21 @@ def _named(command: list[str]) -> list[str]:
 
 def _variable(name: str) -> str:
     if not _VARIABLE.fullmatch(name):
-        raise InvalidInput(f"{shown(name)} is no name of a variable; use letters, digits and _")
+        raise InvalidInput(f"{shown(name)} is not a variable name; use letters, digits and _")
     return name
 
 
 def _path(path: str) -> str:
     parts = PurePosixPath(path).parts
     if not parts or path.startswith("/") or ".." in parts or "\0" in path:
-        raise InvalidInput(f"{shown(path)} is no path within DATA; write for example redis.conf")
+        raise InvalidInput(f"{shown(path)} is not a path inside DATA; write for example redis.conf")
     return path
 
 
 def _target(value: object) -> str:
     found = _TARGET.fullmatch(value) if isinstance(value, str) else None
     if found is None or not 0 < int(found[1]) < 65536:
-        raise InvalidInput(f"{shown(value)} is no VM with a port; write for example db-1:5432")
+        raise InvalidInput(f"{shown(value)} is not a VM with a port; write for example db-1:5432")
     return found[0]
 
 
@@ -71,7 +71,7 @@ def _url(value: object) -> str:
         is_url = False
     if not is_url or not re.fullmatch("[!-~]+", str(value)):
         raise InvalidInput(
-            f"{shown(value)} is no URL of plain HTTP; write for example http://web-1:8080/health"
+            f"{shown(value)} is not a plain HTTP URL; write for example http://web-1:8080/health"
         )
     return str(value)
 
@@ -81,7 +81,9 @@ def _own_url(value: object) -> str:
     text = str(value).removeprefix("http://${ADDRESS}").removeprefix("http://${VM}")
     found = _PORT_AND_PATH.fullmatch(text)
     if found is None or not 0 < int(found[1]) < 65536:
-        raise InvalidInput(f"{shown(value)} is no port with a path; write for example 8008/health")
+        raise InvalidInput(
+            f"{shown(value)} is not a port with a path; write for example 8008/health"
+        )
     return words.check(f"http://${{ADDRESS}}:{found[1]}{found[2] or '/'}", words.OF_VMS)
 
 

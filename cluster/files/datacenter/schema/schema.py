@@ -87,7 +87,9 @@ def _power(value: object) -> tuple[tuple[float, ...], ...] | str:
         from fusion.base.names import suggestion
 
         hint = suggestion(value, CLASSES, f"write {', '.join(CLASSES)}, or the watts")
-        raise InvalidInput(f"{shown(value)} is no class of processors with a known power; {hint}")
+        raise InvalidInput(
+            f"{shown(value)} is not a CPU generation with a known power consumption; {hint}"
+        )
     if isinstance(value, list) and value and all(isinstance(each, list) for each in value):
         return tuple(_curve(each) for each in value)
     return (_curve(value),)
@@ -135,6 +137,9 @@ def _misses(value: object) -> object:
 #: Profile of VMs without ``memory_profile``.
 DEFAULT_PROFILE = "idle-linux"
 
+#: Clock speed of hosts without ``mhz``, and speed of network cards without ``link``.
+DEFAULT_MHZ, DEFAULT_LINK_BPS = 2600.0, 10e9
+
 DEFAULT_MIGRATION_BPS = spec.HostSpec("", "", "", 1, 1, 0.0, 0).migration_bps
 
 
@@ -174,13 +179,13 @@ class Cluster(Entry):
 
 class Flavour(Entry):
     vcpus: Annotated[Whole, Limits(1, 1024)]
-    mhz: CoreSpeed
+    mhz: CoreSpeed = 0.0
     memory: GuestMemory
 
 
 class Nic(Entry):
     name: Name
-    link: LinkRate
+    link: LinkRate = DEFAULT_LINK_BPS
     planes: Annotated[list[Literal["management", "storage", "migration"]], Before(listed)] = []
 
 
@@ -197,10 +202,10 @@ class HostGroup(Entry):
     rack: Name = "rack-1"
     sockets: Annotated[Whole, Limits(1, 64)] = 1
     cores: Annotated[Whole, Limits(1, 1024)]
-    mhz: Annotated[list[CoreSpeed], Before(listed), Limits(1)]
+    mhz: Annotated[list[CoreSpeed], Before(listed), Limits(1)] = [DEFAULT_MHZ]
     memory: HostMemory
     numa_nodes: Annotated[Whole, Limits(1, MOST_NODES)] = 1
-    nics: list[Nic] = [Nic(name="eth0", link=10e9)]
+    nics: list[Nic] = [Nic(name="eth0")]
     dom0: Annotated[Dom0, Before(_dom0)] = Dom0()
     cpu_generation: str = ""
     power: Annotated[tuple[tuple[float, ...], ...] | str, Parsed(_power)] = ()

@@ -47,7 +47,7 @@ class Datastore(Entry):
 
 
 class Array(Entry):
-    name: Name
+    name: Name = "san-1"
     iops: Annotated[Number, Limits(above=0)] = spec.ArraySpec("", ()).iops
     service_time: Duration = spec.ArraySpec("", ()).service_s
     standby: bool | None = None
@@ -60,7 +60,7 @@ class Storage(Entry):
     renewal: Duration | None = None
     standby: bool = False
     arrays: Annotated[list[Array], Limits(1)] = [
-        Array(name="san-1", datastores=[Datastore(name="ds-1", capacity=1024 * 1024 * GIB)])
+        Array(datastores=[Datastore(name="ds-1", capacity=1024 * 1024 * GIB)])
     ]
 
 

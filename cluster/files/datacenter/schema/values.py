@@ -26,6 +26,7 @@ NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*", re.ASCII)
 _WHOLE = re.compile(r"[-+]?[0-9]{1,30}", re.ASCII)
 _FRACTION = re.compile(r"[-+]?(?:[0-9]{1,30}\.[0-9]{0,30}|\.[0-9]{1,30})", re.ASCII)
 _PATTERN = re.compile(r"[A-Za-z0-9_.-]*\{(?::0?[0-9]{0,2}d?)?\}[A-Za-z0-9_.-]*", re.ASCII)
+_RANGE = re.compile(r"([\w.-]*)[\[{(]([0-9]{1,9})(?:-|:|\.\.)([0-9]{1,9})[\]})]([\w.-]*)", re.ASCII)
 
 
 def quantity(
@@ -46,7 +47,7 @@ def _name(value: str) -> str:
             f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}"
         )
     if not NAME.fullmatch(value):
-        hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$") else ""
+        hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
         raise InvalidInput(
             f"{value!r} is not a name; use letters, digits, - _ . and start with a letter or digit"
             f"{hint}"
@@ -54,7 +55,16 @@ def _name(value: str) -> str:
     return value
 
 
+def _group_of(before: str, first: str, last: str, after: str) -> str:
+    """Return the keys for a range of names such as ``esx[01-04]``."""
+    number = f"{{:0{len(first)}d}}" if first.startswith("0") and len(first) > 1 else "{}"
+    start = "" if int(first) == 1 else f", first: {int(first)}"
+    return f'name: "{before}{number}{after}", count: {max(1, int(last) - int(first) + 1)}{start}'
+
+
 def _pattern(value: str) -> str:
+    if found := _RANGE.fullmatch(value):
+        raise InvalidInput(f"{value!r} is not a name; write {_group_of(*found.groups())}")
     if "{" not in value and "}" not in value:
         return _name(value)
     if not _PATTERN.fullmatch(value):
@@ -145,7 +155,7 @@ def switch(noun: str, example: str) -> Callable[[object], object]:
         if value is True:
             return {}
         if not isinstance(value, dict):
-            raise InvalidInput(f"{shown(value)} is no {noun}; write true, false or {example}")
+            raise InvalidInput(f"{shown(value)} is not a {noun}; write true, false or {example}")
         return value
 
     return mapping

@@ -78,7 +78,10 @@ def check(
                 f"orders[{index}].to", f"there is no datastore {name!r}; there are: {there}"
             )
         if order.at_s >= experiment.duration_s:
-            mistakes.add(f"orders[{index}].at", "after the end; write less, or a longer duration")
+            mistakes.add(
+                f"orders[{index}].at",
+                "after the end of the experiment; write an earlier time, or a longer duration",
+            )
     check_contradictions(experiment.faults, parties, mistakes)
     _check_checks(checks, datacenter, mistakes)
     _Conditions(experiment, datacenter, checks, mistakes).check()
@@ -86,7 +89,9 @@ def check(
 
 def _check_checks(names: Sequence[str], datacenter: Datacenter, mistakes: Mistakes) -> None:
     if names and datacenter.programs is None:
-        mistakes.add("checks", "they ask real programs, and there are none; give a VM a program")
+        mistakes.add(
+            "checks", "checks need real programs, and the datacenter has none; give a VM a program"
+        )
     for index, name in enumerate(names):
         if name in names[:index]:
             mistakes.add(f"checks[{index}].name", f"{name} is used twice; change one")
@@ -150,7 +155,10 @@ def _check_links(fault: PlannedFault, place: str, parties: Parties, mistakes: Mi
 
 def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mistakes) -> None:
     if fault.at_s >= duration_s:
-        mistakes.add(f"{place}.at", "after the end; write less, or a longer duration")
+        mistakes.add(
+            f"{place}.at",
+            "after the end of the experiment; write an earlier time, or a longer duration",
+        )
         return
     if not fault.kind.spec.has_duration:
         if fault.lasts_s:
@@ -181,11 +189,12 @@ def _check_selector(
 ) -> None:
     if selector.role and selector.role not in roles:
         mistakes.add(
-            f"{place}.role", f"no {selector.role} can be struck by it; write {' or '.join(roles)}"
+            f"{place}.role",
+            f"this kind cannot target the role {selector.role}; write {' or '.join(roles)}",
         )
         return
     if selector.count and selector.share:
-        mistakes.add(f"{place}.share", "given beside count; keep one of the two")
+        mistakes.add(f"{place}.share", "cannot be combined with count; keep one of the two")
     if selector == Selector():
         mistakes.add(place, "empty; write for example {role: host, count: 1}")
         return
@@ -196,7 +205,10 @@ def _check_selector(
         return
     wanted = size_of(selector, len(found))
     if wanted > len(found):
-        mistakes.add(f"{place}.count", f"{wanted} of {len(found)}; write at most {len(found)}")
+        mistakes.add(
+            f"{place}.count",
+            f"{wanted} are wanted, but only {len(found)} match; write at most {len(found)}",
+        )
 
 
 def _check_names(experiment: Experiment, mistakes: Mistakes) -> None:
@@ -272,7 +284,7 @@ class _Conditions:
         fit = ", ".join(figure.name for figure in FIGURES.values() if figure.kind is kind)
         if kind is FigureKind.GAUGE:
             return f" has a value at the end only; write it as an expectation, or one of {fit}"
-        return f" is measured at instants; write it as a hypothesis, or one of {fit}"
+        return f" is measured repeatedly during the run; write it as a hypothesis, or one of {fit}"
 
     def _of_pattern(self, condition: Condition) -> str:
         pattern = condition.pattern
@@ -290,15 +302,15 @@ class _Conditions:
                 return ""
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
                 probes = bool(self._probes) and condition.figure in OF_CLIENTS
-                return f" of {pattern}: no VM{' or probe' * probes} of the datacenter is called so"
+                return f" of {pattern}: no VM{' or probe' * probes} of the datacenter has that name"
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
                 hint = did_you_mean(pattern, list(ALARMS), "there are")
-                return f" of {pattern}: no alarm is called so; {hint}"
+                return f" of {pattern}: no alarm has that name; {hint}"
             case FigureScope.SERVICE if self._services and not any(
                 fnmatchcase(name, pattern) for name in self._services
             ):
                 hint = did_you_mean(pattern, self._services, "there is")
-                return f" of {pattern}: no service is called so; {hint}"
+                return f" of {pattern}: no service has that name; {hint}"
         return ""
 
     def _measurable(self, condition: Condition) -> str:
@@ -310,23 +322,23 @@ class _Conditions:
         if figure in OF_TRAFFIC and not any(fnmatchcase(vm, pattern) for vm in self._senders):
             return f" needs requests between VMs, and no VM of {pattern} sends any; add traffic"
         if figure in OF_SERVICES and not self._services:
-            return " is of services, and the datacenter has none; add services"
+            return " measures services, but the datacenter has none; add services"
         if figure in OF_MIGRATIONS and not self._migrates:
             return " needs migrations, and there are none; add orders"
         if figure in OF_RECOVERIES and not self._fails_over:
             return " needs a failover to another site, and there is none; add an order fail_over"
         if figure == "copy_age_s" and not self._copied:
-            return " is of copies at another site, and there are none; add site_groups"
+            return " measures copies at another site, but there are none; add site_groups"
         if figure in OF_BALANCING and not self._planned:
-            return " is of balancing, and no cluster has it; add drs to one"
+            return " measures load balancing, but no cluster uses it; add drs to one"
         if figure == "energy_kwh" and not self._metered:
-            return " needs the power of all hosts; add power to them"
+            return " needs the power consumption of all hosts; add the key power to them"
         if figure in OF_FAILOVERS and not self._loses_hosts():
-            return " needs failovers, and no fault strikes a host or its links; leave it out"
+            return " needs failovers, and no fault affects a host or its links; leave it out"
         if figure == "alarm_s" and not self._faults():
             return " needs a fault, and there is none; leave it out"
         if figure == "datastore_used_share" and not self._arrays:
-            return " is of datastores, and there are no arrays; add storage"
+            return " measures datastores, but there are no arrays; add storage"
         return ""
 
     def _attainable(self, condition: Condition) -> str:

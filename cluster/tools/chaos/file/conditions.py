@@ -40,7 +40,7 @@ def parse_condition(value: object) -> Condition:
     parts = _CONDITION.fullmatch(value) if isinstance(value, str) else None
     if parts is None or parts["comparison"] not in _COMPARISONS:
         raise InvalidInput(
-            f"{shown(value)} is no condition; write a figure, one of >= > <= < =, and a bound, "
+            f"{shown(value)} is not a condition; write a figure, one of >= > <= < =, and a bound, "
             "for example vms_running_share >= 95%"
         )
     figure = FIGURES.get(parts["figure"])
@@ -48,7 +48,7 @@ def parse_condition(value: object) -> Condition:
         meant = _USUAL.get(parts["figure"].lower())
         hint = f"did you mean {meant}?" if meant else ""
         hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
-        raise InvalidInput(f"{parts['figure']} is no figure; {hint}")
+        raise InvalidInput(f"{parts['figure']} is not a known figure; {hint}")
     comparison = _COMPARISONS[parts["comparison"]]
     return Condition(
         figure.name, comparison, _bound(parts["bound"], figure), parts["pattern"] or ""
@@ -69,7 +69,7 @@ def _bound(written: str, figure: Figure) -> float:
         example = {"s": "30s", "share": "95%"}.get(figure.unit, "3")
         raise InvalidInput(
             decimal_comma(written)
-            or f"{written!r} cannot bound {figure.name}; write for example {example}"
+            or f"{written!r} is not a valid limit for {figure.name}; write for example {example}"
         ) from None
 
 

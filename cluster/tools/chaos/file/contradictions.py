@@ -24,8 +24,8 @@ def check_contradictions(
         if shared:
             mistakes.add(
                 f"faults[{index}]",
-                f"contradicts {first.name}, for both strike {shared} at one time; "
-                "move one, or strike another",
+                f"contradicts {first.name}, as both affect {shared} at once; "
+                "move one, or change its targets",
             )
 
 

@@ -128,7 +128,9 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
     if entry.do is not None:
         return _command(entry, entry.do, f"orders[{index}]", mistakes)
     if entry.targets is not None:
-        mistakes.add(f"orders[{index}].targets", f"{requested[0]} has its own; leave the key out")
+        mistakes.add(
+            f"orders[{index}].targets", f"{requested[0]} has its own targets; leave the key out"
+        )
         return None
     ((action, selected_parties),) = wanted.items()
     if bool(entry.device) + bool(entry.size) != (action == EXPAND):
@@ -156,7 +158,9 @@ def _command(entry: OrderEntry, text: str, place: str, mistakes: Mistakes) -> Ex
     from cluster.api.orders.reading import read_order  # it imports all operations
 
     for key in (key for key in ("device", "size", "volume", "to") if key in entry.given):
-        mistakes.add(f"{place}.{key}", "a command has its options in do, as in a terminal")
+        mistakes.add(
+            f"{place}.{key}", "write this as an option of the command in do, as in a terminal"
+        )
     try:
         order = read_order(text, selected=entry.targets is not None)
     except InvalidInput as mistake:
@@ -187,7 +191,7 @@ def _fault(entry: FaultEntry, index: int, mistakes: Mistakes) -> PlannedFault | 
     place = f"faults[{index}]"
     if entry.kind not in list(FaultKind):
         hint = did_you_mean(entry.kind, [kind.value for kind in FaultKind], "there are")
-        mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is no fault; {hint}")
+        mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is not a kind of fault; {hint}")
         return None
     kind = FaultKind(entry.kind)
     targets = _targets(kind, entry.targets)
@@ -224,7 +228,7 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     if spec.of_links:
         readers = {"direction": ("direction", _direction), "planes": ("planes", _planes), **readers}
     elif entry.peers is not None:
-        mistakes.add(f"{place}.peers", f"{kind} is no fault of links; leave peers out")
+        mistakes.add(f"{place}.peers", f"{kind} is not a fault of links; leave peers out")
     given: dict[str, Any] = {}
     for key, value in written.items():
         if key not in readers:
@@ -246,7 +250,7 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
 
 def _direction(written: object) -> Direction:
     if written not in list(Direction):
-        raise InvalidInput(f"{shown(written)} is no direction; possible: {', '.join(Direction)}")
+        raise InvalidInput(f"{shown(written)} is not a direction; possible: {', '.join(Direction)}")
     return Direction(str(written))
 
 
@@ -255,5 +259,5 @@ def _planes(written: object) -> tuple[str, ...]:
     for plane in planes:
         if plane not in PLANES:
             hint = did_you_mean(str(plane), PLANES)
-            raise InvalidInput(f"{shown(plane)} is no plane; {hint}")
+            raise InvalidInput(f"{shown(plane)} is not a network plane; {hint}")
     return tuple(planes)

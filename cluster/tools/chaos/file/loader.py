@@ -11,8 +11,9 @@ from typing import Any
 
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.expansion.plan import Mistakes
-from cluster.files.datacenter.loader import MAX_FILE_BYTES, scenarios
+from cluster.files.datacenter.loader import LATER_NAMES, MAX_FILE_BYTES, scenarios
 from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.lines import WrittenFile
 from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.datacenter.schema.mistakes import (
@@ -20,7 +21,7 @@ from cluster.files.datacenter.schema.mistakes import (
     did_you_mean,
     sentences,
 )
-from cluster.files.datacenter.schema.readers import Unreadable
+from cluster.files.datacenter.schema.readers import Flaw, Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
@@ -90,6 +91,17 @@ def load(
     ``DatacenterFileError`` with all mistakes in the file and in its datacenter.
     """
     text, folder = _read(source)
+    if not text.strip():
+        raise ExperimentFileError([f"{source} is empty; write for example experiment: first"])
+    document.parse(text, source)  # mistakes in the syntax have their lines already
+    with WrittenFile(source, "" if folder is None else text).adding_lines():
+        loaded = _checked(source, text, folder, datasets, inside)
+    return loaded if seed is None else loaded.with_seed(seed)
+
+
+def _checked(
+    source: str, text: str, folder: Path | None, datasets: Path | None, inside: str | None
+) -> Loaded:
     mistakes = Mistakes()
     file = _validate(text, source, mistakes)
     if datasets is None and file.datasets is not None:
@@ -99,7 +111,7 @@ def load(
         datacenter = _datacenter(file, datacenter_source, datasets)
     except ExperimentFileError as error:
         expand(file, "", {}, mistakes)
-        raise ExperimentFileError([*mistakes.sentences, *error.mistakes]) from None
+        raise ExperimentFileError([*mistakes.sentences, *error.mistakes], error.located) from None
     sources = {Path(source).name: _sha256(text)}
     if Path(datacenter_source).is_file():
         written = read_text(Path(datacenter_source), MAX_FILE_BYTES)
@@ -115,7 +127,7 @@ def load(
         ]
     if mistakes.sentences:
         raise ExperimentFileError(mistakes.sentences)
-    loaded = Loaded(
+    return Loaded(
         source,
         experiment,
         replace(datacenter, seed=experiment.seed),
@@ -123,7 +135,6 @@ def load(
         datasets=datasets,
         checks=checks,
     )
-    return loaded if seed is None else loaded.with_seed(seed)
 
 
 def _datacenter(file: ExperimentFile, source: str, datasets: Path | None) -> Datacenter:
@@ -134,16 +145,19 @@ def _datacenter(file: ExperimentFile, source: str, datasets: Path | None) -> Dat
     try:
         return datacenter_file.load(source, datasets=datasets, replaced=replaced)
     except DatacenterFileError as error:
-        raise ExperimentFileError(
-            each if each.startswith((*replaced, source)) else f"{source}: {each}"
-            for each in error.mistakes
-        ) from None
+        mistakes, located = [], {}
+        for each in error.mistakes:
+            is_own = each not in error.located and each.startswith(tuple(replaced))
+            mistakes.append(each if is_own or each.startswith(source) else f"{source}: {each}")
+            if not is_own or each.startswith(source):
+                located[mistakes[-1]] = error.located.get(each, mistakes[-1])
+        raise ExperimentFileError(mistakes, located) from None
 
 
 def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
     """Return the packaged scenario, or the path of the datacenter file beside this one."""
     if (file.scenario is None) == (file.datacenter is None):
-        what = "missing" if file.scenario is None else "given beside datacenter"
+        what = "missing" if file.scenario is None else "cannot be combined with datacenter"
         raise ExperimentFileError(
             [f"scenario: {what}; write a packaged scenario, or datacenter and the path of a file"]
         )
@@ -151,14 +165,17 @@ def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
         path = (folder or Path()) / file.datacenter
         if not path.is_file():
             raise ExperimentFileError(
-                [f"datacenter: {path} is no file; write its path from the folder of this one"]
+                [
+                    f"datacenter: {path} is not a file; write its path relative to the folder of "
+                    "this experiment"
+                ]
             )
         return str(path)
     if file.scenario not in scenarios():
         hint = did_you_mean(str(file.scenario), scenarios(), "there is")
         raise ExperimentFileError(
             [
-                f"scenario: {file.scenario!r} is no packaged scenario; {hint} "
+                f"scenario: {file.scenario!r} is not a packaged scenario; {hint} "
                 "(a file is named by datacenter)"
             ]
         )
@@ -172,8 +189,6 @@ def _has_own_keys(tree: dict[Any, Any]) -> bool:
 
 def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
     """Return the experiment in ``text``, with stand-ins for what was added to ``found``."""
-    if not text.strip():
-        raise ExperimentFileError([f"{source} is empty; write for example experiment: first"])
     tree, mistakes = document.parse(text, source)
     if isinstance(tree, dict) and "hosts" in tree and not _has_own_keys(tree):
         raise ExperimentFileError(
@@ -185,12 +200,21 @@ def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
     try:
         return ExperimentFile.read(tree)
     except Unreadable as error:
-        found.sentences += sentences(error.flaws, tree, EXAMPLES)
+        found.sentences += sentences(map(_with_place, error.flaws), tree, EXAMPLES, ExperimentFile)
         repaired = with_stand_ins(tree, [each.path for each in error.flaws])
     try:
         return ExperimentFile.read(repaired)
     except Unreadable:
         raise ExperimentFileError(found.sentences) from None
+
+
+def _with_place(flaw: Flaw) -> Flaw:
+    """Return ``flaw``, with a sentence of its own if it is a key of datacenter files only."""
+    is_top = flaw.kind == "unknown" and len(flaw.path) == 1
+    if not is_top or flaw.path[0] not in (*DatacenterFile.key_names(), *LATER_NAMES):
+        return flaw
+    sentence = "unknown key; it belongs in the datacenter file, and an experiment cannot replace it"
+    return Flaw("sentence", flaw.value, {"sentence": sentence}, flaw.path)
 
 
 def _read(source: str) -> tuple[str, Path | None]:

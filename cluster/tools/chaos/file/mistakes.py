@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from cluster.files.datacenter.schema.mistakes import EXAMPLES as OF_DATACENTERS
+from cluster.files.datacenter.schema.examples import EXAMPLES as OF_DATACENTERS
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 #: Examples of values by key, where experiments have others than datacenter files.

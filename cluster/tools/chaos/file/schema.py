@@ -34,7 +34,8 @@ def _when(value: object) -> When:
         return When(str(value))
     except ValueError:
         raise InvalidInput(
-            f"{shown(value)} is no mode; {did_you_mean(str(value), list(When))}"
+            f"{shown(value)} is not a time to check a hypothesis; "
+            f"{did_you_mean(str(value), list(When))}"
         ) from None
 
 

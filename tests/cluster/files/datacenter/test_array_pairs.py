@@ -64,7 +64,7 @@ def test_arrays_with_a_standby(tmp_path: Path, storage: str, nodes: tuple[str, .
         ),
         (
             f"storage: {{{arrays('vrm, standby: true')}}}",
-            r"storage.arrays\[0\].name: 'vrm' is the name of another party",
+            r"storage.arrays\[0\].name: 'vrm' is reserved for another component",
         ),
         (
             f"vrm: {{standby: true}}\nstorage: {{{arrays('vrm-1, standby: true')}}}",

@@ -6,9 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import load
+from cluster.files.datacenter import DatacenterFileError, load
 from cluster.files.datacenter.room import vms_without_room
-from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
 
 FILE = """
@@ -39,7 +38,7 @@ def loaded(folder: Path, settings: str) -> Datacenter:
         ),
         (
             "power_management: {least_hosts: 3}",
-            "clusters[0].power_management.least_hosts: 3 hosts are to stay on, and cluster "
+            "clusters[0].power_management.least_hosts: 3 hosts must stay on, but cluster "
             "production has 2; write at most 2",
         ),
         (
@@ -73,9 +72,9 @@ def loaded(folder: Path, settings: str) -> Datacenter:
     ],
 )
 def test_a_mistake_has_its_place_and_a_remedy(tmp_path: Path, settings: str, mistake: str) -> None:
-    with pytest.raises(InvalidInput) as found:
+    with pytest.raises(DatacenterFileError) as found:
         loaded(tmp_path, settings)
-    assert str(found.value) == mistake
+    assert found.value.mistakes == (mistake,)
 
 
 def test_vms_that_a_rule_leaves_without_a_host_are_found_in_advance(tmp_path: Path) -> None:

@@ -1,6 +1,7 @@
 """Datacenter files: possible contents, the resulting datacenter, and messages on mistakes."""
 
 import math
+import re
 import textwrap
 from pathlib import Path
 
@@ -50,7 +51,11 @@ class Write:
     def mistakes(self, text: str) -> tuple[str, ...]:
         with pytest.raises(DatacenterFileError) as refused:
             self.load(text)
-        assert str(refused.value) == "\n".join(refused.value.mistakes)
+        lines = str(refused.value).splitlines()
+        for line, mistake in zip(lines, refused.value.mistakes, strict=True):
+            assert re.fullmatch(
+                rf"(.*test\.yaml, line .*: )?{re.escape(mistake)}( in line 1)?", line
+            )
         return tuple(each.replace(f"{self.folder}/", "") for each in refused.value.mistakes)
 
     def vm(self, vm: str, more: str = "") -> Datacenter:
@@ -303,7 +308,7 @@ def test_traces_are_searched_beside_the_file_in_datasets_and_in_the_current_fold
     )
     with pytest.raises(DatacenterFileError) as refused:
         load(str(path), datasets=datasets)
-    assert str(refused.value) == (
+    assert "\n".join(refused.value.mistakes) == (
         f"vms[0].workload.file: 't' was not found in {write.folder}, {datasets}, {here}; "
         "set FUSION_DATASETS to the folder that has it, "
         "or make one with: fusion traces FOLDER --count 1, and name its file here"
@@ -443,9 +448,9 @@ def test_a_file_takes_precedence_over_a_scenario_and_a_folder_does_not(
         ("a: *b\n", "test.yaml, line 1, column 4: this is not YAML: found undefined alias"),
         ("a: !python/object:os.system x\n", "could not determine a constructor for the tag"),
         ("a: 1\n---\nb: 2\n", "test.yaml, line 2, column 1: this is not YAML: "),
-        ("a: 2024-99-99\n", "test.yaml has a value that YAML cannot read: "),
+        ("a: 2024-99-99\n", "test.yaml, line 1: this is a value that YAML cannot read: "),
         (f"a: {'9' * 5000}\n", "test.yaml, line 1: a number of 5,000 digits is too long"),
-        ("a: \x01\n", "test.yaml is not YAML: "),
+        ("a: \x01\n", "test.yaml, line 1: this is not YAML: it has the control character"),
         ("[" * 100_000 + "]" * 100_000, "test.yaml is nested too deeply"),
         ("[1, 2]\n", "the file is a list; write its keys without a dash before them"),
         ("just text\n", "'just text' is not a mapping; write key: value pairs"),
@@ -753,15 +758,15 @@ def test_unknown_references(write: Write) -> None:
 @pytest.mark.parametrize(
     ("vm", "mistake"),
     [
-        ("name: a", "vms[0].flavour: missing; write a flavour, or vcpus, mhz and memory"),
-        ("name: a, vcpus: 1", "vms[0].mhz: missing; write for example mhz: 2000, memory: 4GiB"),
+        ("name: a", "vms[0].flavour: missing; write a flavour, or vcpus and memory"),
+        ("name: a, vcpus: 1", "vms[0].memory: missing; write for example memory: 4GiB"),
         (
             "name: a, flavour: s, vcpus: 1",
-            "vms[0].vcpus: given beside flavour; keep one of the two",
+            "vms[0].vcpus: cannot be combined with flavour; keep one of the two",
         ),
         (
             "name: a, flavour: s, flavours: [s]",
-            "vms[0].flavours: given beside flavour; keep one of the two",
+            "vms[0].flavours: cannot be combined with flavour; keep one of the two",
         ),
         ("name: a, flavour: s", "vms[0].flavour: 's' is not a flavour of this file; there is none"),
         (
@@ -774,7 +779,7 @@ def test_unknown_references(write: Write) -> None:
         ),
         (
             f"name: 'i-{{:08d}}', first: 5, {SMALL}",
-            "vms[0].name: 'i-00000005' looks like the identity of a VM; choose another name",
+            "vms[0].name: 'i-00000005' looks like the ID of a VM; choose another name",
         ),
     ],
 )
@@ -785,7 +790,7 @@ def test_vm_groups_that_contradict_themselves(write: Write, vm: str, mistake: st
 @pytest.mark.parametrize("name", ["vrm", "bmc", "'chassis-{}'"])
 def test_hosts_cannot_have_names_of_other_parties(write: Write, name: str) -> None:
     (found,) = write.host_mistakes(f"name: {name}, cores: 8, mhz: 2600, memory: 64GiB")
-    assert "is the name of another party of the datacenter; choose another name" in found
+    assert "is reserved for another component of the datacenter; choose another name" in found
 
 
 def test_of_very_many_names_a_message_shows_some(write: Write) -> None:
@@ -890,12 +895,13 @@ def test_a_vm_must_fit_one_host_in_every_way(write: Write) -> None:
     [
         (
             "cores: 2, memory: 64GiB",
-            "hosts[0].dom0: 2 vCPUs (the default) leave VMs none of the 2 cores; "
+            "hosts[0].dom0: 2 vCPUs (the default) for Dom0 leave VMs none of the 2 cores; "
             "give it fewer, or write dom0: none",
         ),
         (
             "cores: 4, memory: 3GiB, dom0: {vcpus: 1}",
-            "hosts[0].dom0: 3 GiB leave VMs nothing of 3 GiB; give it less, or write dom0: none",
+            "hosts[0].dom0: 3 GiB for Dom0 leave VMs nothing of 3 GiB; give it less, or write "
+            "dom0: none",
         ),
     ],
 )
@@ -986,7 +992,7 @@ def test_power_curves_are_assigned_in_turn(write: Write) -> None:
 def test_mistakes_in_power_curves(write: Write, power: str, mistake: str) -> None:
     with pytest.raises(DatacenterFileError) as refused:
         power_of(write, power)
-    assert str(refused.value).startswith(f"hosts[0].power: {mistake}")
+    assert refused.value.mistakes[0].startswith(f"hosts[0].power: {mistake}")
 
 
 @pytest.mark.parametrize("trunk", ["10,20", "10, 20, 30", "1-5,9", "1-5, 9,12-14"])

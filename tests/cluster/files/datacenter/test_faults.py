@@ -181,8 +181,7 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "host_hang: {after: 1m, lasts: {kind: uniform, low: 9s, high: 2s}}",
-            "faults.host_hang.lasts.high: 2s is not above the low of 9s; "
-            "write more, or exchange the two",
+            "faults.host_hang.lasts.high: 2s is not above the low of 9s; raise it, or swap the two",
         ),
         (
             "partition: {after: 1m, lasts: 1s, between: host-guest}",
@@ -218,7 +217,7 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "slow_link: {after: 1m, lasts: 1s, latency: 0s}",
-            "faults.slow_link.latency: 0s slows nothing; write for example 200ms",
+            "faults.slow_link.latency: a latency of 0s has no effect; write for example 200ms",
         ),
         (
             "guest_crash: {after: 1m, lasts: 1s}",
@@ -237,7 +236,9 @@ def test_a_mistake_names_its_place_and_a_way_out(path: Path, faults: str, senten
 
 def test_an_empty_key_is_a_mistake(path: Path) -> None:
     path.write_text(f"datacenter: d\n{HOSTS}\nfaults:\n", encoding="utf-8")
-    with pytest.raises(DatacenterFileError, match=r"^faults: empty; write a value, or leave the"):
+    with pytest.raises(
+        DatacenterFileError, match=r"line 3: faults: empty; write a value, or leave"
+    ):
         load(str(path))
 
 

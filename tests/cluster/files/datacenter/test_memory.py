@@ -65,7 +65,7 @@ def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("settings", "mistake"),
     [
-        ({"overcommit": "2"}, "memory_overcommit: 2 is no setting; write true, false or"),
+        ({"overcommit": "2"}, "memory_overcommit: 2 is not a setting; write true, false or"),
         ({"overcommit": "{ratio: 0.5}"}, "memory_overcommit.ratio: 0.5 is too small; write at"),
         ({"overcommit": "{ratio: lots}"}, "memory_overcommit.ratio: 'lots' is not a number"),
         ({"memory": "9GiB"}, "vms[0].memory: 9 GiB of memory is more than any host of the cluster"),

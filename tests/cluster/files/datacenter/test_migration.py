@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import load
+from cluster.files.datacenter import DatacenterFileError, load
 from fusion.errors import InvalidInput
 from fusion.hosts.devices.cards import VnicKind
 from fusion.hosts.memory.profiles import PROFILES
@@ -154,7 +154,7 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         (
             *(PROFILE % ", writes: [{set: 95%, rate: 1MiB/s}]", "", ""),
             "memory_profiles.mine.writes: the sets are 95 % of the memory, of which only 90 % "
-            "are not zero; make them smaller, or zero less",
+            "are not zero; make the sets smaller, or reduce zero",
         ),
         (
             *(PROFILE % ", writes: [{set: lots, rate: 1MiB/s}]", "", ""),
@@ -197,7 +197,7 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2, step: 1, ceiling: 1}}}]", "", ""),
-            "clusters[0].migration.rate.floor: 2 bit/s is above the ceiling of 1 bit/s; exchange",
+            "clusters[0].migration.rate.floor: 2 bit/s is above the ceiling of 1 bit/s; swap",
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2, ceiling: 5}}}]", "", ""),
@@ -235,7 +235,7 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("clusters: [{name: c, cpu_baseline: icelake}]", ", cpu_generation: skylake", ""),
-            "hosts[0].cpu_generation: 'skylake' does not have all of the baseline 'icelake' of the "
+            "hosts[0].cpu_generation: 'skylake' lacks features of the baseline 'icelake' of the "
             "cluster c, so no VM could move here; lower the baseline",
         ),
         (
@@ -288,9 +288,9 @@ def test_contradictions_are_reported(
     ],
 )
 def test_a_vm_must_have_a_host_that_it_can_be_on(tmp_path: Path, vm: str, mistake: str) -> None:
-    with pytest.raises(InvalidInput) as refused:
+    with pytest.raises(DatacenterFileError) as refused:
         written(tmp_path, TWO_CLUSTERS, f"vms: [{{name: v, vcpus: 1, mhz: 1000, {vm}}}]")
-    assert str(refused.value) == mistake
+    assert refused.value.mistakes == (mistake,)
 
 
 def test_a_vm_may_be_where_its_networks_are(tmp_path: Path) -> None:

@@ -6,9 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import load
+from cluster.files.datacenter import DatacenterFileError, load
 from cluster.files.datacenter_json import from_json, to_json
-from fusion.errors import InvalidInput
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import Cable, Protocol, SecurityRule
 from fusion.spec import Datacenter, Vnic
@@ -140,8 +139,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "physical_switches: [{name: a, racks: a}, {name: b}]",
             "",
-            "networks.physical_switches: none has the rack 'b' of some hosts; write racks: [b] in "
-            "one",
+            "networks.physical_switches: no switch connects the rack 'b'; add racks: [b] to one",
         ),
         (
             "switches: [{name: one, uplinks: [eth1]}]",
@@ -151,7 +149,8 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "",
             "port_group: web",
-            "vms[0].nics[0].port_group: this file has no port groups; write networks",
+            "vms[0].nics[0].port_group: this file has no port groups; define them in "
+            "networks.port_groups",
         ),
         (
             "port_groups: [{name: web, vlan: 1, bandwidth: {sent: {burst: 5Mbit}}}]",
@@ -228,9 +227,9 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
 def test_a_mistake_is_named_with_its_place(
     tmp_path: Path, networks: str, nic: str, sentence: str
 ) -> None:
-    with pytest.raises(InvalidInput) as error:
+    with pytest.raises(DatacenterFileError) as error:
         written(tmp_path, networks, nic)
-    assert str(error.value) == sentence
+    assert "\n".join(error.value.mistakes) == sentence
 
 
 @pytest.mark.parametrize(
@@ -251,6 +250,6 @@ def test_an_address_is_free_and_in_the_subnet(tmp_path: Path, address: str, sent
     lines = [HOSTS, f"networks: {{port_groups: [{{name: a, subnet: office}}], {SUBNETS}}}"]
     lines += [f"vms: [{vm.format(1, '10.0.10.9')}, {vm.format(2, address)}]"]
     path.write_text("\n".join(lines), encoding="utf-8")
-    with pytest.raises(InvalidInput) as error:
+    with pytest.raises(DatacenterFileError) as error:
         load(str(path))
-    assert str(error.value) == f"vms[1].nics[0].address: {sentence}"
+    assert "\n".join(error.value.mistakes) == f"vms[1].nics[0].address: {sentence}"

@@ -61,16 +61,18 @@ def test_a_host_without_them_is_as_before(tmp_path: Path) -> None:
         (", threads_per_core: 4", "", "hosts[0].threads_per_core: 4 is too large; write at most 2"),
         (
             *(", threads_per_core: 2, dom0: {vcpus: 16}", ""),
-            "hosts[0].dom0: 16 vCPUs leave VMs none of the 16 hyper-threads; give it fewer, or "
+            "hosts[0].dom0: 16 vCPUs for Dom0 leave VMs none of the 16 hyper-threads; give it "
+            "fewer, or "
             "write dom0: none",
         ),
         (
             *(", scheduler: fair", ""),
-            "hosts[0].scheduler: 'fair' is no scheduler; write true, false or {time_slice: 30ms}",
+            "hosts[0].scheduler: 'fair' is not a scheduler; write true, false or "
+            "{time_slice: 30ms}",
         ),
         (
             *(", scheduler: {time_slice: 1m}", ""),
-            "hosts[0].scheduler.time_slice: 1m is no time slice; write 1ms to 1s",
+            "hosts[0].scheduler.time_slice: 1m is out of range for a time slice; write 1ms to 1s",
         ),
         (
             *("", ", cpu: {scheduling: fast}"),

@@ -66,7 +66,7 @@ def test_groups_have_an_interval_and_an_order(tmp_path: Path) -> None:
         ("{delay: 1s}", "", "second_site: missing; write {file: lyon.yaml}, or {name: lyon}"),
         ("{file: lyon.yaml, name: x}", "", "second_site: file and name exclude each other"),
         ("{file: nice.yaml}", "", "second_site.file: nice.yaml cannot be read"),
-        ("{name: lyon, loss: 100%}", "", "second_site.loss: with all messages lost"),
+        ("{name: lyon, loss: 100%}", "", "second_site.loss: a loss of 100% cuts the link"),
         ("", "{name: a, vms: db-1}", "site_groups: VMs are copied to another site"),
         ("{name: lyon}", "{name: a, vms: app-*}", "site_groups[0].vms: 'app-*' names no VM"),
         (

@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from cluster.files.datacenter import load
+from cluster.files.datacenter import DatacenterFileError, load
 from fusion.errors import InvalidInput
 from fusion.spec import Constant, Datacenter, Trace
 from fusion.vms.guest.workload import WorkloadBank
@@ -40,11 +40,9 @@ def test_a_trace_gives_sizes_lifetimes_and_loads(tmp_path: Path) -> None:
 def test_the_size_of_the_group_replaces_that_of_the_trace(tmp_path: Path) -> None:
     azure(tmp_path / "azure", [(0, 900, "2", "4"), (0, 900, "1", "2")], readings=2)
     workload = "workload: {kind: traces, folder: azure}"
-    with pytest.raises(InvalidInput) as refused:
-        loaded(tmp_path, f"name: 'vm-{{}}', {workload}")
-    assert str(refused.value) == (
-        "vms[0].mhz: missing, and the trace does not have it; write mhz: 2500"
-    )
+    usual = loaded(tmp_path, f"name: 'vm-{{}}', {workload}")
+    mhz = usual.hosts[0].core_mhz
+    assert [(vm.spec.vcpus, vm.spec.vcpu_mhz) for vm in usual.vms] == [(2, mhz), (1, mhz)]
     vms = loaded(tmp_path, f"name: 'vm-{{}}', mhz: 2000, vcpus: 4, {workload}").vms
     assert [(vm.spec.vcpus, vm.spec.vcpu_mhz) for vm in vms] == [(4, 2000)] * 2
 
@@ -56,9 +54,9 @@ def test_a_group_has_a_lifetime(tmp_path: Path) -> None:
     assert [(vm.created_s, vm.deleted_s, vm.at_launch) for vm in there] == [
         (7200, math.inf, False)
     ] * 2
-    with pytest.raises(InvalidInput) as refused:
+    with pytest.raises(DatacenterFileError) as refused:
         loaded(tmp_path, f"{size}, created_at: 2h, deleted_at: 1h")
-    assert str(refused.value) == (
+    assert "\n".join(refused.value.mistakes) == (
         "vms[0].deleted_at: 1h is not after created_at, which is 2h; write a later time"
     )
 

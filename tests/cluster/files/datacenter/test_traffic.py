@@ -97,7 +97,7 @@ def test_traffic_without_networks_has_an_open_one(tmp_path: Path) -> None:
         ("{from: web-1, to: db-1, rate: 1Gbit/s}", "traffic[0].rate: only for kind: bulk; leave"),
         ("{from: web-1, to: db-1, kind: bluk}", "traffic[0].kind: 'bluk' is not possible; write"),
         ("{from: web-1, to: db-1, port: 0}", "traffic[0].port: 0 is too small; write at least 1"),
-        ("{from: web-1, to: db-1, kind: bulk, packet: 9}", "traffic[0].packet: 9 bytes are no"),
+        ("{from: web-1, to: db-1, kind: bulk, packet: 9}", "traffic[0].packet: 9 bytes is out"),
         (
             "{from: web-1, to: db-1}, {from: web-2, to: db-1}",
             "traffic[1].name: 'traffic' is also the name of traffic[0]; give one of them",

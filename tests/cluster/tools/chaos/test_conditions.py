@@ -51,11 +51,14 @@ def test_every_sign_with_and_without_units(
 @pytest.mark.parametrize(
     ("written", "sentence"),
     [
-        ("rto_s <> 3", "'rto_s <> 3' is no condition; write a figure, one of >= > <= < =, and"),
+        ("rto_s <> 3", "'rto_s <> 3' is not a condition; write a figure, one of >= > <= < =, and"),
         ("availability >= 99,5%", "'99,5%' has a comma; write 99.5%"),
-        ("availability >= 120", "'120' cannot bound availability; write for example 95%"),
-        ("failovers <= 3 s", "'3 s' cannot bound failovers; write for example 3"),
-        ("rto <= 3s", "rto is no figure; did you mean rto_s?"),
+        (
+            "availability >= 120",
+            "'120' is not a valid limit for availability; write for example 95%",
+        ),
+        ("failovers <= 3 s", "'3 s' is not a valid limit for failovers; write for example 3"),
+        ("rto <= 3s", "rto is not a known figure; did you mean rto_s?"),
     ],
 )
 def test_what_cannot_be_a_condition(written: str, sentence: str) -> None:

@@ -202,7 +202,10 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
 @pytest.mark.parametrize(
     ("changes", "sentence"),
     [
-        ({"faults": [a_fault(kind="host_crush")]}, "faults[0].kind: 'host_crush' is no fault; did"),
+        (
+            {"faults": [a_fault(kind="host_crush")]},
+            "faults[0].kind: 'host_crush' is not a kind of fault; did",
+        ),
         ({"faults": [a_fault(targets="cna-99")]}, "faults[0].targets: 'cna-99' is the name of no"),
         (
             {"faults": [a_fault(targets={"rack": "r9"})]},
@@ -217,16 +220,16 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; write key:"),
         (
             {"faults": [a_fault(targets={"role": "vm"})]},
-            "faults[0].targets.role: no vm can be struck by it; write host",
+            "faults[0].targets.role: this kind cannot target the role vm; write host",
         ),
         (
             {"faults": [a_fault(targets={"role": "host", "count": 9})]},
-            "faults[0].targets.count: 9 of 8; write at most 8",
+            "faults[0].targets.count: 9 are wanted, but only 8 match; write at most 8",
         ),
         ({"faults": [a_fault(lasts="55s")]}, "faults[0].lasts: ends at 1m, but faults must end"),
         ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: missing; write how long"),
         ({"faults": [a_fault(latency="1s")]}, "faults[0].latency: unknown key; possible for host"),
-        ({"faults": [a_fault(peers="vrm")]}, "faults[0].peers: host_crash is no fault of links"),
+        ({"faults": [a_fault(peers="vrm")]}, "faults[0].peers: host_crash is not a fault of links"),
         ({"faults": [a_fault(kind="slow_link")]}, "faults[0]: slow_link impairs nothing; write"),
         (
             {"faults": [a_fault(kind="slow_link", latency="fast")]},
@@ -236,7 +239,10 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"faults": [a_fault(kind="load_burst", targets="web-01")]},
             "faults[0].percent: missing; load_burst needs it: write for example percent: 50",
         ),
-        ({"faults": [a_fault(at="61s")]}, "faults[0].at: after the end; write less, or a longer"),
+        (
+            {"faults": [a_fault(at="61s")]},
+            "faults[0].at: after the end of the experiment; write an earlier time",
+        ),
         (
             {"faults": [a_fault(targets={"role": "host", "share": "0%"})]},
             "faults[0].targets.share: '0%' is too small; it must be above 0",
@@ -261,7 +267,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="host_hang", targets={"role": "host", "share": "50%"}),
                 ]
             },
-            "faults[1]: contradicts host_crash-1, for both strike some of 8 at one time; move one",
+            "faults[1]: contradicts host_crash-1, as both affect some of 8 at once; move one",
         ),
         *(
             (
@@ -281,7 +287,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(), a_fault(kind="host_hang", at="20s")]},
-            "faults[1]: contradicts host_crash-1, for both strike cna-01 at one time; move one",
+            "faults[1]: contradicts host_crash-1, as both affect cna-01 at once; move one",
         ),
         (
             {
@@ -290,7 +296,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="slow_link", targets="vrm", peers=["cna-0*"], latency="1s"),
                 ]
             },
-            "faults[1]: contradicts partition-1, for both strike cna-01 and vrm at one time",
+            "faults[1]: contradicts partition-1, as both affect cna-01 and vrm at once",
         ),
         (
             {"faults": [a_fault(kind="bandwidth")]},
@@ -323,7 +329,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="bandwidth", peers="vrm", bandwidth="1Mbit/s"),
                 ]
             },
-            "faults[1]: contradicts flapping-1, for both strike cna-01 and vrm at one time",
+            "faults[1]: contradicts flapping-1, as both affect cna-01 and vrm at once",
         ),
         (
             {
@@ -332,7 +338,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="array_hang", targets={"role": "array"}),
                 ]
             },
-            "faults[1]: contradicts array_crash-1, for both strike",
+            "faults[1]: contradicts array_crash-1, as both affect",
         ),
         (
             {
@@ -341,11 +347,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="full_datastore", at="12s", targets={"role": "datastore"}),
                 ]
             },
-            "faults[1]: contradicts array_hang-1, for both strike ds-",
+            "faults[1]: contradicts array_hang-1, as both affect ds-",
         ),
         (
             {"faults": [a_fault(kind="full_datastore", targets={"role": "array"})]},
-            "faults[0].targets.role: no array can be struck by it; write datastore",
+            "faults[0].targets.role: this kind cannot target the role array; write datastore",
         ),
         (
             {
@@ -378,7 +384,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         *(
             (
                 {"faults": [a_fault(kind=kind), a_fault(kind="slow_host", percent=5, at="20s")]},
-                f"faults[1]: contradicts {kind}-1, for both strike cna-01 at one time; move one",
+                f"faults[1]: contradicts {kind}-1, as both affect cna-01 at once; move one",
             )
             for kind in ("power_off", "node_loss", "host_crash")
         ),
@@ -386,7 +392,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ({"hypotheses": []}, "hypotheses: missing; write hypotheses or expectations"),
         (
             {"hypotheses": [{"that": "vms_runing >= 1"}]},
-            "hypotheses[0].that: vms_runing is no figure; did you mean vms_running?",
+            "hypotheses[0].that: vms_runing is not a known figure; did you mean vms_running?",
         ),
         (
             {"hypotheses": [{"that": "rto_s <= 20s"}]},
@@ -416,15 +422,17 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"hypotheses": [{"that": "vms_running of mail-* >= 1"}]},
-            "hypotheses[0].that: vms_running of mail-*: no VM of the datacenter is called so",
+            "hypotheses[0].that: vms_running of mail-*: no VM of the datacenter has that name",
         ),
         (
             {"hypotheses": [{"that": "hosts_normal >= 1", "when": "sometimes"}]},
-            "hypotheses[0].when: 'sometimes' is no mode; possible: start, end, edge,",
+            "hypotheses[0].when: 'sometimes' is not a time to check a hypothesis; possible: "
+            "start, end, edge,",
         ),
         (
             {"expectations": ["vms_running >= 1"]},
-            "expectations[0]: vms_running is measured at instants; write it as a hypothesis",
+            "expectations[0]: vms_running is measured repeatedly during the run; write it as a "
+            "hypothesis",
         ),
         (
             {"expectations": ["availability of batch-* >= 1"]},
@@ -436,11 +444,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarm_s of host.ded <= 5s"]},
-            "expectations[0]: alarm_s of host.ded: no alarm is called so; did you mean host.dead?",
+            "expectations[0]: alarm_s of host.ded: no alarm has that name; did you mean host.dead?",
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm is called so; there are for example: "
+            "expectations[0]: alarms of web-*: no alarm has that name; there are for example: "
             "host.disc",
         ),
         (
@@ -452,27 +460,41 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                 "expectations": ["rto_s <= 20s"],
                 "faults": [a_fault(kind="load_burst", targets="web-01", percent=50)],
             },
-            "expectations[0]: rto_s needs failovers, and no fault strikes a host or its links",
+            "expectations[0]: rto_s needs failovers, and no fault affects a host or its links",
         ),
-        ({"expectations": ["rto_s <= soon"]}, "expectations[0]: 'soon' cannot bound rto_s; write"),
-        ({"expectations": ["rto_s <= 95%"]}, "expectations[0]: '95%' cannot bound rto_s; write"),
+        (
+            {"expectations": ["rto_s <= soon"]},
+            "expectations[0]: 'soon' is not a valid limit for rto_s; write",
+        ),
+        (
+            {"expectations": ["rto_s <= 95%"]},
+            "expectations[0]: '95%' is not a valid limit for rto_s; write",
+        ),
         (
             {"hypotheses": [{"that": "vms_running_share >= 950"}]},
-            "hypotheses[0].that: '950' cannot bound vms_running_share; write for example 95%",
+            "hypotheses[0].that: '950' is not a valid limit for vms_running_share; write for "
+            "example 95%",
         ),
         *(
             (
                 {"hypotheses": [{"that": f"hosts_normal >= {bound}"}]},
-                f"hypotheses[0].that: '{bound}' cannot bound hosts_normal; write for example 3",
+                f"hypotheses[0].that: '{bound}' is not a valid limit for hosts_normal; write for "
+                "example 3",
             )
             for bound in ("95%", "nan", "inf", "-1")
         ),
-        ({"expectations": ["fast"]}, "expectations[0]: 'fast' is no condition; write a figure"),
+        ({"expectations": ["fast"]}, "expectations[0]: 'fast' is not a condition; write a figure"),
         ({"look": "90s"}, "look: longer than the duration; write less"),
         ({"look": "1ms"}, "look: too many measurements for this duration; write at least"),
-        ({"scenario": "dmo"}, "scenario: 'dmo' is no packaged scenario; did you mean demo?"),
-        ({"datacenter": "x.yaml"}, "scenario: given beside datacenter; write a packaged"),
-        ({"orders": [{"at": "60s", "migrate": "web-01"}]}, "orders[0].at: after the end; write"),
+        ({"scenario": "dmo"}, "scenario: 'dmo' is not a packaged scenario; did you mean demo?"),
+        (
+            {"datacenter": "x.yaml"},
+            "scenario: cannot be combined with datacenter; write a packaged",
+        ),
+        (
+            {"orders": [{"at": "60s", "migrate": "web-01"}]},
+            "orders[0].at: after the end of the experiment; write",
+        ),
         (
             {"orders": [{"at": "1s"}]},
             "orders[0]: nothing is requested; write one of migrate, start, hibernate, wake, "
@@ -552,7 +574,7 @@ def test_entries_with_mistakes_hide_no_others(tmp_path: Path) -> None:
         *("expectations[0]", "faults[0].kind", "faults[1].targets", "faults[2].at"),
         *("orders[0]", "orders[1].migrate"),
     ]
-    assert "expectations[0]: downtime is no figure; did you mean longest_gap_s?" in str(
+    assert "expectations[0]: downtime is not a known figure; did you mean longest_gap_s?" in str(
         refused.value
     )
 

@@ -83,7 +83,10 @@ def test_latency_is_refused_without_netem(tmp_path: Path, monkeypatch: pytest.Mo
 @pytest.mark.parametrize(
     ("keys", "mistake"),
     [
-        ({"scenario": "demo", "orders": [{"migrate": "web-01"}]}, "checks: they ask real programs"),
+        (
+            {"scenario": "demo", "orders": [{"migrate": "web-01"}]},
+            "checks: checks need real programs",
+        ),
         ({"checks": [CHECK, CHECK]}, "checks[1].name: data is used twice"),
         ({"checks": [CHECK | {"run": "ls -l"}]}, "checks[0].run: a command is a list"),
         ({"expectations": ["exit_code of date == 1"]}, "did you mean data?"),

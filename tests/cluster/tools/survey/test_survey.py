@@ -71,11 +71,11 @@ def test_the_time_ends_before_anything_was_tried(fusion: Fusion, tmp_path: Path)
     ("services", "words"),
     [
         ("[{name: a, needs: [{any: nobody}]}]", "names no VM"),
-        ("[{name: a, needs: [{service: b}]}, {name: b, needs: [{service: a}]}]", "is a circle"),
+        ("[{name: a, needs: [{service: b}]}, {name: b, needs: [{service: a}]}]", "is a circular"),
         ("[{name: a, needs: [{any: web-1}], objective: 120%}]", "objective"),
         ("[{name: a, needs: [{any: web-1, all: web-2}]}]", "exclude each other"),
-        ("[{name: a, needs: [{at_least: 3, of: web-*}]}]", "3 of 2 VMs cannot answer"),
-        ("[{name: a, needs: [{any: web-1, over: sql}]}]", "no traffic of this file"),
+        ("[{name: a, needs: [{at_least: 3, of: web-*}]}]", "3 of 2 VMs can never answer"),
+        ("[{name: a, needs: [{any: web-1, over: sql}]}]", "not a traffic entry of this file"),
         ("[{name: a, needs: [{any: [web-1, nobody]}]}]", "'nobody' names no VM"),
         (
             "[{name: a, needs: [{any: 'web-*', over: calls}]}]\n"

@@ -1,0 +1,135 @@
+"""Hints on unknown keys: the key that was probably meant, or the place where it belongs."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from difflib import get_close_matches
+from functools import lru_cache
+from itertools import takewhile
+from typing import Any, cast, get_args, get_origin
+
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import Path
+
+#: Keys that other programs have for those of the datacenter file.
+SYNONYMS: Mapping[str, Sequence[str]] = {
+    "ram": ("memory",),
+    "mem": ("memory",),
+    "cpu": ("vcpus", "cores"),
+    "cpus": ("vcpus", "cores"),
+    "ghz": ("mhz",),
+    "storage": ("volumes", "capacity"),
+    "disks": ("volumes",),
+    "disk_size": ("volumes",),
+    "datastore": ("volumes",),
+    "nic": ("nics",),
+    "network": ("nics",),
+    "port_group": ("nics",),
+    "for": ("lasts",),
+    "ip": ("address", "network"),
+    "allow": ("rules",),
+    "host": ("initial_host",),
+    "node": ("initial_host",),
+    "replicas": ("count",),
+    "number": ("count",),
+    "quantity": ("count",),
+    "load": ("workload",),
+    "nodes": ("hosts",),
+    "servers": ("hosts",),
+    "machines": ("vms",),
+    "network_cards": ("nics",),
+    "interval": ("every",),
+    "name": ("datacenter", "experiment"),
+    "type": ("kind",),
+    "model": ("kind", "cpu_generation"),
+    "speed": ("link", "mhz"),
+    "duration": ("lasts",),
+    "size": ("capacity",),
+    **dict.fromkeys(("cores", "sockets", "num_cpu", "num_cpus", "numcpu", "numcpus"), ("vcpus",)),
+    **dict.fromkeys(("cores_per_socket", "corespersocket"), ("cores", "vcpus")),
+    **dict.fromkeys(("hyperthreading", "hyper_threading", "threads", "smt"), ("threads_per_core",)),
+    **dict.fromkeys(("onboot", "autostart", "power_state", "powered_on"), ("start",)),
+    **dict.fromkeys(("os", "ostype", "guest_os", "guest_id"), ("guest",)),
+    **dict.fromkeys(("scsi0", "virtio0", "sata0", "ide0", "disk_gb"), ("volumes",)),
+    **dict.fromkeys(("net0", "net1", "networks", "vmnics", "uplinks"), ("nics",)),
+    **dict.fromkeys(("bridge", "portgroup", "vlan"), ("port_group", "nics")),
+    **dict.fromkeys(("tag", "vlan_id"), ("vlan",)),
+    **dict.fromkeys(("evc", "evc_mode"), ("cpu_baseline",)),
+    **dict.fromkeys(("affinity", "anti_affinity", "affinity_rules", "drs_rules"), ("rules",)),
+    "admission_control": ("admission",),
+    "dpm": ("power_management",),
+    "vmotion": ("migration", "migration_network"),
+    "template": ("flavour",),
+    "balloon": ("memory_reservation",),
+}
+
+
+#: Keys of other programs that have no counterpart, with the reason.
+_NEEDLESS = dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out")
+
+#: Places that a hint names. A key with more of them, such as ``name``, says little about its place.
+_MOST_PLACES = 3
+
+#: Keys from the top of a file. A list has ``[]`` after its key, a mapping by names ``.NAME``.
+Place = tuple[str, ...]
+
+
+def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
+    """Return the end of a sentence on the unknown key at ``path``; empty if nothing is known.
+
+    ``possible`` are the keys of its entry, and ``top`` is the entry of the whole file.
+    """
+    written = str(path[-1])
+    if written.lower() in _NEEDLESS:
+        return _NEEDLESS[written.lower()]
+    here = [step for step in path[:-1] if isinstance(step, str)]
+    places = _nearest(places_of(written, cast(type, top)), here) if top is not None else []
+    meant = [key for key in SYNONYMS.get(written.lower(), ()) if key in possible]
+    if places and not meant:
+        meant = get_close_matches(written, possible, n=1, cutoff=0.85)
+    if not meant:
+        return f"it belongs in {_either(places)}" if places else ""
+    inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
+    where = f" {written} belongs in {_either(inside)}" if inside else ""
+    return f"did you mean {meant[0]}?{where}"
+
+
+@lru_cache(maxsize=100)  # a long file can have the same mistake in every entry
+def places_of(key: str, top: type) -> list[Place]:
+    """Return all places in a file where ``key`` is possible."""
+    found = ((*place, key) for place, entry in entries_of(top) if key in entry.key_names())
+    return list(dict.fromkeys(found))
+
+
+def entries_of(kind: Any, place: Place = ()) -> Iterator[tuple[Place, type[Entry]]]:
+    """Yield all entries that a value of the type ``kind`` can be or contain, with their places."""
+    if isinstance(kind, type) and issubclass(kind, Entry):
+        yield place, kind
+        for key in kind.key_names():
+            yield from entries_of(kind.type_of(key), (*place, key))
+        return
+    origin = get_origin(kind)
+    if origin in (list, dict):
+        place = (*place[:-1], place[-1] + ("[]" if origin is list else ".NAME"))
+    for part in get_args(kind):
+        yield from entries_of(part, place)
+
+
+def _nearest(places: Sequence[Place], here: Sequence[str]) -> list[Place]:
+    """Return the places that share most of their way with ``here``, and of these the shortest."""
+    distances = {
+        each: (-_shared(each, here), len(each), "".join(each).count("[")) for each in places
+    }
+    nearest = [each for each in places if distances[each] == min(distances.values())]
+    return nearest if len(nearest) <= _MOST_PLACES else []
+
+
+def _shared(place: Place, here: Sequence[str]) -> int:
+    keys = [step.removesuffix("[]").removesuffix(".NAME") for step in place[:-1]]
+    return len(list(takewhile(lambda pair: pair[0] == pair[1], zip(keys, here, strict=False))))
+
+
+def _either(places: Sequence[Place]) -> str:
+    return " or ".join(
+        ".".join(each) if len(each) > 1 else "the top level of the file" for each in places
+    )
