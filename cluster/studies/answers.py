@@ -134,9 +134,9 @@ def answers(
 
 def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:
     """Return the basis of an answer that compares the power of present and new hosts."""
-    more = ["power is that of hosts which share the load evenly"]
+    more = ["power is calculated for a load that is spread evenly over the hosts"]
     if any(each.new.assumes_power for each in replaced.values()):
-        more.append("new hosts have an assumed power curve, that of servers with such processors")
+        more.append("new hosts have an assumed power curve, typical of servers with their CPU type")
     return replace(basis, has_energy=True, more=tuple(more))
 
 

@@ -50,13 +50,13 @@ class Basis:
         told, loads = f"{format_duration(self.until_s)}{begin}", format_duration(self.loads_s)
         if self.loads_s > self.until_s:
             rest = format_duration(self.loads_s - self.until_s)
-            told += f"; {rest} of the {loads} of loads are left out, and count without --for"
+            told += f"; {rest} of the {loads} of load data are left out; omit --for to include them"
         elif self.loads_s == self.until_s:
-            told += ", the whole length of the loads"
+            told += ", the whole length of the load data"
         elif self.loads_s:
-            told += f", in which the loads of {loads} repeat"
+            told += f", in which the {loads} of load data repeat"
         if self.has_capacity and self.until_s > (judged_s := longest_judged_s(self.loads_s)):
-            told += f"; what fits is judged by the first {format_duration(judged_s)} only"
+            told += f"; capacity is judged by the first {format_duration(judged_s)} only"
         return told
 
     @property
@@ -85,11 +85,14 @@ class Basis:
         vms = format_count(self.vms, "VM")
         if self.assumed_loads:
             yield (
-                f"{self.assumed_loads:,} of {vms} have no load that was measured over time, but an "
-                "assumed one; 'fusion import --loads' adds those of an export"
+                f"{self.assumed_loads:,} of {vms} have an assumed load, not one measured over "
+                "time; add measured loads with 'fusion import --loads'"
             )
         for kind, count in self.assumed_peaks.items():
-            yield f"{count:,} of {vms} have a mean and a peak without times: {_PEAKS[kind]}"
+            yield (
+                f"{count:,} of {vms} have only a mean and a peak load, without timestamps: "
+                f"{_PEAKS[kind]}"
+            )
 
     def _on_power(self) -> Iterator[str]:
         if self.has_energy:

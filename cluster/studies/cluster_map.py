@@ -28,7 +28,7 @@ def parse_map(
     for pair in (pair for each in written for pair in each.split(",")):
         old, equals, new = (part.strip() for part in pair.partition("="))
         if not (old and equals):
-            raise InvalidInput(f"--map: {pair.strip()!r} is no pair; write for example old=new")
+            raise InvalidInput(f"--map: {pair.strip()!r} is not a pair; write for example old=new")
         destination = _known(new, there, "the new platform") if new else ""
         if is_pattern(old):
             patterns[old.casefold()] = destination

@@ -116,13 +116,13 @@ def left_out_of(*, faults: bool, clients: bool, programs: bool, protected: int) 
     notes = []
     if protected:
         notes.append(
-            f"standbys of {format_count(protected, 'protected VM')}: left out; results name those "
-            "without room at the launch"
+            f"standbys of {format_count(protected, 'protected VM')}: left out; the results name "
+            "the VMs whose standby has no room at the launch"
         )
     if faults:
         notes.append("faults: left out; use fusion sim to study failures")
     if clients:
-        notes.append("clients: left out; use fusion sim to measure answers")
+        notes.append("clients: left out; use fusion sim to measure latency and downtime")
     if programs:
         notes.append(AS_MODELS)
     return tuple(notes)

@@ -7,6 +7,7 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview import Overview
+from cluster.studies.resource_names import resource_name
 from fusion.base.names import format_names
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.overview import ClusterOverview
@@ -63,7 +64,8 @@ def _first_full(found: Overview) -> Iterator[Finding]:
     fullest = found.clusters[0] if found.clusters else None
     if fullest is None or not fullest.first.resource:
         return
-    need = f"its VMs need {format_filling(fullest.first.share)} of the {fullest.first.resource}"
+    resource = resource_name(fullest.first.resource)
+    need = f"its VMs need {format_filling(fullest.first.share)} of the {resource}"
     if fullest.without_host:
         none = format_count(fullest.without_host, "VM")
         yield Finding(f"{fullest.name} is full", f"{need}, and {none} found no host")
@@ -78,17 +80,18 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     if not bad:
         return
     worst, share = bad[0], bad[0].loss.share
+    resource = resource_name(worst.loss.resource)
     whose = "its VMs" if len(bad) == 1 else f"VMs of {worst.name}"
     why = f"without {worst.loss.host}, "
     if not isfinite(share):
-        why += f"{whose} have no {worst.loss.resource} at all"
+        why += f"{whose} have no {resource} at all"
     elif share > 1:
-        why += f"{whose} need {format_filling(share)} of the {worst.loss.resource}"
+        why += f"{whose} need {format_filling(share)} of the {resource}"
     elif pinned := found.pinned.get(worst.name):
         why = f"{pinned:,} of {whose if len(bad) == 1 else f'the {whose}'} can run on one host only"
     else:
         why += f"not all of {whose} find a host with enough room"
-    yield Finding(f"{_names(bad)} could not lose a host", why)
+    yield Finding(f"{_names(bad)} could not tolerate a host failure", why)
 
 
 def _full_datastores(found: Overview) -> Iterator[Finding]:
@@ -107,9 +110,9 @@ def _many_vcpus(found: Overview) -> Iterator[Finding]:
         most = max(many, key=lambda each: each.vcpus_per_core)
         whose = "it has" if len(many) == 1 else f"{most.name} has"
         yield Finding(
-            f"{_names(many)} may let VMs wait for processors",
-            f"{whose} {most.vcpus_per_core:.1f} vCPUs per core, and {_USUAL_VCPUS_PER_CORE} are "
-            "usual for servers",
+            f"{_names(many)} may have CPU contention",
+            f"{whose} {most.vcpus_per_core:.1f} vCPUs per core, while up to "
+            f"{_USUAL_VCPUS_PER_CORE} are usual for servers",
         )
 
 

@@ -61,7 +61,7 @@ def notes_on_power(
     what = f"{_listed(off, 'switches', 'switch')} hosts off, and {_listed(on, 'leaves', 'leave')}"
     if can_change:
         return (f"{what} them on; to compare energy, add --power-management on, or off",)
-    return (f"{what} them on, which their energy shows as well",)
+    return (f"{what} them on, which affects the comparison of energy",)
 
 
 def _listed(names: Sequence[str], one: str, many: str) -> str:

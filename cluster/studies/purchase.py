@@ -61,7 +61,7 @@ def parse_kind(written: str) -> HostGroup:
     if "mhz" not in kind.given:  # the answer depends on it too much for a default
         raise InvalidInput("--buy: mhz: missing; write for example mhz: 2600")
     if kind.memory <= kind.dom0.memory:
-        raise InvalidInput("--buy: Dom0 takes all the memory of such a host; write more")
+        raise InvalidInput("--buy: Dom0 takes all the memory of such a host; give it more memory")
     return kind
 
 

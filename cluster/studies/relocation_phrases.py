@@ -8,13 +8,11 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview_phrases import format_filling
+from cluster.studies.resource_names import limited_by, resource_name
 from fusion.base.names import format_names
 from fusion.studies.relocation.arrival import ADMISSION
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_count
-
-#: Limits with a verb in the singular.
-_SINGULAR = "memory", "storage"
 
 #: Clusters, networks or VMs that a sentence names.
 _MOST_NAMED = 3
@@ -52,7 +50,7 @@ def wave_rows(found: Relocation) -> list[WaveRow]:
 
 
 def headline(found: Relocation, tolerated: int | None) -> str:
-    """Return whether all VMs fit, whether any host may fail then, and what decides.
+    """Return whether all VMs fit, whether any host may fail then, and which resource is the limit.
 
     ``tolerated`` is 0 if no host needs to be spare.
     """
@@ -65,14 +63,16 @@ def headline(found: Relocation, tolerated: int | None) -> str:
         left_out = sum(len(each.vms) for each in found.left_out)
         return f"{left_out:,} of {vms} {'does' if left_out == 1 else 'do'} not fit {where}"
     fullest = max(found.destinations, key=lambda each: each.filled.loss.share)
-    decides = f"{fullest.limit} {'decides' if fullest.limit in _SINGULAR else 'decide'}"
+    limit = limited_by(fullest.limit)
     whose = f"all {vms} fit" if len(found.vms) != 1 else "the VM fits"
     if tolerated == 0:
-        return f"{whose} {where}; {decides}"
+        return f"{whose} {where}; {limit}"
     if found.survives:
-        return f"{whose} {where}, and any one of them may fail; {decides}"
+        return f"{whose} {where}, even if any one host fails; {limit}"
     bad = [each.filled.cluster for each in found.destinations if not each.filled.survives]
-    return f"{whose} {where}, but {format_names(bad, _MOST_NAMED)} could not lose a host"
+    return (
+        f"{whose} {where}, but {format_names(bad, _MOST_NAMED)} could not tolerate a host failure"
+    )
 
 
 def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
@@ -80,13 +80,13 @@ def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
     no host may fail, and up to which wave there is room.
     """
     if found.survives and (losses := _more_losses(found)):
-        yield f"there is even room for the VMs of {losses}"
+        yield f"the VMs fit even after the failure of {losses}"
     for each in found.destinations:
         if each.left_out or not (each.filled.survives or tolerated == 0):
             yield f"{each.filled.cluster}: {_lacking(each, tolerated)}"
     good = _good_waves(found, tolerated)
     if 0 < good < len(found.steps):
-        spare = "" if tolerated == 0 else ", and any host may fail"
+        spare = "" if tolerated == 0 else ", even if any one host fails"
         yield f"up to wave {found.steps[good - 1].wave.name}, all VMs fit{spare}"
 
 
@@ -110,17 +110,17 @@ def _lacking(found: Destination, tolerated: int | None) -> str:
     large, all_vms = found.too_large, "the others" if found.too_large else "all VMs"
     parts = [f"{_vms(large)} {'is' if large == 1 else 'are'} larger than any host"] if large else []
     if found.limit == ADMISSION:
-        parts.append("admission control keeps the room that is left")
+        parts.append("admission control reserves the remaining capacity")
     elif found.left_out > large:
-        parts.append(f"{found.limit} {'is' if found.limit in _SINGULAR else 'are'} short")
+        parts.append(limited_by(found.limit))
         if found.more_hosts:
             spare = found.more_with_a_spare if tolerated != 0 else None
-            may_fail = f" ({spare:,} if any one may fail)" if spare is not None else ""
+            may_fail = f" ({spare:,} to tolerate a host failure)" if spare is not None else ""
             parts.append(f"with {_hosts(found.more_hosts, found.like)}, {all_vms} fit{may_fail}")
     elif tolerated == 0:
         parts.append("the others fit")
     elif found.filled.survives:
-        parts.append("the others fit, and any host may fail")
+        parts.append("the others fit, even if any one host fails")
     else:
         parts.append(f"the others fit; {_without_spare(found)}")
     return "; ".join(parts)
@@ -128,12 +128,16 @@ def _lacking(found: Destination, tolerated: int | None) -> str:
 
 def _without_spare(found: Destination) -> str:
     loss = found.filled.loss
-    why = f"without {loss.host}, its VMs need {format_filling(loss.share)} of the {loss.resource}"
+    resource = resource_name(loss.resource)
+    why = f"without {loss.host}, its VMs need {format_filling(loss.share)} of the {resource}"
     if loss.share <= 1 or not isfinite(loss.share):
         why = f"without {loss.host}, not all of its VMs find a host with enough room"
     if found.more_with_a_spare is None:
         return why
-    return f"{why}; with {_hosts(found.more_with_a_spare, found.like)}, any one may fail"
+    return (
+        f"{why}; with {_hosts(found.more_with_a_spare, found.like)}, a host failure can be "
+        "tolerated"
+    )
 
 
 def _hosts(count: int, like: str) -> str:
@@ -155,25 +159,28 @@ def sentences(found: Relocation) -> Iterator[str]:
     about = found.remarks
     if about.restarting:
         yield (
-            f"{_vms(about.restarting)} cannot migrate while running, as processors there lack "
-            "instructions of the present ones; shut them down for the move"
+            f"{_vms(about.restarting)} cannot be migrated live, since the new CPUs lack features "
+            "of the present CPUs; shut them down for the move"
         )
     if about.slower:
         yield (
-            f"{_vms(about.slower)} will be slower at times, as cores there have less MHz than "
-            "vCPUs need now"
+            f"{_vms(about.slower)} will be slower at times, since the new cores have fewer MHz "
+            "than the vCPUs demand now"
         )
     if about.networks:
         networks = format_names(about.networks, _MOST_NAMED)
-        yield f"no host there has {networks}; create what is missing before the move"
+        yield f"no new host has {networks}; create what is missing before the move"
     if about.bound:
         are = "is" if about.bound == 1 else "are"
-        yield f"{_vms(about.bound)} {are} tied to certain hosts; name new ones if that is needed"
+        yield (
+            f"{_vms(about.bound)} {are} tied to certain hosts; name new hosts if the restriction "
+            "is still needed"
+        )
     if about.renamed:
         have = "has a name" if about.renamed == 1 else "have names"
         yield (
-            f"{_vms(about.renamed)} {have} that exist there already, and count twice; leave those "
-            "that are the same out of one file"
+            f"{_vms(about.renamed)} {have} already in use on the new platform; if they are the "
+            "same VMs, leave them out of one file, or they count twice"
         )
     if about.off:
         need = "is off and needs" if about.off == 1 else "are off and need"

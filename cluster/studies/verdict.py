@@ -13,7 +13,7 @@ from fusion.units import format_count
 _LESS = {
     "energy_kwh": "uses {} less energy",
     "hosts_on": "keeps {} fewer hosts on",
-    "ready_share": "lets VMs wait {} less",
+    "ready_share": "has {} less CPU ready time",
     "migrations": "needs {} fewer migrations",
 }
 
@@ -60,7 +60,9 @@ def verdict_of(results: Sequence[Compared]) -> Verdict | None:
             answer = f"{best.variant.name} {less.format(share)} than {other.variant.name}"
             return Verdict(answer, [*_caveats(name, best, other, results[0]), *others])
     which = "the other policies" if others else "the policies"
-    return Verdict(f"{which} do not differ in hosts that are on, waiting or migrations", others)
+    return Verdict(
+        f"{which} do not differ in hosts powered on, CPU ready time or migrations", others
+    )
 
 
 def _saved(name: str, best: Compared, other: Compared) -> float:
@@ -73,15 +75,15 @@ def _caveats(name: str, best: Compared, other: Compared, first: Compared) -> Ite
     if other is first or best is first:  # the others are compared with the first one
         difference = (best if other is first else other).differences.get(name)
         if difference is not None and difference.low is not None and difference.is_zero:
-            yield "chance may explain that"
+            yield "the difference is not statistically significant"
     waits, waited = (_value(each, "ready_share") for each in (best, other))
     lacking, before = format_share(waits), format_share(waited)
     if waits > waited and lacking != before:
-        yield f"its VMs lack {lacking} of their demand in place of {before}"
+        yield f"its CPU ready time is {lacking} instead of {before}"
     moves, moved = (_value(each, "migrations") for each in (best, other))
     if moves > moved:
         shown = FIGURES["migrations"].shown
-        yield f"it needs {format_count(round(moves), 'migration')} in place of {shown(moved)}"
+        yield f"it needs {format_count(round(moves), 'migration')} instead of {shown(moved)}"
 
 
 def _of_sizes(results: Sequence[Compared]) -> Verdict:
@@ -90,9 +92,9 @@ def _of_sizes(results: Sequence[Compared]) -> Verdict:
     worst = max(results, key=lambda each: _value(each, "ready_share"))
     waits = _value(worst, "ready_share")
     caveat = (
-        f"VMs lack up to {format_share(waits)} of their demand, with {worst.variant.name}"
+        f"CPU ready time reaches {format_share(waits)}, with {worst.variant.name}"
         if waits
-        else "VMs that run get all their demand"
+        else "the CPU demand of all running VMs is met"
     )
     if not full:
         return Verdict(f"all VMs find a host in all {len(results):,} variants", [caveat])

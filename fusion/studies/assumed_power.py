@@ -52,11 +52,11 @@ def sentences_on(without: int, assumed: int, hosts: int) -> Iterator[str]:
     """
     if without:
         yield (
-            f"{without:,} of {hosts:,} hosts have no power curve, so that their energy is unknown; "
-            "write the class of their processors, such as power: icelake"
+            f"{without:,} of {hosts:,} hosts have no power curve, so their energy use is unknown; "
+            "write their CPU generation, such as power: icelake"
         )
     if assumed:
         yield (
-            f"{assumed:,} of {hosts:,} hosts have an assumed power curve, that of servers with "
-            "such processors"
+            f"{assumed:,} of {hosts:,} hosts have an assumed power curve, typical of servers with "
+            "their CPU type"
         )

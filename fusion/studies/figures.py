@@ -52,49 +52,55 @@ def _price(value: float) -> str:
 
 #: In the order of tables; the keys are those of JSON documents and CSV files.
 FIGURES: dict[str, Figure] = {
-    "energy_kwh": Figure(
-        "Energy", "ENERGY", "of the hosts, times the factor of the building", _kwh
-    ),
+    "energy_kwh": Figure("Energy", "ENERGY", "energy of the hosts, times the PUE", _kwh),
     "hosts_on": Figure("Hosts on", "HOSTS ON", "mean number of hosts that are on", _mean),
     "cpu_utilisation": Figure(
-        "Utilisation", "CPU", "use of the processors of hosts that are on", format_share
+        "CPU utilisation", "CPU", "CPU utilisation of the hosts that are on", format_share
     ),
     "migrations": Figure("Migrations", "MIGRATIONS", "live migrations that began", _count),
     "ready_share": Figure(
-        "Waiting", "WAITING", "share of their demand that VMs did not get", format_share
+        "CPU ready", "CPU READY", "share of the VMs' CPU demand that was not met", format_share
     ),
     "slatah": Figure(
-        "Full hosts", "SLATAH", "share of its time for which a host is fully loaded", format_share
+        "Full hosts", "SLATAH", "share of the time in which a host's CPU is saturated", format_share
     ),
     "pdm": Figure(
-        "Lost by migration", "PDM", "share of their demand that VMs lose by it", format_share
+        "Lost by migration",
+        "PDM",
+        "share of their CPU demand that VMs lose through migrations",
+        format_share,
     ),
     "slav": Figure("SLA violation", "SLAV", "full hosts × lost by migration", _tiny),
     "esv": Figure("Energy × SLA violation", "ESV", "lower is better in both", _tiny),
     "response_p50_s": Figure(
-        "Half of the operations within",
-        "50 % WITHIN",
-        "response time with the wait for a core",
+        "Median response time",
+        "LATENCY P50",
+        "including the wait for a core",
         _time,
     ),
     "response_p95_s": Figure(
-        "95 % of the operations within",
-        "95 % WITHIN",
-        "response time with the wait for a core",
+        "Response time, p95",
+        "LATENCY P95",
+        "including the wait for a core",
         _time,
     ),
     "response_p99_s": Figure(
-        "99 % of the operations within",
-        "99 % WITHIN",
-        "response time with the wait for a core",
+        "Response time, p99",
+        "LATENCY P99",
+        "including the wait for a core",
         _time,
     ),
     "response_on_full_hosts": Figure(
-        "Operations on full hosts", "ON FULL HOSTS", "they take at least as long", format_share
+        "Operations on full hosts",
+        "ON FULL HOSTS",
+        "share of operations on saturated hosts, whose response time is a lower bound",
+        format_share,
     ),
     "income": Figure("Income", "INCOME", "what customers pay, less credits", _price),
-    "energy_price": Figure("Price of the energy", "ENERGY COSTS", "of the building", _price),
-    "co2_kg": Figure("CO2 of the energy", "CO2", "of the building", _kg),
+    "energy_price": Figure(
+        "Energy cost", "ENERGY COSTS", "including the overhead of the building (PUE)", _price
+    ),
+    "co2_kg": Figure("CO2 emissions", "CO2", "including the overhead of the building (PUE)", _kg),
 }
 
 #: Energy and its costs, which are shown together.

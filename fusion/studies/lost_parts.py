@@ -38,8 +38,8 @@ def lost_parts(written: str, datacenter: Datacenter) -> list[LostPart]:
     number = comb(len(several[0]), len(words)) if alike else prod(map(len, several))
     if number > MOST_LOSSES:
         raise InvalidInput(
-            f"{written} stands for {number:,} losses, and {MOST_LOSSES:,} are possible; name one "
-            "of the parts"
+            f"{written} stands for {number:,} failures, but at most {MOST_LOSSES:,} are possible; "
+            "name one of the parts"
         )
     chosen = combinations(several[0], len(words)) if alike else product(*several)
     found = [_joined(each) for each in chosen if len(set(each)) == len(each)]
@@ -61,8 +61,8 @@ def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
     known = _known(datacenter)
     if not colon or not name or kind not in known:
         raise InvalidInput(
-            f"{written!r} names no part; write {', '.join(f'{each}:NAME' for each in known)}, "
-            "or any in place of the name"
+            f"{written!r} does not name a part; write "
+            f"{', '.join(f'{each}:NAME' for each in known)}, or any in place of the name"
         )
     parts = known[kind]
     if not parts:

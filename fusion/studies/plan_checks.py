@@ -70,5 +70,5 @@ def _times(values: Any, name: str, count: int) -> Floats | None:
             f"{format_count(count, 'VM')}"
         )
     if not (np.isfinite(times_s) & (times_s >= 0)).all():
-        raise InvalidInput(f"the plan of the policy has {name} that are no times")
+        raise InvalidInput(f"the plan of the policy has {name} that are not times")
     return times_s

@@ -69,7 +69,7 @@ def _values(part: str, written: str) -> list[float]:
     count = int((last - first) / step) + 1
     if count > MOST_VARIANTS:
         raise InvalidInput(
-            f"{written}: {part} has {count:,} values, and {MOST_VARIANTS} are possible; "
+            f"{written}: {part} has {count:,} values, but at most {MOST_VARIANTS} are possible; "
             f"write a step, such as {first}..{last}:{(last - first) / 10}"
         )
     return [float(first + step * number) for number in range(count)]
@@ -99,8 +99,8 @@ def variants(
         if name not in SIZES and not any(name in parameters[policy] for policy in policies):
             known = {each for policy in policies for each in parameters[policy]}
             raise InvalidInput(
-                f"{name} is no parameter of {', '.join(policies)}; "
-                f"there are {', '.join([*sorted(known), *SIZES])}"
+                f"{name} is not a parameter of {', '.join(policies)}; there are "
+                f"{', '.join([*sorted(known), *SIZES])}"
             )
     found = []
     for policy in dict.fromkeys(policies):

@@ -93,7 +93,7 @@ def test_a_program_that_cannot_serve_aborts_the_experiment(tmp_path: Path) -> No
     datacenter = DATACENTER | {"vms": [WEB | {"program": broken}]}
     verdict = run_once(load(written(tmp_path, datacenter))).verdict
     assert verdict.judgement is Judgement.ABORTED
-    assert "web is not ready: its state is ended, its last exit code 3" in verdict.why
+    assert "web is not ready: its state is ended, its last exit code was 3" in verdict.why
 
 
 @pytest.mark.timeout(300)

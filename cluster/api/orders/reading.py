@@ -44,7 +44,7 @@ def read_order(written: str | Sequence[str], *, selected: bool = False) -> Order
     try:
         words = shlex.split(written) if isinstance(written, str) else list(written)
     except ValueError:
-        raise InvalidInput("a quotation mark has no counterpart") from None
+        raise InvalidInput("a quotation mark is not closed") from None
     name, words = _named(words[1:] if words[:1] == ["fusion"] else words)
     command = COMMANDS[name]
     arguments, options = command.split(words)

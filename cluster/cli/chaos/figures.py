@@ -19,7 +19,7 @@ NAME_WIDTH = 30
 HEADING_WIDTH = 24
 
 #: Columns of a distribution that a narrow terminal drops, in this order.
-_DISPENSABLE = ("95 % interval of the mean", "p99", "p50")
+_DISPENSABLE = ("95 % confidence interval of the mean", "p99", "p50")
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,8 +92,8 @@ def comparison_lines(campaign: ReportedCampaign) -> Iterator[str]:
             yield from _table("mean of", names, part)
     yield from _zero_figures(everything, nonzero)
     yield from paragraph(
-        f"in brackets: difference to {campaign.trials[0].name}, seed by seed, where it is larger "
-        "than chance explains",
+        f"in brackets: difference from {campaign.trials[0].name} on the same seeds, where "
+        "statistically significant",
         indent=2,
         width=table_width(),
     )

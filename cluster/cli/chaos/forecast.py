@@ -59,7 +59,7 @@ def show(found: Forecast) -> None:
         Column("ON", [each.host for each in found.vms]),
         Column("RESTARTS ON", [each.to_host or "-" for each in found.vms]),
         Column("RUNS AFTER", [_seconds(each.runs_after_s) for each in found.vms]),
-        Column("NO ANSWERS", [_seconds(each.silent_s) for each in found.vms]),
+        Column("DOWNTIME", [_seconds(each.silent_s) for each in found.vms]),
     )
     tables.show(console, columns, "no VM stops, and all clients get answers")
     reasons: dict[str, list[str]] = {}
@@ -70,21 +70,21 @@ def show(found: Forecast) -> None:
         for line in paragraph(f"{format_names(vms, NAMED)}: {why}", indent=2):
             print(line)
     if found.spread_s >= SHOWN_SPREAD_S:
-        print(f"restarts can take {_seconds(found.spread_s)} less or more")
+        print(f"restart times can vary by ±{_seconds(found.spread_s)}")
     for service in found.services:
         print(f"service {service.service}: {_service(service)}")
 
 
 def _why(effect: VmEffect) -> str:
-    return ": ".join(filter(None, ("down already" if effect.already else "", effect.why)))
+    return ": ".join(filter(None, ("already down" if effect.already else "", effect.why)))
 
 
 def _service(effect: ServiceEffect) -> str:
-    already = ", and is down already" if effect.already else ""
+    already = "; it is already down" if effect.already else ""
     if math.isinf(effect.lost_s):
-        return f"loses its users until the fault is healed ({effect.reason}){already}"
+        return f"down until the fault is healed ({effect.reason}){already}"
     if effect.lost_s:
-        return f"loses {_seconds(effect.lost_s)} ({effect.reason}){already}"
+        return f"down for {_seconds(effect.lost_s)} ({effect.reason}){already}"
     return f"degraded for {_seconds(effect.degraded_s)}"
 
 

@@ -134,7 +134,7 @@ def inject(
     }
     lasts_s = duration(lasts, "--for") if lasts else 0.0
     if lasts_s and not kind.spec.has_duration:
-        output.note(f"--for: left out, since {kind} has no duration")
+        output.note(f"--for: ignored, since {kind} has no duration")
     wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast

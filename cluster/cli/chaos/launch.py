@@ -72,7 +72,7 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
     if run.world == SIMULATED:
         why = "is simulated"
     elif other:
-        why = f"has other {other} than the experiment"
+        why = f"differs from the experiment in its {other}"
     elif speed is not None and speed != (present := status_of(clock_of(run)).speed):
         why = f"runs at speed {present:g}"
     elif netns and run.cabling is None:
@@ -114,8 +114,11 @@ def check_runs_in(name: str, loaded: Loaded, speed: float | None, *, netns: bool
     """Raise ``Refused`` unless ``loaded`` can run in the running datacenter ``name``."""
     place = _place_of(loaded, speed, netns=netns)
     if place.run is None or place.name != name:
-        why = place.why or "has another name than its file gives"
-        raise Refused(f"--datacenter: {name} {why}; without the option, one is launched beside it")
+        why = place.why or "has a different name than in its file"
+        raise Refused(
+            f"--datacenter: {name} {why}; without the option, a second datacenter is launched "
+            "beside it"
+        )
 
 
 def check_launch(loaded: Loaded, speed: float | None) -> None:

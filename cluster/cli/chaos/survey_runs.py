@@ -78,7 +78,7 @@ class Design:
             output.note(f"{source}: {note}")
         datacenter = services_of(loaded)
         if not datacenter.services:
-            raise InvalidInput(f"{source}: no services, and no VM that runs; add VMs")
+            raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         if homeless := sentences(vms_without_room(datacenter), "will not start"):
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets)

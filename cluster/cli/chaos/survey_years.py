@@ -63,5 +63,5 @@ def verify(
         if years and years[-1].problem:
             problem = years.pop().problem
         elif len(years) < plan.runs:
-            problem = "it was interrupted" if limit.interrupted() else "the time ended"
+            problem = "it was interrupted" if limit.interrupted() else "the time limit was reached"
         return verified(survey, years, plan.planned, problem)

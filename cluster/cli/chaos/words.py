@@ -167,7 +167,10 @@ def _radius_lines(loaded: Loaded) -> Iterator[str]:
             alone = len(found) == 1 and found[0] == role
             yield role if alone else f"{_counted(len(found), role)}: {names(found)}"
     if carried := vms_on_planned_hosts(loaded):
-        yield f"and those of {_counted(len(carried), PartyRole.VM)} that run there at that time"
+        yield (
+            f"and whichever of {_counted(len(carried), PartyRole.VM)} run on these hosts at that "
+            "time"
+        )
 
 
 def _counted(number: int, role: PartyRole) -> str:
@@ -180,7 +183,7 @@ def _aim_line(aim: ExpectedTargets) -> str:
     if aim.targets:
         targets = names(aim.targets)
         if len(aim.targets) < len(aim.candidates):
-            targets += f", drawn from {len(aim.candidates)}"
+            targets += f", chosen at random from {len(aim.candidates)}"
     elif selector.host_of:
         targets = f"the host that runs {selector.host_of} at that time"
     else:
@@ -229,4 +232,4 @@ def _running(values: dict[str, float]) -> str:
     if "hosts_normal" not in values:
         return ", the VRM does not answer"
     running = f"{values['vms_running']:.0f}" if "vms_running" in values else "an unknown number of"
-    return f", {running} VMs run, {values['hosts_normal']:.0f} hosts serve"
+    return f", {running} VMs running, {values['hosts_normal']:.0f} hosts up"

@@ -99,8 +99,8 @@ def run_branches(arguments: BranchArguments, live: LiveRecord | None, *, json: b
         stopped = interrupted()
     if not (_is_same(manifest, original) or stopped or live is not None):
         output.warning(
-            "the unchanged run ends with another digest than the record, so compare the branches "
-            "with this repetition, not with the record"
+            "the unchanged run ends with a different digest than the record, so compare the "
+            "branches with this repetition, not with the record"
         )
     comparisons = [compared(original, branch) for branch in found]
     outcomes = [branch.outcome for branch in found]

@@ -210,13 +210,17 @@ def _warn_of_short_time(request: RunRequest) -> None:
     schedule_of(request)
     if plan is not None and plan.heal_s >= request.for_s:
         rest = format_duration(plan.heal_s)
-        output.warning(f"--for: too short for faults, since the last {rest} of a run have none")
+        output.warning(
+            f"--for: too short for faults, since no faults are injected in the last {rest} of a run"
+        )
     options = ["--orders"] if request.orders_every_s is not None else []
     options += ["--faults aimed"] if request.aimed_faults else []
     if options and orders_until_s(request) <= 0:
         rest = format_duration(request.for_s - orders_until_s(request))
         what = " and ".join(options)
-        output.warning(f"--for: too short for {what}, since the last {rest} of a run have none")
+        output.warning(
+            f"--for: too short for {what}, since no faults are injected in the last {rest} of a run"
+        )
 
 
 def _time(written: str, option: str, example: str) -> float:

@@ -30,7 +30,6 @@ def outcome_lines(outcome: RunOutcome) -> Iterator[str]:
         f"seed {outcome.seed}: {ended} {format_duration(outcome.simulated_s)} in "
         f"{format_duration(outcome.wall_s)} ({speed:,.0f} × real time)"
     )
-    yield f"digest {outcome.digest}"
     for cluster in outcome.clusters:
         yield f"cluster {cluster.name}"
         for label, text in _facts(cluster):
@@ -45,6 +44,7 @@ def outcome_lines(outcome: RunOutcome) -> Iterator[str]:
         yield from quiet_lines(outcome.quiet)
     for failure in outcome.policy_failures[:MOST_FAILURES]:
         yield from _labelled("policies", str(failure))
+    yield f"digest {outcome.digest}"
 
 
 def availability_lines(measures: Availability) -> Iterator[str]:
@@ -70,29 +70,27 @@ def _time(duration_s: float) -> str:
 def _facts(cluster: ClusterMeasures) -> Iterator[tuple[str, str]]:
     hosts = cluster.hosts
     with_vms = f"{cluster.hosts_with_vms:,.1f}".removesuffix(".0")
+    at_end = f"{cluster.hosts_with_vms_at_end:,}"
+    average = "" if with_vms == at_end else f" at the end, {with_vms} on average"
+    yield "hosts", f"{at_end} of {cluster.host_count:,} in use{average}"
+    saturated = f"; hosts in use were saturated for {format_percent(hosts.slatah, 1)} of the time"
     yield (
-        "hosts",
-        f"{with_vms} of {cluster.host_count:,} had VMs on average, "
-        f"{cluster.hosts_with_vms_at_end:,} at the end",
-    )
-    limit = (
-        f"; hosts with VMs were at their limit for {format_percent(hosts.slatah, 1)} of the time"
-    )
-    yield (
-        "processors",
-        f"{format_percent(hosts.utilisation, 1)} used"
-        f"{limit if hosts.slatah >= LEAST_SHARE else ''}",
+        "CPU",
+        f"{format_percent(hosts.utilisation, 1)} utilisation"
+        f"{saturated if hosts.slatah >= LEAST_SHARE else ''}",
     )
     if cluster.ready_share >= LEAST_SHARE:
         waited = format_percent(cluster.ready_share, 1)
-        yield "waiting", f"VMs waited for {waited} of the processor time that they needed"
+        yield "CPU ready", f"{waited} of the VMs' CPU demand had to wait"
     if hosts.energy_kwh is not None:
         yield "energy", f"{hosts.energy_kwh:,.1f} kWh"
     yield "VMs", _states(cluster)
     if cluster.migrations.moves:
         moved = format_count(cluster.migrations.moves, "migration")
         back = (
-            f", {cluster.migrations.returns:,} of them back" if cluster.migrations.returns else ""
+            f", {cluster.migrations.returns:,} of them back to the previous host"
+            if cluster.migrations.returns
+            else ""
         )
         yield "balancing", f"{moved}{back}"
 
@@ -111,27 +109,29 @@ def _states(cluster: ClusterMeasures) -> str:
 
 
 def _services(measures: Sequence[ServiceMeasures]) -> str:
-    """Return the services that lost most time, and the number of those that lost none."""
+    """Return the services with the most downtime, and the number of those without any."""
     struck = sorted((each for each in measures if each.lost_s), key=lambda each: -each.lost_s)
-    lost = [f"{each.name} lost {_time(each.lost_s)}" for each in struck]
+    lost = [f"{each.name} was down for {_time(each.lost_s)}" for each in struck]
     if not lost:
-        return "none lost any time"
+        return "no downtime"
     well = len(measures) - len(lost)
-    return format_names(lost, MOST_SERVICES) + (f"; {well:,} lost none" if well else "")
+    return format_names(lost, MOST_SERVICES) + (
+        f"; no downtime for the other {well:,}" if well else ""
+    )
 
 
 def _failovers(measures: Availability) -> str:
     ran, found = len(measures.failover_s), []
     if ran:
         half_s, longest_s = measures.percentile_s(50), measures.percentile_s(100)
-        half = f"half of them within {_time(half_s)}, " if ran > 1 else ""
+        half = f"median {_time(half_s)}, " if ran > 1 else ""
         found.append(
-            f"{format_count(ran, 'VM')} ran again after a failure, {half}"
-            f"the slowest after {_time(longest_s)}"
+            f"{format_count(ran, 'VM')} recovered after a failure, {half}longest downtime "
+            f"{_time(longest_s)}"
         )
     if measures.gave_up:
-        found.append(f"{format_count(measures.gave_up, 'VM')} did not run again")
-    found.append(f"the death of one host alone costs at most {_time(measures.bound_s)}")
+        found.append(f"{format_count(measures.gave_up, 'VM')} did not recover")
+    found.append(f"failover after a single host failure takes at most {_time(measures.bound_s)}")
     return "; ".join(found)
 
 

@@ -51,8 +51,8 @@ def study(
     """
     if faults is not None:
         raise InvalidInput(
-            "--faults: a study has none; use 'fusion sim' for their consequences, or --lose for "
-            "what no longer fits"
+            "--faults: a study simulates no faults; use 'fusion sim' for their effects, or --lose "
+            "to see which VMs fit after a failure"
         )
     if not tariff and (decimal_mark, date_order) != (None, None):
         raise InvalidInput("--decimal-mark, --date-order: there is no table; add --tariff FILE")

@@ -46,7 +46,7 @@ def parse_limits(written: Sequence[str]) -> Limits:
                 "memory=80%"
             )
         if kind in found:
-            raise InvalidInput(f"--limit: {kind} is there twice; leave one out")
+            raise InvalidInput(f"--limit: {kind} is given twice; leave one out")
         of_cores = kind == "vcpus-per-core"
         found[kind] = _per_core(value) if of_cores else _share(kind, value)
     return Limits(**{kind.replace("-", "_"): value for kind, value in found.items()})
@@ -56,8 +56,8 @@ def check_tolerated(hosts: int | None, most: int = 1) -> None:
     """Raise ``InvalidInput`` unless questions can be answered for so many lost hosts."""
     if hosts is not None and not 0 <= hosts <= most:
         raise InvalidInput(
-            f"--tolerated-hosts: {hosts} is not possible here; write a number from 0 to {most}, or "
-            "ask with --lose host:any+host:any what two losses leave"
+            f"--tolerated-hosts: {hosts} is not possible here; write a number from 0 to {most}, "
+            "or check two host failures with --lose host:any+host:any"
         )
 
 
@@ -82,7 +82,7 @@ def parse_growth(written: str) -> float:
     """
     found = _GROWTH.fullmatch(written.strip().lower())
     if found is None:
-        why = decimal_comma(written.partition("%")[0]) or f"{written!r} is not a growth"
+        why = decimal_comma(written.partition("%")[0]) or f"{written!r} is not a growth rate"
         raise InvalidInput(f"--grow: {why}; write for example 3%/month or 30%/year")
     share, months = float(found[1]) / 100, _MONTHS[found[2]]
     if not 0 < share <= _MOST_GROWTH:
@@ -99,7 +99,7 @@ def _share(kind: str, value: str) -> float:
     share = number / 100 if unit == "%" or number > 1 else number
     if unit.startswith(":") or not 0 < share <= 1:
         raise InvalidInput(
-            f"--limit: {kind}={value.strip()} is not a share of what there is; write for example "
+            f"--limit: {kind}={value.strip()} is not a share of the capacity; write for example "
             f"{kind}=80%"
         )
     return share

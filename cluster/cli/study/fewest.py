@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from cluster.cli.terminal.text import paragraph
+from cluster.studies.resource_names import limited_by, resource_name
 from fusion.studies.headroom import FewestHosts
 from fusion.units import format_count
-
-#: Limits with a verb in the singular.
-_SINGULAR = "memory", "storage", "admission control"
 
 
 def fewest_text(found: FewestHosts, tolerated: int | None, *, new: bool = False) -> Iterator[str]:
@@ -19,10 +17,10 @@ def fewest_text(found: FewestHosts, tolerated: int | None, *, new: bool = False)
     enough, spare = found.enough, found.with_a_spare
     if enough is None:
         if new:
-            yield f"{found.cluster}: no number of such hosts holds all its VMs"
+            yield f"{found.cluster}: its VMs do not fit on any number of such hosts"
             return
-        short = f"{found.limit} {'is' if found.limit in _SINGULAR else 'are'}"
-        yield f"{found.cluster}: all {found.hosts:,} hosts are too few at the peak; {short} short"
+        limit = limited_by(found.limit)
+        yield f"{found.cluster}: all {found.hosts:,} hosts are too few at the peak; {limit}"
         return
     if not enough:
         yield f"{found.cluster}: {_hosts(0, found, new=new)} are enough; it has no VMs"
@@ -32,15 +30,15 @@ def fewest_text(found: FewestHosts, tolerated: int | None, *, new: bool = False)
         yield from _further(found, tolerated)
         return
     if spare is not None:
-        failing = f"{spare:,} if any one of them may fail"
+        failing = f"{spare:,} to tolerate one host failure (N+1)"
     elif found.at_least_with_a_spare > found.hosts:
-        failing = "none may fail: the others could not take its VMs"
+        failing = "no host failure can be tolerated: the other hosts could not take the VMs"
     else:
-        failing = "no way was found in which any one may fail"
-    bound = f" (no fewer than {found.at_least:,} can be)" if found.at_least < enough else ""
+        failing = "no placement was found that tolerates one host failure"
+    bound = f" (the lower bound is {found.at_least:,})" if found.at_least < enough else ""
     hosts = _hosts(enough, found, new=new)
     yield f"{found.cluster}: {hosts} {_are(enough)} enough{bound}; {failing}"
-    yield f"  {found.limit} would run out first"
+    yield f"  {resource_name(found.limit)} would run out first"
     yield from _further(found, 1)
 
 
@@ -50,29 +48,29 @@ def _reasoned(found: FewestHosts, tolerated: int, *, new: bool) -> Iterator[str]
     if tolerated:
         needed, least = found.if_hosts_fail.hosts, found.if_hosts_fail.at_least
     if needed is None and found.hosts == 1:
-        yield f"{found.cluster}: its only host may not fail"
+        yield f"{found.cluster}: it has only one host, so it cannot tolerate a host failure"
         return
     if needed is None and least <= found.hosts:
         yield (
-            f"{found.cluster}: no way was found in which any {_number(tolerated)} of "
-            f"{found.hosts:,} hosts may fail; {what_decides(found.limit)}"
+            f"{found.cluster}: no placement was found that tolerates the failure of any "
+            f"{_number(tolerated)} of its {found.hosts:,} hosts; {limited_by(found.limit)}"
         )
         return
     if needed is None:
         yield (
-            f"{found.cluster}: all {found.hosts:,} hosts are too few if any {_number(tolerated)} "
-            f"may fail; {what_decides(found.limit)}"
+            f"{found.cluster}: all {found.hosts:,} hosts are too few to tolerate the failure of "
+            f"any {_number(tolerated)}; {limited_by(found.limit)}"
         )
         return
-    may_fail = f", and any {_number(tolerated)} of them may fail" if tolerated else ""
+    may_fail = f", with reserve for the failure of any {_number(tolerated)}" if tolerated else ""
     hosts = _hosts(needed, found, new=new)
-    yield f"{found.cluster}: {hosts} {_are(needed)} enough{may_fail}; {what_decides(found.limit)}"
+    yield f"{found.cluster}: {hosts} {_are(needed)} enough{may_fail}; {limited_by(found.limit)}"
     fewer = needed - 1
     if least < needed:
-        yield f"  {least:,} may be enough, but no way was found with {fewer:,}"
+        yield f"  {least:,} may be enough, but no placement was found for {fewer:,}"
     elif fewer and tolerated and found.enough is not None and found.enough <= fewer:
         lost = "a host" if tolerated == 1 else f"{tolerated} hosts"
-        yield f"  with {fewer:,}, cluster {found.cluster} could not lose {lost}"
+        yield f"  with {fewer:,}, cluster {found.cluster} could not tolerate the loss of {lost}"
     elif fewer:
         yield f"  with {fewer:,}, not all VMs of cluster {found.cluster} would fit"
 
@@ -88,15 +86,10 @@ def _further(found: FewestHosts, tolerated: int) -> Iterator[str]:
             f"{'no number' if count is None else f'{count:,}'} after {months} months"
             for months, count in counts
         ]
-        may_fail = f", of which any {_number(tolerated)} may fail" if tolerated else ""
-        yield from paragraph(f"with this growth, {', '.join(told)}{may_fail}", "  ")
+        may_fail = f", tolerating the failure of any {_number(tolerated)}" if tolerated else ""
+        yield from paragraph(f"hosts needed with this growth: {', '.join(told)}{may_fail}", "  ")
     if found.storage:
-        yield from paragraph(f"whatever their number, {found.storage}", "  ")
-
-
-def what_decides(limit: str) -> str:
-    """Return a clause on the resource that is used up first."""
-    return f"{limit} {'decides' if limit in _SINGULAR else 'decide'}"
+        yield from paragraph(f"with any number of hosts, {found.storage}", "  ")
 
 
 def _hosts(count: int, found: FewestHosts, *, new: bool) -> str:

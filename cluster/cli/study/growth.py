@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from cluster.cli.study.fewest import what_decides
 from cluster.cli.terminal import columns
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import paragraph, table_width
+from cluster.studies.resource_names import limited_by, resource_name
 from fusion.studies.growth import MOST_MONTHS, FullWhen, Outlook, shown_months, soonest_first
 from fusion.units import format_count
 
@@ -18,21 +18,23 @@ def full_when_text(found: Sequence[FullWhen], tolerated: int | None) -> Iterator
     found = soonest_first(found, tolerated)
     outlooks = [each.after_a_failure if tolerated else each.now for each in found]
     failing = "host" if tolerated == 1 else f"{tolerated} hosts"
-    yield "months until full" + (f", if any {failing} may fail" if tolerated else "")
+    yield "months until full" + (
+        f", with reserve for the failure of any {failing}" if tolerated else ""
+    )
     table = [
         Column("CLUSTER", [each.cluster for each in found], shortest=SHORTEST_NAME),
         Column("MONTHS", [shown_months(each.months) for each in outlooks], right=True),
     ]
     if tolerated is None:
         later = [shown_months(each.after_a_failure.months) for each in found]
-        table.append(Column("IF ANY HOST MAY FAIL", later, right=True))
+        table.append(Column("WITH N+1 RESERVE", later, right=True))
     names = dict.fromkeys(name for each in outlooks for name in each.resources)
     for place, name in enumerate(names, 1):
         cells = [
             shown_months(each.resources[name]) if name in each.resources else "-"
             for each in outlooks
         ]
-        table.append(Column(name.upper(), cells, right=True, dispensable=place))
+        table.append(Column(resource_name(name).upper(), cells, right=True, dispensable=place))
     yield from columns.lines(table, table_width())
     yield from paragraph(_first(found, outlooks))
 
@@ -47,7 +49,7 @@ def _first(found: Sequence[FullWhen], outlooks: Sequence[Outlook]) -> str:
         return f"no cluster is full within {MOST_MONTHS // 12} years"
     when = f"in {format_count(months, 'month')}" if months else "already"
     first = " first," if len(found) > 1 else ""
-    return f"{found[place].cluster} is full{first} {when}; {what_decides(outlooks[place].limit)}"
+    return f"{found[place].cluster} is full{first} {when}; {limited_by(outlooks[place].limit)}"
 
 
 def full_when_document(found: Sequence[FullWhen]) -> list[dict[str, Any]]:

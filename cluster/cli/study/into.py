@@ -64,14 +64,14 @@ def answer(arguments: StudyArguments) -> int:
     for name in _OTHERS:
         if getattr(arguments, name) not in (None, ()):
             raise InvalidInput(
-                f"--{name.replace('_', '-')}: not with --into, which has an answer of its own; "
+                f"--{name.replace('_', '-')}: not with --into, which is a separate question; "
                 "leave one of them out"
             )
     limits, tolerated = parse_limits(arguments.limit), arguments.tolerated_hosts
     if tolerated not in (None, 0, 1):
         raise InvalidInput(
-            f"--tolerated-hosts: {tolerated} is not possible with --into; write 0 or 1, and the "
-            "answer has what else may fail"
+            f"--tolerated-hosts: {tolerated} is not possible with --into; write 0 or 1; the "
+            "answer also lists larger failures that can be tolerated"
         )
     monthly = 0.0 if arguments.grow is None else parse_growth(arguments.grow)
     waves = 1 if arguments.waves is None else parse_waves(arguments.waves)

@@ -19,7 +19,7 @@ def replacement_text(
         hosts = found.if_hosts_fail.hosts or hosts
     if power is not None and hosts:
         new = f"{format_count(hosts, 'new host')} would draw {format_watts(power.watts(hosts))}"
-        yield f"  {new} on average, in place of {format_watts(power.present_watts)}"
+        yield f"  {new} on average, instead of {format_watts(power.present_watts)}"
 
 
 def replacement_document(

@@ -60,7 +60,7 @@ def _record(change: Change) -> dict[str, Any]:
 
 def _change(record: object, place: str) -> Change:
     if not isinstance(record, Mapping) or not isinstance(record.get("at_s"), int | float):
-        raise InvalidInput(f"{place}: this is no change with its instant at_s")
+        raise InvalidInput(f"{place}: this is not a change with a time at_s")
     at_s = float(record["at_s"])
     try:
         match record:
@@ -84,7 +84,7 @@ def _change(record: object, place: str) -> Change:
                 return FollowedChoices(at_s, tuple(found))
     except (InvalidInput, ValueError, json_format.ParseError) as mistake:
         raise InvalidInput(f"{place}: {mistake}") from None
-    raise InvalidInput(f"{place}: this is no change of a run")
+    raise InvalidInput(f"{place}: this is not a change of a run")
 
 
 def _only(records: object) -> Fault:

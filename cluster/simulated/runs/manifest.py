@@ -159,13 +159,13 @@ def _tree(path: Path) -> dict[str, Any]:
         tree = json.loads(path.read_text(encoding="utf-8"))
     except (FileNotFoundError, NotADirectoryError):
         raise InvalidInput(
-            f"{path.parent}: no recorded run, for it has no {MANIFEST}; "
-            "fusion sim --out makes such a folder"
+            f"{path.parent}: not a recorded run, since it has no {MANIFEST}; record one with "
+            "fusion sim --out"
         ) from None
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from None
     except ValueError as error:
         raise InvalidInput(f"{path}: this is not JSON ({error})") from None
     if not isinstance(tree, dict):
-        raise InvalidInput(f"{path}: this is no manifest")
+        raise InvalidInput(f"{path}: this is not a manifest")
     return tree

@@ -21,13 +21,15 @@ from fusion.errors import InvalidInput, Refused
 def new_folder(folder: Path) -> None:
     """Create ``folder``. Raises ``Refused`` where it is not empty: nothing is overwritten."""
     if folder.exists() and not folder.is_dir():
-        raise InvalidInput(f"{folder}: not a folder; name one that is empty or is still to be made")
+        raise InvalidInput(f"{folder}: not a folder; name an empty or new folder")
     if folder.is_dir() and any(folder.iterdir()):
         raise Refused(f"{folder}: not empty, and nothing is overwritten; name another folder")
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise InvalidInput(f"{folder}: cannot be made: {error.strerror}; name another") from error
+        raise InvalidInput(
+            f"{folder}: cannot be created: {error.strerror}; name another folder"
+        ) from error
 
 
 def record(

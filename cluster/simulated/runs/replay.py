@@ -47,13 +47,16 @@ def differences(then: Provenance, now: Provenance) -> list[str]:
         code = (
             f"whose code has the hash {then.code!s:.12}"
             if then.code
-            else "which noted no hash of its code"
+            else "which recorded no hash of its code"
         )
         sentences.append(f"recorded by another version, {code}; this one has {now.code!s:.12}")
     if then.commit != now.commit:
         sentences.append(f"recorded {_code(then.commit)}, repeated {_code(now.commit)}")
     elif not (then.clean and now.clean) and then.commit is not None:
-        sentences.append(f"the code of commit {then.commit} was or is changed")
+        sentences.append(
+            f"the code of commit {then.commit} has uncommitted changes, or had them when the run "
+            "was recorded"
+        )
     for library, version in then.versions.items():
         present = now.versions.get(library, "unknown")
         if present != version:

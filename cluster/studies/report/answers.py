@@ -12,6 +12,7 @@ from cluster.studies.answers import Answers, TooLarge
 from cluster.studies.replacement import Replacement, format_watts
 from cluster.studies.report.basis import basis_list
 from cluster.studies.report.tables import Row, write_table
+from cluster.studies.resource_names import resource_name
 from fusion.base.shared_reasons import SharedReason
 from fusion.chaos.experiment.formatting import NOTHING
 from fusion.studies.growth import FullWhen, shown_months, soonest_first
@@ -34,7 +35,7 @@ def answers_page(name: str, found: Answers, command: str, versions: Mapping[str,
         section("Fewest hosts", _fewest(found.fewest), _conditions(found))
         if found.fewest is not None
         else None,
-        section("Power of new hosts", _replaced(found.fewest, found.replaced), "as a mean")
+        section("Power of new hosts", _replaced(found.fewest, found.replaced), "on average")
         if found.fewest is not None and found.replaced
         else None,
         section("Room for more VMs", _headroom(found.headroom), f"{found.limits}")
@@ -74,7 +75,7 @@ def _reasons(reasons: Sequence[SharedReason]) -> Markup:
     rows: list[Cells] = [
         (f"{len(each.vms):,}", ", ".join(each.vms[:_MOST_NAMED]), each.why) for each in reasons
     ]
-    return grid("VMs without a host", ("#VMs", "Such as", "Reason"), rows)
+    return grid("VMs without a host", ("#VMs", "Examples", "Reason"), rows)
 
 
 def _losses(written: str, losses: Sequence[Loss]) -> Markup:
@@ -114,8 +115,8 @@ def _loss_table(title: str, losses: Sequence[Loss]) -> Markup | None:
         "#VMs",
         "#Without a host",
         "#Memory in use",
-        "#CPU at the peak",
-        "#Time when short",
+        "#Peak CPU demand",
+        "#Time overloaded",
         "Reason",
     )
     more = f"; the first {_MOST_ROWS}, losses.csv has all" if len(losses) > _MOST_ROWS else ""
@@ -133,11 +134,11 @@ def _fewest(found: Sequence[FewestHosts]) -> Markup:
                 "more than there are" if count is None else f"{count:,}"
                 for count in (each.enough, each.with_a_spare)
             ),
-            each.limit,
+            resource_name(each.limit),
         )
         for each in found
     ]
-    headings = ("Cluster", "#Hosts", "#Enough", "#If any one may fail", "Runs out first")
+    headings = ("Cluster", "#Hosts", "#Enough", "#With N+1 reserve", "Runs out first")
     return grid("Fewest hosts", headings, rows)
 
 
@@ -154,7 +155,7 @@ def _replaced(found: Sequence[FewestHosts], replaced: Mapping[str, Replacement])
         for each in found
         if (power := replaced.get(each.cluster))
     ]
-    headings = ("Cluster", "#Enough new hosts", "#If any one may fail", "#Present hosts")
+    headings = ("Cluster", "#Enough new hosts", "#With N+1 reserve", "#Present hosts")
     return grid("Power of new hosts", headings, rows)
 
 
@@ -171,7 +172,7 @@ def _headroom(found: Sequence[Headroom]) -> Markup:
         for each in found
         for request in (each.size.example.request,)
     ]
-    headings = ("Size", "Like", "Cluster", "#More fit", "#If any host may fail", "Then")
+    headings = ("Size", "Like", "Cluster", "#More fit", "#With N+1 reserve", "Then")
     return grid("Room for more VMs", headings, rows)
 
 
@@ -179,10 +180,14 @@ def full_when_table(found: Sequence[FullWhen]) -> Markup:
     """Return the months until clusters are full, the first one first."""
     ordered = soonest_first(found, None)
     rows: list[Cells] = [
-        (name, *(shown_months(outlook.months) for outlook in outlooks), outlooks[0].limit)
+        (
+            name,
+            *(shown_months(outlook.months) for outlook in outlooks),
+            resource_name(outlooks[0].limit),
+        )
         for name, *outlooks in ((each.cluster, each.now, each.after_a_failure) for each in ordered)
     ]
-    headings = ("Cluster", "#Months", "#If any host may fail", "Runs out first")
+    headings = ("Cluster", "#Months", "#With N+1 reserve", "Runs out first")
     return grid("Months until full", headings, rows)
 
 
@@ -196,14 +201,14 @@ def _too_large(answer: TooLarge) -> Markup:
         )
         for name, has, enough, usual, peak in list(_oversized_rows(answer))[1 : _MOST_ROWS + 1]
     ]
-    headings = ("VM", "#vCPUs", "#Enough", "#Load in 95 % of the time", "#Peak")
-    content: Child = grid("VMs that are too large", headings, rows) if rows else "None."
-    note = f"{answer.found.freed:,} vCPUs would come back"
+    headings = ("VM", "#vCPUs", "#Enough", "#Load, 95th percentile", "#Peak")
+    content: Child = grid("Oversized VMs", headings, rows) if rows else "None."
+    note = f"{answer.found.freed:,} vCPUs could be reclaimed"
     if answer.found.constant:
         note += "; but all loads are constant, so peaks are unknown"
     if answer.found.assumed:
         note += f"; {answer.found.assumed:,} VMs have no load that was measured over time"
-    return section("VMs that are too large", content, note)
+    return section("Oversized VMs", content, note)
 
 
 def _loss_rows(found: Mapping[str, Sequence[Loss]]) -> Iterator[Row]:

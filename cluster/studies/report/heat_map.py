@@ -31,7 +31,7 @@ def heat_map(course: TimeSeries, name: str, *, alone: bool) -> Markup:
     return element(
         "img",
         src=f"data:image/png;base64,{data}",
-        alt=f"Use of the processors of each host under {name}",
+        alt=f"CPU utilisation of each host under {name}",
         style=f"--height: {height}px",
         class_="hosts",
     )

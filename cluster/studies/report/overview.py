@@ -17,6 +17,7 @@ from cluster.studies.overview_phrases import (
     fullest_host,
 )
 from cluster.studies.report.tables import Row, write_table
+from cluster.studies.resource_names import resource_name
 from fusion.units import format_count, format_size
 
 #: Rows of a table in the page; the CSV tables have all.
@@ -60,14 +61,14 @@ def write_overview(found: Overview, folder: Path) -> None:
 
 # A heading that begins with # is that of a numeric column.
 _CLUSTERS = (
-    *("Cluster", "Fullest resource", "Without one host", "#Processors", "#Memory"),
+    *("Cluster", "Fullest resource", "Without one host", "#CPU", "#Memory"),
     *("#vCPUs per core", "#Hosts", "#VMs", "Fullest host"),
 )
 _DATASTORES = "Datastore", "If all volumes are full", "#Thick volumes", "#Size", "#Volumes"
 
 _EXPLAINED = (
-    "Processors: what VMs need in their busiest half hour, or reserve. Without one host: what all "
-    "VMs of the cluster need of the others after the worst loss."
+    "CPU: the demand of the VMs in their busiest half hour, or their reservation. Without one "
+    "host: the utilisation of the remaining hosts after the worst host failure."
 )
 
 
@@ -93,7 +94,10 @@ def _clusters(found: Overview) -> Iterator[Cells]:
         first = each.first
         yield (
             each.name,
-            _filled(first.share, f"{first.resource} {format_filling(first.share)}".strip()),
+            _filled(
+                first.share,
+                f"{resource_name(first.resource)} {format_filling(first.share)}".strip(),
+            ),
             _filled(each.loss.share, after_loss(each), over=not each.survives),
             format_filling(each.cpu_load),
             format_filling(each.memory_load),

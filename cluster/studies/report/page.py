@@ -134,13 +134,13 @@ def _table(results: Sequence[Compared], repeats: int, currency: str) -> list[Chi
     notes = []
     if repeats:
         notes.append(
-            f"± is the 95 % confidence interval, from {format_count(repeats, 'repeat')} with other "
-            "VMs like these."
+            f"± is the 95 % confidence interval, from {format_count(repeats, 'repeat')} with "
+            "similar VMs."
         )
     if repeats and len(results) > 1:
         notes.append(
-            f"In colour is the difference from {results[0].variant.name} on the same VMs, where "
-            "it is larger than chance explains."
+            f"Colour marks a statistically significant difference from {results[0].variant.name} "
+            "on the same VMs."
         )
     return [
         element(
@@ -199,7 +199,7 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
         background(axis, [], None),
         lane("Time since the start", scale(axis), "scale"),
         group(
-            "Use of each host",
+            "Utilisation of each host",
             [
                 lane(
                     _label(each),
@@ -220,7 +220,7 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
         if any(each.course.migrations.any() for each in drawn)
         else None,
         group(
-            "Demand that VMs did not get",
+            "Unmet CPU demand",
             lanes([_unmet(each) for each in drawn], "% of the demand", "%"),
         )
         if any(_unmet(each).max() > 0.05 for each in drawn)
@@ -257,7 +257,7 @@ def _without(
     ]
     note = format_count(len(rows), "reason")
     return folded_table(
-        f"VMs without a {noun}", note, ("Policy", "#VMs", "Such as", "Reason"), rows
+        f"VMs without a {noun}", note, ("Policy", "#VMs", "Examples", "Reason"), rows
     )
 
 
@@ -287,7 +287,7 @@ def _published(results: Sequence[Compared]) -> Markup | None:
         for result in results
     ]
     headings = ("Policy", *(f"#{FIGURES[name].title} ({name.upper()})" for name in PUBLISHED))
-    note = "for comparison with these"
+    note = "for comparison with their results"
     return folded_table("Measures of published studies", note, headings, rows)
 
 

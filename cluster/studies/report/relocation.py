@@ -22,6 +22,7 @@ from cluster.studies.relocation_phrases import (
 from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.basis import basis_list
 from cluster.studies.report.tables import Row, write_table
+from cluster.studies.resource_names import resource_name
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.relocation.result import Filled, Relocation
 from fusion.units import format_size
@@ -33,7 +34,7 @@ _MOST_ROWS, _MOST_NAMED = 200, 5
 _MOST_SIMULATED = 10_000
 
 # A heading that begins with # is that of a numeric column.
-_LOADS = "#Processors", "#Memory", "#If one host fails"
+_LOADS = "#CPU", "#Memory", "#If one host fails"
 
 
 def relocation_page(
@@ -90,7 +91,7 @@ def _left_out(found: Relocation) -> Markup:
         (f"{len(each.vms):,}", ", ".join(each.vms[:_MOST_NAMED]), each.why)
         for each in found.left_out[:_MOST_ROWS]
     ]
-    return grid("VMs that do not fit", ("#VMs", "Such as", "Reason"), rows)
+    return grid("VMs that do not fit", ("#VMs", "Examples", "Reason"), rows)
 
 
 def _clusters(found: Relocation) -> Markup:
@@ -101,7 +102,7 @@ def _clusters(found: Relocation) -> Markup:
             f"{each.hosts:,}",
             f"{each.filled.vms:,}",
             *_loads(each.filled),
-            each.limit,
+            resource_name(each.limit),
         )
         for each in found.destinations
     ]

@@ -163,8 +163,8 @@ class ExperimentPrograms:
         with off_guard():
             last = [it["text"] for it in read_log(self._client.places.log(guest["vm"]))][-1:]
         facts = [f"its state is {guest['state']}"]
-        facts += [f"its last exit code {guest['exit_code']}"] * (guest["exit_code"] is not None)
-        facts += [f"its last line {text[:200]!r}" for text in last]
+        facts += [f"its last exit code was {guest['exit_code']}"] * (guest["exit_code"] is not None)
+        facts += [f"its last line was {text[:200]!r}" for text in last]
         return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
 
     async def _ask(self, request: str, *, lasts_s: float = 0.0, **arguments: Any) -> Any:

@@ -62,7 +62,7 @@ def read_repetition(folder: Path) -> Repetition:
     try:
         tree = json.loads(path.read_bytes())
         if tree["format"] != _FORMAT:
-            raise InvalidInput(f"this version reads no format {tree['format']!r}")
+            raise InvalidInput(f"this version cannot read format {tree['format']!r}")
         experiment = record_from_json(Experiment, tree["experiment"], "experiment")
         return Repetition(
             Loaded(str(path), experiment, from_json(tree["configuration"])),

@@ -162,7 +162,7 @@ def _is_silent(host: vrm_pb2.Host) -> bool:
 
 def _presumed(death: ActiveFault) -> str:
     [host] = death.fault.targets
-    return f"{host} has been silent for {death.age_s:.0f} s, and is taken as dead"
+    return f"{host} has sent no heartbeat for {death.age_s:.0f} s, and is treated as failed"
 
 
 def _hosts(
@@ -219,12 +219,12 @@ def _left_out(reading: Reading, faults: Sequence[ActiveFault]) -> Iterator[str]:
     """Yield how the simulation differs from the present state."""
     vms, hosts = reading.status.vms, reading.status.hosts
     for names, state in (
-        (_in_state(vms, VmState.HIBERNATED), "hibernated, and taken as stopped"),
-        (_in_state(vms, VmState.CREATING), "being created, and taken as stopped"),
-        (_in_state(vms, VmState.MIGRATING), "migrating, and taken as before that"),
+        (_in_state(vms, VmState.HIBERNATED), "hibernated, and treated as stopped"),
+        (_in_state(vms, VmState.CREATING), "being created, and treated as stopped"),
+        (_in_state(vms, VmState.MIGRATING), "migrating, and treated as still on the source host"),
         (
             [vm.spec.name for vm in vms if _frozen(vm) and not faults],
-            "frozen by its host, and taken as running",
+            "frozen by its host, and treated as running",
         ),
         (
             [vm.spec.name for vm in vms if vm.HasField("at_restart")],
@@ -232,7 +232,7 @@ def _left_out(reading: Reading, faults: Sequence[ActiveFault]) -> Iterator[str]:
         ),
         (
             [host.spec.name for host in hosts if HOST_STATE_OF[host.state] is HostState.BOOTING],
-            "booting, and taken as ready",
+            "booting, and treated as ready",
         ),
     ):
         if names:

@@ -32,7 +32,9 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
     for each in now.faults:
         if not stops_hosts(each.fault):
             targets = format_names(each.fault.targets, NAMED)
-            notes.append(f"{each.fault.kind} of {targets} lasts, and is taken as healed")
+            notes.append(
+                f"{each.fault.kind} of {targets} is still active, but is treated as healed"
+            )
     clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
     start = replace(datacenter, services=services, clients=clients)
     return start, (*now.left_out, *notes)

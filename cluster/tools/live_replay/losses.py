@@ -61,8 +61,8 @@ class Losses:
         if self._silences:
             hosts = sorted({event.host for event in self._silences})
             yield (
-                f"{', '.join(hosts)} fell silent without a fault, first at "
-                f"{self._silences[0].time_s:.1f} s, as on a busy machine"
+                f"{', '.join(hosts)} missed heartbeats without a fault, first at "
+                f"{self._silences[0].time_s:.1f} s, as happens on a busy machine"
             )
 
     def _extended(self, fault: Fault) -> Iterator[Fault]:

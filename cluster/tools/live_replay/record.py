@@ -145,7 +145,10 @@ def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:
     launched_at = file_of(folder).stat().st_mtime
     for policy in all_sources(datacenter).values():
         if policy.path.stat().st_mtime > launched_at:
-            yield f"{policy.path} was changed after the launch, and decides as it does now"
+            yield (
+                f"{policy.path} was changed after the launch, so the repetition uses its present "
+                "version"
+            )
 
 
 def _read_vrm(folder: Path, *, paired: bool) -> VrmRecord:
@@ -154,8 +157,8 @@ def _read_vrm(folder: Path, *, paired: bool) -> VrmRecord:
         node = latest_node(folder)
         if node is None:
             raise Refused(
-                f"the VRM of {name} has a standby, and both stores are on other machines, so "
-                "that it cannot be repeated here"
+                f"the VRM of {name} has a standby, and both stores are on other machines, so it "
+                "cannot be repeated here"
             )
         with closing(_opened(node, vrm_store.NAME)) as store:
             if not store.execute("SELECT 1 FROM sqlite_master WHERE name = 'requests'").fetchall():
@@ -163,7 +166,7 @@ def _read_vrm(folder: Path, *, paired: bool) -> VrmRecord:
             return read_vrm(store, request_log.read_requests(store))
     with closing(_opened(folder, vrm_store.NAME)) as store:
         if not store.execute("SELECT 1 FROM meta WHERE key = 'generation'").fetchall():
-            raise Refused(f"the VRM of {name} has not started, so that there is nothing to repeat")
+            raise Refused(f"the VRM of {name} has not started, so there is nothing to repeat")
         if not (folder / f"{request_log.NAME}.sqlite").exists():
             raise Refused(_without_log(name))
         with closing(_opened(folder, request_log.NAME)) as requests:
@@ -172,8 +175,8 @@ def _read_vrm(folder: Path, *, paired: bool) -> VrmRecord:
 
 def _without_log(name: str) -> str:
     return (
-        f"{name} was launched by a version of fusion that did not log requests, so that it cannot "
-        "be repeated; launch it again with this one"
+        f"{name} was launched by a version of fusion that did not log requests, so it cannot be "
+        "repeated; launch it again with this one"
     )
 
 

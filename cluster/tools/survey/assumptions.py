@@ -21,8 +21,8 @@ def assumptions_of(
 ) -> tuple[str, ...]:
     """Return the period of the forecast, and what it takes for granted."""
     return (
-        "Downtime is that of an average year, from the first placement of the VMs on. Its range "
-        "holds with 90 %, given how uncertain the rates are.",
+        "Downtime is for an average year, starting from the initial placement of the VMs. Its "
+        "range is a 90 % confidence interval, which reflects the uncertainty of the failure rates.",
         *_services(datacenter, basis),
         *_rates(rates),
         *_single_parts(datacenter),
@@ -41,7 +41,7 @@ def _services(datacenter: Datacenter, basis: Basis) -> Iterator[str]:
         )
     served = set(vms_of(datacenter.services))
     if others := sum(vm.lasting and vm.spec.name not in served for vm in datacenter.vms):
-        yield f"Not judged: {format_count(others, 'running VM')} of no service."
+        yield f"Not judged: {format_count(others, 'running VM')} outside any service."
 
 
 def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
@@ -57,9 +57,9 @@ def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
 def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     """Yield the parts that everything stands on. A file that is silent about them has one each."""
     if len({host.rack for host in datacenter.hosts}) == 1 and len(datacenter.hosts) > 1:
-        yield "All hosts are taken to be in one rack, since the file names no second one."
+        yield "All hosts are assumed to be in one rack, since the file names no second one."
     if len(datacenter.arrays) == 1 and not datacenter.arrays[0].standby:
         yield (
-            "All volumes are taken to be on one array without a standby, since the file names no "
-            "second one."
+            "All volumes are assumed to be on one array without a standby, since the file names "
+            "no second one."
         )

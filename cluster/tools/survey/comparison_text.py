@@ -15,7 +15,7 @@ from fusion.chaos.experiment.formatting import format_count
 #: Limits of what is shown; the document has everything.
 _MOST_SERVICES, _MOST_SPOTS = 20, 10
 
-NOT_SURVEYED = "was not surveyed, since the time ended before"
+NOT_SURVEYED = "was not surveyed, since the time limit was reached"
 
 #: A difference that is below every digit shown.
 _NOTHING_S = 0.05

@@ -26,15 +26,15 @@ def staying_down(survey: Survey) -> dict[str, str]:
         if all(failure.kind.spec.has_duration for failure in measured.failures):
             text = ", then ".join(map(str, measured.failures))
             for name in (name for name, harm in measured.harms.items() if harm.stay_down):
-                found.setdefault(name, f"after '{text}' it stays down until somebody helps")
+                found.setdefault(name, f"after '{text}' it stays down until an operator intervenes")
     with_ha = {cluster.name for cluster in survey.run.datacenter.clusters if cluster.ha}
     specs = survey.outlook.specs
     unprotected = {vm for vm, spec in specs.items() if not (spec.ha and spec.cluster in with_ha)}
     for name in survey.outlook.broken(unprotected):
         vms = [vm for vm in vms_of(with_needed(name, survey.run.services)) if vm in unprotected]
         found[name] = (
-            f"nothing starts {format_names(vms, _NAMED)} again after the death of a host, since "
-            "high availability is off"
+            f"nothing restarts {format_names(vms, _NAMED)} after a host failure, since high "
+            "availability is off"
         )
     return found
 

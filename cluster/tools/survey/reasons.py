@@ -165,7 +165,7 @@ class Reasons:
                 text = f"{vm} cannot write to {part}, and pauses"
                 return Reason(*self._store(part.name), text)
             case FaultKind.GUEST_HANG if part.name == vm:
-                text = f"nobody restarts its guest: on_guest_fault is {spec.on_guest_fault}"
+                text = f"its guest is not restarted: on_guest_fault is {spec.on_guest_fault}"
                 return Reason(Sort.GUEST, vm, text)
             case FaultKind.CLOSED_PORT | FaultKind.WRONG_VLAN | FaultKind.BLOCKED_CLIENTS:
                 if part.name == vm:
@@ -185,7 +185,7 @@ class Reasons:
                 how = (
                     "stopped, and not restarted elsewhere"
                     if stops
-                    else "runs where nobody reaches it"
+                    else "keeps running, but is unreachable"
                 )
                 text = (
                     f"{vm} {'is ' * stops}{how}: isolation_response is {cluster.isolation_response}"
@@ -271,7 +271,7 @@ class Reasons:
                 return Reason(Sort.ALONE, "", text)
             return Reason(Sort.SLOW, str(group), f"{last}, and others take over")
         if group.led and len(group.vms) > 1 and under is None:
-            text = f"another VM of {group.text} leads after {group.takeover_s:g} s"
+            text = f"another VM of {group.text} becomes the leader after {group.takeover_s:g} s"
             return Reason(Sort.SLOW, str(group), text)
         survivors = set(group.vms) - restarted.keys() - result.silent
         missing = max(group.least, 1) - len(survivors)

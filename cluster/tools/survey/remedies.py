@@ -9,12 +9,16 @@ from cluster.tools.survey.reasons import Sort
 #: They name no VM, so that a weak spot of many services has few. ``Sort.OTHER`` has none.
 REMEDIES: Mapping[Sort, str] = {
     Sort.ONE_RACK: "put hosts into a second rack, or write their real racks into the file",
-    Sort.TOGETHER: "separate the VMs with a keep-apart rule, across racks if they share one",
+    Sort.TOGETHER: (
+        "separate the VMs with an anti-affinity (keep-apart) rule, across racks if they share one"
+    ),
     Sort.ONE_ARRAY: "put the volumes of these VMs on different arrays, or give the array a standby",
-    Sort.NO_HOST: "make a second host suit the VM, or add a VM on another host that can replace it",
+    Sort.NO_HOST: (
+        "make a second host eligible for the VM, or add a VM on another host that can replace it"
+    ),
     Sort.NONE_LEFT: "add a host to the cluster, in another rack if possible",
-    Sort.NO_ROOM: "add memory or a host, or keep room free with admission control",
-    Sort.PRIORITY: "raise the restart_priority of the VM above that of the others, or add room",
+    Sort.NO_ROOM: "add memory or a host, or reserve capacity with admission control",
+    Sort.PRIORITY: "raise the restart_priority of the VM above that of the others, or add capacity",
     Sort.HA: "switch high availability on (ha: true)",
     Sort.QUEUE: "raise the restart_priority of the VM, or restarts_per_host of the cluster",
     Sort.STORAGE_FAULT: "set storage_fault of the cluster to restart",
@@ -24,7 +28,7 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.ONE_SWITCH: "put the VMs on hosts behind different switches",
     Sort.UPLINK: "give each host a second uplink",
     Sort.SWITCH: "connect each host to a second switch",
-    Sort.DATASTORE: "keep room free in the datastore, or add a VM on another one",
+    Sort.DATASTORE: "keep space free in the datastore, or add a VM on another one",
     Sort.GUEST: "set on_guest_fault of the VM to restart",
     Sort.SLOW: "shorten the boot or the takeover, or add a VM that answers meanwhile",
     Sort.ALONE: "add a second VM that can answer in its place",

@@ -50,7 +50,7 @@ class Trials:
         if homeless := [vm for vm in vms if vm not in self.placement]:
             raise Refused(
                 f"VM {homeless[0]} of a service does not run after the launch; 'fusion validate' "
-                "may tell why"
+                "may show why"
             )
 
     def run(

@@ -22,8 +22,8 @@ def verification_lines(verification: Verification | None, name: str = "") -> Ite
         yield "  ", f"{each.name}: {figures}: {judgement(each)}"
         yield (
             "    ",
-            f"chance alone gives {by_chance(each)}; the forecast for the failures that occurred "
-            f"is {span(each.forecast_of_drawn_s)}",
+            f"random variation allows {by_chance(each)}; the forecast for the failures that "
+            f"occurred is {span(each.forecast_of_drawn_s)}",
         )
     if others := verification.services[MOST_SERVICES:]:
         counts = Counter(each.agreement for each in others)
@@ -63,10 +63,10 @@ def notes(verification: Verification) -> Iterator[str]:
     if not verification.years:
         return
     if missing := [f"'{kind}'" for kind, count in verification.kinds.items() if not count]:
-        yield f"Drawn as well, but did not occur: {', '.join(missing)}."
+        yield f"Possible, but did not occur: {', '.join(missing)}."
     yield (
-        "Each year begins with the first placement, and has exactly the rates of the forecast. "
-        "After a repair, an operator starts the VMs that nothing else starts."
+        "Each year begins with the initial placement, and uses exactly the failure rates of the "
+        "forecast. After a repair, an operator starts the VMs that do not restart automatically."
     )
 
 

@@ -89,7 +89,7 @@ def fate_of_vms(single: SingleFailure) -> str:
     fates = (
         (len(back_s), "returns", "return", f"within {span(max(back_s, default=0.0))}"),
         (waiting, "waits", "wait", "for the repair"),
-        (off, "stays", "stay", "down until somebody helps"),
+        (off, "stays", "stay", "down until an operator intervenes"),
     )
     clauses = [
         f"{format_count(count, 'VM')} {one if count == 1 else several} {how}"
@@ -120,7 +120,7 @@ def summary(result: SurveyResult) -> str:
     """Return a sentence with the downtime of the worst service, and its largest cause."""
     worst = result.services[0]
     if not worst.causes:
-        return f"No failure that was tried costs {worst.name} any time."
+        return f"None of the failures that were tried causes downtime of {worst.name}."
     cause = worst.causes[0]
     return (
         f"{worst.name} is down for {downtime(worst)} in an average year. The largest cause, with "
@@ -137,7 +137,7 @@ def extent(result: SurveyResult) -> list[str]:
     pairs = f" and {format_count(result.pairs_tried, 'pair')} of them" if result.pairs_tried else ""
     found = [
         f"Tried {'' if left else 'all '}{format_count(tried, 'single failure')}{pairs}, in "
-        f"{format_count(result.runs, 'simulated run')}; equal parts share a run."
+        f"{format_count(result.runs, 'simulated run')}; equivalent parts are tested once."
     ]
     if left:
         untried = format_count(result.failures - tried, "failure")
@@ -156,12 +156,18 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
     """Yield sentences about the runs that took shortcuts, and what exact runs have confirmed."""
     if result.refuted_runs:
         runs = format_count(result.refuted_runs, "run")
-        yield f"{runs} with shortcuts did not hold when repeated, so these were given up."
+        yield (
+            f"{runs} with shortcuts gave a different result when repeated exactly, so the "
+            "shortcuts were turned off."
+        )
     if result.quick_runs:
-        yield f"{format_count(result.quick_runs, 'run')} sent no requests to bystanders."
+        yield (
+            f"To save time, {format_count(result.quick_runs, 'run')} sent no requests to "
+            "unaffected VMs."
+        )
     spots, confirmed = len(result.weak_spots), sum(each.confirmed for each in result.weak_spots)
     if confirmed < spots:
-        yield f"Exact runs confirmed {confirmed} of {spots} weak spots before the time ended."
+        yield f"Exact runs confirmed {confirmed} of {spots} weak spots within the time limit."
     elif spots and (result.quick_runs or result.refuted_runs):
         yield "An exact run confirmed each weak spot."
 

@@ -208,7 +208,9 @@ class OperatorRequest:
             case OrderOutcome.FAILED:
                 return f"failed: {self.refused}"
             case OrderOutcome.UNDER_WAY:
-                return f"had not ended at the end{f': {self.waits}' if self.waits else ''}"
+                return (
+                    f"had not finished when the run ended{f': {self.waits}' if self.waits else ''}"
+                )
             case OrderOutcome.UNKNOWN:
                 return "has an unknown outcome, since the VRM did not answer at the end"
 

@@ -23,8 +23,8 @@ JUDGEMENTS = {
 
 MOMENTS = {
     When.START: "before the faults",
-    When.END: "after all has healed",
-    When.EDGE: "before the faults and after all has healed",
+    When.END: "after recovery",
+    When.EDGE: "before the faults and after recovery",
     When.CONTINUOUS: "all the time",
     When.ON_CHAOS: "while a fault lasts",
 }
@@ -41,7 +41,7 @@ _PHRASES = {
     "service_lost_s": "service downtime",
     "service_longest_outage_s": "longest service outage",
     "service_degraded_s": "degraded service",
-    "service_up_share": "answered users",
+    "service_up_share": "users served",
 }
 _WORDS = {
     "answered": "requests answered",
@@ -147,7 +147,7 @@ def format_hypothesis(hypothesis: Hypothesis) -> str:
 def format_moment(hypothesis: Hypothesis) -> str:
     """Return the time at which it must hold: ``all the time, or not for longer than 20s``."""
     tolerance_s = hypothesis.tolerance_s
-    tolerated = f", or not for longer than {format_seconds(tolerance_s)}" if tolerance_s else ""
+    tolerated = f", except for up to {format_seconds(tolerance_s)} at a time" if tolerance_s else ""
     return f"{MOMENTS[hypothesis.when]}{tolerated}"
 
 

@@ -35,7 +35,8 @@ def check_links(
         raise NotFound("its targets and peers have no traffic; name other peers")
     if not set(used) & set(planes):
         raise NotFound(
-            f"nothing passes between them on {', '.join(planes)}; there is {', '.join(used)}"
+            f"its targets and peers have no traffic on {', '.join(planes)}, only on "
+            f"{', '.join(used)}"
         )
 
 

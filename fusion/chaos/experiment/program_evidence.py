@@ -71,11 +71,11 @@ class ProgramEvidence:
     def doubt(self) -> str:
         """Sentence on why the programs and the model had different times; empty if they had not."""
         if self.pauses:
-            return "The datacenter was paused, and the clocks of its programs went on."
+            return "The datacenter was paused, but the clocks of its programs kept running."
         if self.waited_s > MOST_WAITED_S:
             return (
-                f"Time waited {self.waited_s:.2f} s for the machine, and the clocks of the "
-                "programs went on."
+                f"Emulated time waited {self.waited_s:.2f} s for the machine, but the clocks of "
+                "the programs kept running."
             )
         return ""
 

@@ -127,17 +127,17 @@ def candidates(
         for pattern in selector.names:
             if not any(fnmatchcase(name, pattern) for name in found):
                 there = _existing(found) if found else _none(wanted)
-                raise NotFound(f"{pattern!r} is the name of no {_either(wanted)}; {there}")
+                raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:
         racks = tuple(dict.fromkeys(parties.rack_of.values()))
         if selector.rack not in racks:
-            raise NotFound(f"{selector.rack!r} is no rack; {_existing(racks)}")
+            raise NotFound(f"{selector.rack!r} is not a rack; {_existing(racks)}")
         found = tuple(name for name in found if parties.rack_of.get(name) == selector.rack)
     if selector.host_of:
         found = _hosting(selector.host_of, found, parties, host_of)
     if not found:
-        raise NotFound(f"no {_either(wanted)} is all of that; leave some of it out")
+        raise NotFound(f"no {_either(wanted)} matches all of these conditions; leave some out")
     return found
 
 
@@ -162,8 +162,7 @@ def select(
         suffer = "already suffers" if len(busy) == 1 else "already suffer"
         why = f": {', '.join(busy[:NAMED])} {suffer} from a fault that excludes it" if busy else ""
         raise NotFound(
-            f"{len(found)} of {len(matches)} are available, fewer than the {count} that are "
-            f"wanted{why}"
+            f"{len(found)} of {len(matches)} are available, fewer than the {count} requested{why}"
         )
     count = min(count, len(found))
     drawn = rng.choice(len(found), size=count, replace=False)
@@ -181,7 +180,9 @@ def _hosting(
     vm: str, found: tuple[str, ...], parties: Parties, host_of: Mapping[str, str] | None
 ) -> tuple[str, ...]:
     if vm not in (*parties.names[PartyRole.VM], *parties.guest_clusters):
-        raise NotFound(f"{vm!r} is the name of no VM; {_existing(parties.names[PartyRole.VM])}")
+        raise NotFound(
+            f"{vm!r} is not the name of any VM; {_existing(parties.names[PartyRole.VM])}"
+        )
     if host_of is None:
         hosts = parties.names[PartyRole.HOST]
         return tuple(name for name in found if name in hosts or name in parties.host_of)

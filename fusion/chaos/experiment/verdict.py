@@ -58,7 +58,11 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     ]
     judgement, why = _overall(experiment, run, findings, unsteady)
     if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
-        judgement, why = INCONCLUSIVE, f"A machine did not keep up: {stalls[0]}, without a fault."
+        judgement, why = (
+            INCONCLUSIVE,
+            f"The machine that runs the experiment was overloaded: {stalls[0]}, although no fault "
+            "caused it.",
+        )
     doubts = [each.programs.doubt for each in (run, control) if each.programs is not None]
     if any(doubts) and not (run.aborted or run.violations):
         judgement, why = INCONCLUSIVE, next(filter(None, doubts))
@@ -218,7 +222,9 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
     if unsteady:
         return finding(INCONCLUSIVE, "Did not hold before the first fault.")
     if run.aborted and hypothesis.when in AT_END:
-        return finding(INCONCLUSIVE, "Could not be measured at the end, for there was none.")
+        return finding(
+            INCONCLUSIVE, "Could not be measured at the end, because the run was aborted."
+        )
     if found.failed is None:
         return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}.")
     if not found.failed:
@@ -230,18 +236,18 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
         return finding(PASS, f"Held{passing if found.lasted_s else ''}.")
     failure = (
-        f"Did not hold from {format_seconds(found.from_s)} on for "
-        f"{format_seconds(found.lasted_s)}: "
-        f"it came to {FigureKey.of(hypothesis.condition).shown(found.value)}"
+        f"Did not hold for {format_seconds(found.lasted_s)}, starting at "
+        f"{format_seconds(found.from_s)}: the value reached "
+        f"{FigureKey.of(hypothesis.condition).shown(found.value)}"
     )
     if beside.failed:
-        return finding(INCONCLUSIVE, f"{failure}, but so it does without faults.")
+        return finding(INCONCLUSIVE, f"{failure}, but it also fails without faults.")
     return finding(FAIL, f"{failure}.")
 
 
 def _at_what(hypothesis: Hypothesis, found: _Found) -> str:
     if found.lasted_s:
-        return f" from {format_seconds(found.from_s)} on for {format_seconds(found.lasted_s)}"
+        return f" for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}"
     return " at the end" if hypothesis.when in AT_END else ""
 
 
@@ -250,7 +256,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     value, beside = run.outcomes.get(key), control.outcomes.get(key)
     if value is None and _proves_no_alarm(condition, run):
         value = math.inf
-    shown = figure.shown_bare(value) if value != math.inf else "none came"
+    shown = figure.shown_bare(value) if value != math.inf else "no alarm was raised"
     lasting = lasting_outage(condition, run)
     if lasting is not None and (value is None or lasting.lasts_s >= value):
         value, shown = lasting.lasts_s, f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
@@ -265,7 +271,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
             missing_requests(condition, run)
             or _unread_ledgers(condition, run)
             or _problem_of_check(condition, run)
-            or f"there was none ({figure.meaning})"
+            or f"the run has no value for it ({figure.meaning})"
         )
         sentence = f"{UNMEASURED}: {missing}."
         return Finding(condition, INCONCLUSIVE, sentence, None, beside)
@@ -319,7 +325,7 @@ def _overall(
         names = ", ".join(hypothesis.name for hypothesis in unsteady)
         return INCONCLUSIVE, f"There was no steady state before the first fault: {names}."
     if run.violations:
-        return FAIL, f"An invariant was broken: {run.violations[0]}"
+        return FAIL, f"An invariant was violated: {run.violations[0]}"
     for judgement in (FAIL, INCONCLUSIVE):
         decided = [finding for finding in findings if finding.judgement is judgement]
         if judgement is INCONCLUSIVE and (doubt := _reason_for_doubt(experiment, run)):
@@ -342,10 +348,10 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
         if fault is None or not fault.observed or fault.missed:
             at = f" at {format_names(fault.missed, NAMED)}" if fault and fault.observed else ""
             why = f": {fault.unseen}" if fault and fault.unseen else ""
-            return f"The fault {planned.name} was not seen to change anything{at}{why}."
+            return f"The fault {planned.name} had no visible effect{at}{why}."
     for fault in run.faults:
         if fault.unhealed:
-            return f"The fault {fault.name} could not be undone: {fault.unhealed}"
+            return f"The fault {fault.name} could not be healed: {fault.unhealed}"
     undone = [order for order in run.orders if order.problem and not order.may_fail]
     if undone:
         first, others = undone[0], len(undone) - 1
@@ -355,7 +361,7 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
         if not any(key_of(condition) in look.values for look in run.looks):
             return f"An abort condition was never measured: {format_condition(condition)}."
     if experiment.random_faults and not any(fault.observed for fault in run.faults):
-        return "The seed drew no fault."
+        return "No fault was generated with this seed."
     return ""
 
 
@@ -363,4 +369,4 @@ def explain_waits(run: Run) -> str:
     """Return a sentence on how long the time of a live run stood still; empty if it did not."""
     waits = format_waits(run.waited_s)
     effect = "" if run.programs else "; that does not change the verdict"
-    return waits and f"Time waited {waits}{effect}."
+    return waits and f"Emulated time waited {waits}{effect}."

@@ -78,7 +78,7 @@ class HostLimits:
         reached = [name for name in self.resources if name in short]
         if reached:
             return f"the limit of {' and '.join(reached)} is reached on the {with_room} with room"
-        return f"the processors of the {with_room} with room would be overloaded"
+        return f"the CPUs of the {with_room} with room would be overloaded"
 
 
 NO_LIMITS = HostLimits()

@@ -25,7 +25,9 @@ class PolicyEntry:
 USUAL = "vrm"
 
 POLICIES: Mapping[str, PolicyEntry] = {
-    "vrm": PolicyEntry("each cluster as its settings say: placement, balancing, power management"),
+    "vrm": PolicyEntry(
+        "each cluster follows its own settings: placement, balancing, power management"
+    ),
     "static": PolicyEntry("VMs stay on their first hosts"),
     "thr-mmt": PolicyEntry(
         "consolidation; hosts above a threshold are overloaded", {"threshold": 0.8}, 0.1, 1.0

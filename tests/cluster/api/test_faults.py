@@ -138,7 +138,7 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
         (["host_crash"], {}, "targets: host_crash needs one; name a host"),
         (["host_crash", []], {}, "targets: host_crash needs one"),
         (["host_crash", 1], {}, "targets: 1 is not a name"),
-        (["host_crash", "cna-1", "cna-9"], {}, "is the name of no host"),
+        (["host_crash", "cna-1", "cna-9"], {}, "is not the name of any host"),
         (["host_crash", "cna-1"], {"loss": 0.5}, "host_crash has no loss; leave it out"),
         (["host_crash", "cna-1"], {"duration": True}, "duration: "),
         (["host_crash", "cna-1"], {"duration": 0}, "duration: write a time above 0"),

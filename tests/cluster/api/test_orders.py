@@ -123,7 +123,7 @@ def test_words_become_numbers_lists_and_switches() -> None:
         ("host maintenance enter a --migrate --shut-down", "exclude each other"),
         ("net firewall remove a -1", "below 0"),
         ("site test g --keep 1GiB", "--keep"),
-        ("vm stop 'a", "a quotation mark has no counterpart"),
+        ("vm stop 'a", "a quotation mark is not closed"),
     ],
 )
 def test_mistakes_are_found_without_a_datacenter(text: str, sentence: str) -> None:

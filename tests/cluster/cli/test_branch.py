@@ -35,7 +35,7 @@ def check_several(folder: Path) -> None:
     changes = ("--then", "stop web-01", "--then", "pause web-02; host_crash cna-03 for 2s")
     said = command("replay", RECORD, "--until", "8s", *changes, "--json", "--out", f"{folder}/out")
     assert said.code == 0, said.err
-    assert "another digest than the record" in said.err
+    assert "a different digest than the record" in said.err
     document = said.document
     assert document["the_same"] is False
     stopped, paused = document["branches"]
@@ -88,13 +88,16 @@ def test_problems_of_a_branch_are_its_result() -> None:
     [
         ("--until 55s", "name a change: --then 'migrate db-01', or --without 'host_crash cna-03'"),
         ("--out x", "name a change"),
-        ("--then|stop web-01", "--until: name the instant of the branch, for example --until 55s"),
+        (
+            "--then|stop web-01",
+            "--until: name the time at which the branch begins, for example --until 55s",
+        ),
         (
             "--until 20s --then|stop web-01",
             "--until: the recorded run ends at 20s; name",
         ),
         ("--until soon --then|stop web-01", "--until: 'soon' is not a duration"),
-        ("--until 5s --then|stop web-1", "'web-1' is the name of no VM; did you mean web-01?"),
+        ("--until 5s --then|stop web-1", "'web-1' is not the name of any VM; did you mean web-01?"),
         ("--until 5s --then|", "a branch needs a change"),
         ("--without|host_crash cna-01", "there is no host_crash of cna-01 in this run"),
     ],

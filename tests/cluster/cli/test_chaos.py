@@ -81,9 +81,11 @@ def test_a_dry_run_shows_whom_it_would_strike_and_touches_nothing(
     source = written(folder)
     said = fusion("chaos", "run", source, "--dry-run")
     assert said.code == 0
-    assert "at 2s for 6s: host_crash of cna-01, drawn from 3\n" in said.out
+    assert "at 2s for 6s: host_crash of cna-01, chosen at random from 3\n" in said.out
     assert "blast radius:\n  1 host: cna-01\n" in said.out
-    assert "  and those of 4 VMs that run there at that time\nnothing was started" in said.out
+    assert (
+        "  and whichever of 4 VMs run on these hosts at that time\nnothing was started" in said.out
+    )
     document = fusion("chaos", "run", source, "--dry-run", "--json").document
     assert document["blast_radius"] == document["faults"][0]["targets"] == ["cna-01"]
     assert document["faults"][0]["candidates"] == ["cna-01", "cna-02", "cna-03"]
@@ -377,7 +379,7 @@ def test_what_is_drawn_is_always_valid(fusion: Fusion, folder: Path, seed: int) 
         (["run", "a-noisy-neighbour", "--drs", "off", "--world", "live"], "--drs: only in the sim"),
         (
             ["random", "--for", "10s", "--every", "30s"],
-            "--every: has to be above 0 and below --for",
+            "--every: must be above 0 and below --for",
         ),
         (["random", "--for", "1m", "--every", "9s", "--netns"], "only with --world live"),
     ],

@@ -59,11 +59,13 @@ def test_another_one_is_launched_beside_a_datacenter_that_differs(
     assert place(monkeypatch, experiment, demo).run is not None, "clients are added"
     smaller = replace(demo, hosts=demo.hosts[1:])
     found = place(monkeypatch, experiment, smaller)
-    assert found == launch._Place("demo-2", None, "has other hosts than the experiment")
+    assert found == launch._Place("demo-2", None, "differs from the experiment in its hosts")
     second = replace(demo, name="demo-2")
     assert place(monkeypatch, experiment, smaller, second).name == "demo-3"
     silent = replace(demo, clients=())
-    assert place(monkeypatch, experiment, silent).why == "has other clients than the experiment"
+    assert (
+        place(monkeypatch, experiment, silent).why == "differs from the experiment in its clients"
+    )
     same = experiment.datacenter
     assert place(monkeypatch, experiment, same, speed=2.0).why == "runs at speed 1"
     assert place(monkeypatch, experiment, same, netns=True).why == "runs without namespaces"

@@ -33,13 +33,13 @@ def test_each_vm_and_service_has_a_line(
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
     assert lines == [
         "host_crash of cna-03, until it is healed, simulated from the present state:",
-        "VM ON RESTARTS ON RUNS AFTER NO ANSWERS",
+        "VM ON RESTARTS ON RUNS AFTER DOWNTIME",
         "web-03 cna-03 cna-05 12.3 s 12.4 s",
         "db-03 cna-03 - - until healed",
-        "db-03: down already: no host has room",
-        "restarts can take 1.0 s less or more",
-        "service shop: loses its users until the fault is healed (all db-*)",
-        "service site: loses 1.5 s (any web)",
+        "db-03: already down: no host has room",
+        "restart times can vary by ±1.0 s",
+        "service shop: down until the fault is healed (all db-*)",
+        "service site: down for 1.5 s (any web)",
     ]
 
 

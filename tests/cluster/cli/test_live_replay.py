@@ -109,7 +109,7 @@ def test_a_datacenter_that_has_not_started_is_refused(run: Path, fusion: Fusion)
         store.commit()
     said = fusion("replay", str(run))
     assert said.code == 2
-    assert "the VRM of lab has not started, so that there is nothing to repeat" in said.err
+    assert "the VRM of lab has not started, so there is nothing to repeat" in said.err
 
 
 def test_lost_requests_are_counted(run: Path, fusion: Fusion) -> None:
@@ -127,4 +127,4 @@ def test_lost_requests_are_counted(run: Path, fusion: Fusion) -> None:
 def test_an_unknown_name_is_refused(home: Path, fusion: Fusion) -> None:
     said = fusion("replay", "nothing")
     assert said.code == 2
-    assert "no recorded run" in said.err
+    assert "not a recorded run" in said.err

@@ -140,7 +140,7 @@ def test_balancing_can_be_switched(tmp_path: Path, fusion: Fusion) -> None:
 def test_a_run_that_is_too_short_for_faults_or_orders_says_so(file: str, fusion: Fusion) -> None:
     said = fusion("sim", file, "--for", "20s", "--faults", "random", "--orders", "1s")
     assert said.code == 0
-    assert "too short for faults, since the last 3m of a run have none" in said.err
+    assert "too short for faults, since no faults are injected in the last 3m of a run" in said.err
     assert "too short for --orders" in said.err
 
 
@@ -203,7 +203,7 @@ def test_many_seeds_have_a_line_a_finding(
         "seed 2 violated invariant 4 (planted) at 12.500 s: VM is twice; "
         f"replay: fusion sim '{file}' --for 5s --seed 2 --log"
     )
-    assert "1 with violations" in tally
+    assert "1 with invariant violations" in tally
     as_json = fusion("sim", file, *options, "--json")
     assert as_json.code == 1
     assert [run["seed"] for run in as_json.document["runs"]] == [1, 2, 3]
@@ -246,7 +246,7 @@ def test_many_seeds_are_tallied_and_recorded_in_a_folder_each(
     command.join(PATIENCE_S)
     assert command.exitcode == 0
     assert said.read_text().startswith("2 seeds in ")
-    assert said.read_text().endswith("0 with violations, 0 failed\n")
+    assert said.read_text().endswith("0 with invariant violations, 0 failed\n")
     assert sorted(path.name for path in folder.iterdir()) == ["seed-4", "seed-5"]
     assert fusion("replay", str(folder / "seed-5")).code == 0
 

@@ -81,7 +81,7 @@ def test_questions_about_a_datacenter_without_vms(tmp_path: Path, fusion: Fusion
     both = "--question=headroom", "--question=oversized"
     ended = fusion("study", str(file), *both, f"--report={tmp_path / 'out'}")
     assert ended.code == 0
-    assert ended.out.count("there are no VMs that start") == 2
+    assert ended.out.count("the file has no VMs that start") == 2
 
 
 def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion) -> None:
@@ -92,7 +92,7 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
     page = (folder / "report.html").read_text(encoding="utf-8")
     assert "4 of 4 leave VMs out" in page
     assert "3 lack memory (largest free 3 GiB, 8 GiB wanted)" in page
-    assert "8 vCPUs would come back" in page
+    assert "8 vCPUs could be reclaimed" in page
     lines = {file.stem: file.read_text("utf-8").count("\n") for file in folder.glob("*.csv")}
     assert lines == {
         **{"losses": 5, "left-out": 5},
@@ -103,13 +103,13 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        (["--lose", "host"], "'host' names no part"),
+        (["--lose", "host"], "'host' does not name a part"),
         (["--lose", "host:h-9"], "there is no such host; there is for example h-1, h-2, h-3"),
         (["--lose", "rack:any+rack:any+rack:any"], "there are not so many"),
         (["--lose", "rack:r1", "--policy", "static"], "not with --lose"),
         (["--question", "cost"], "'cost' is unknown; there are fewest-hosts"),
         (["--policy", "thr"], "there is no policy 'thr'"),
-        (["--faults", "random"], "a study has none; use 'fusion sim'"),
+        (["--faults", "random"], "a study simulates no faults; use 'fusion sim'"),
         (["--for", "0s"], "0s is too short"),
         (["--vary", "threshold"], "has no values"),
     ],

@@ -70,8 +70,8 @@ def test_imported_vms_have_confidence_intervals(grown: str, fusion: Fusion) -> N
     found = fusion("study", grown, *options).document
     assert found["repeats"] == 0
     assert found["notes"] == [
-        "no confidence intervals: VMs of one size have the same load, so that others like them "
-        "would not differ"
+        "no confidence intervals: VMs of one size have the same load, so repetitions with similar "
+        "VMs would give the same result"
     ]
     text = Path(grown).read_text().replace("percent: 50", "percent: 10", 1)
     Path(grown).write_text(text.replace("percent: 50", "percent: 90", 1))

@@ -89,8 +89,8 @@ def test_what_decides(options: list[str], file: dict, months: int, limit: str, a
 def test_text_and_page(ask, tmp_path: Path) -> None:
     folder = tmp_path / "page"
     told = ask("--grow=3%/month", "--tolerated-hosts=1", f"--report={folder}").out.splitlines()
-    assert told[0] == "months until full, if any host may fail"
-    assert told[4] == "a is full first, in 22 months; memory decides"
+    assert told[0] == "months until full, with reserve for the failure of any host"
+    assert told[4] == "a is full first, in 22 months; limited by memory"
     assert "Months until full" in (folder / "report.html").read_text(encoding="utf-8")
     assert (folder / "full-when.csv").read_text(encoding="utf-8").count("\n") == 5
     assert ask("--question=full-when").code == 2

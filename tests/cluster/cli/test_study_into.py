@@ -55,7 +55,7 @@ def ask(tmp_path: Path, fusion: Fusion, monkeypatch: pytest.MonkeyPatch):
 def test_all_vms_fit_and_any_host_may_fail(ask) -> None:
     told = ask(platform(3)).out.splitlines()
     assert told[0] == (
-        "all 15 VMs fit on the 3 hosts of new, and any one of them may fail; memory decides"
+        "all 15 VMs fit on the 3 hosts of new, even if any one host fails; limited by memory"
     )
     assert " ".join(told[3].split()) == "default a, b 3 14 3 % 58 % 88 %"
     assert "1 VM is off and needs only space for disks" in told
@@ -63,18 +63,21 @@ def test_all_vms_fit_and_any_host_may_fail(ask) -> None:
 
 def test_no_host_may_fail(ask) -> None:
     told = ask(platform(2)).out.splitlines()
-    assert told[0] == "all 15 VMs fit on the 2 hosts of new, but default could not lose a host"
-    assert told[1].endswith("with 1 more host like new-1, any one may fail")
+    assert (
+        told[0]
+        == "all 15 VMs fit on the 2 hosts of new, but default could not tolerate a host failure"
+    )
+    assert told[1].endswith("with 1 more host like new-1, a host failure can be tolerated")
     assert ask(platform(2), "--tolerated-hosts=0").out.splitlines()[0] == (
-        "all 15 VMs fit on the 2 hosts of new; memory decides"
+        "all 15 VMs fit on the 2 hosts of new; limited by memory"
     )
 
 
 def test_vms_that_do_not_fit_are_named_with_the_reason(ask) -> None:
     told = ask(platform(1)).out.splitlines()
     assert told[0] == "6 of 15 VMs do not fit on the only host of new"
-    remedy = "with 1 more host like new-1, all VMs fit (2 if any one may fail)"
-    assert told[1] == f"  default: memory is short; {remedy}"
+    remedy = "with 1 more host like new-1, all VMs fit (2 to tolerate a host failure)"
+    assert told[1] == f"  default: limited by memory; {remedy}"
     assert "1 lacks memory (largest free 0 B, 8 GiB wanted)" in told[2]
 
 
@@ -87,7 +90,7 @@ def test_vms_that_are_larger_than_any_host(ask) -> None:
     assert told[0] == "9 of 15 VMs do not fit on the 5 hosts of new"
     remedy = "with 7 more hosts like n-1, the others fit"
     assert told[1].startswith(
-        f"  default: 2 VMs are larger than any host; memory is short; {remedy}"
+        f"  default: 2 VMs are larger than any host; limited by memory; {remedy}"
     )
 
 
@@ -122,7 +125,7 @@ storage: {arrays: [{name: t, datastores: [{name: e, capacity: 1TiB}, {name: f, c
     told = fusion("study", str(old), "--into", str(new)).out
     assert "1 of 3 VMs does not fit" in told
     assert "v-3 cannot run there: no datastore has room for its thick volume" in told
-    assert "no host there has lan; create what is missing before the move" in told
+    assert "no new host has lan; create what is missing before the move" in told
 
 
 def test_admission_control_there_leaves_the_last_waves_out(ask) -> None:
@@ -131,7 +134,7 @@ def test_admission_control_there_leaves_the_last_waves_out(ask) -> None:
     assert [each["vms"] for each in found["waves"]] != []
     assert found["clusters"][0]["left_out"] == 2
     assert "cluster c" in found["left_out"][0]["why"]
-    assert "c: admission control keeps the room that is left" in ask(there).out
+    assert "c: admission control reserves the remaining capacity" in ask(there).out
 
 
 # --- waves
@@ -149,7 +152,7 @@ def test_waves_are_even_and_empty_present_hosts(ask) -> None:
 
 def test_the_first_waves_may_fit_where_the_last_do_not(ask) -> None:
     told = ask(platform(2), "--waves=3").out.splitlines()
-    assert told[2] == "  up to wave 1, all VMs fit, and any host may fail"
+    assert told[2] == "  up to wave 1, all VMs fit, even if any one host fails"
     told = ask(platform(1), "--waves=3", "--tolerated-hosts=0").out.splitlines()
     assert told[2] == "  up to wave 1, all VMs fit"
     found = ask(platform(1), "--waves=3", "--json").document
@@ -221,11 +224,13 @@ def test_clusters_move_to_others(written: list[str], from_clusters: dict, ask) -
          "example --map a=gold"),
         (["--map=a=golt"], "--map: the new platform has no cluster 'golt'; did you mean gold?"),
         (["--map=c=gold"], "--map: the estate has no cluster 'c'; there are a, b"),
-        (["--map=a"], "--map: 'a' is no pair; write for example old=new"),
+        (["--map=a"], "--map: 'a' is not a pair; write for example old=new"),
         (["--map=a=gold", "--map=a=B"], "--map: a has two destinations; leave one out"),
         (["--map=a=gold", "--waves=0"], "--waves: 0 is not possible; write 1 to 100"),
-        (["--question=headroom"], "--question: not with --into, which has an answer of its own; "
-         "leave one of them out"),
+        (
+            ["--question=headroom"],
+            "--question: not with --into, which is a separate question; leave one of them out",
+        ),
     ],
 )  # fmt: skip
 def test_mistakes_are_one_sentence(options: list[str], sentence: str, ask) -> None:
@@ -267,5 +272,5 @@ def test_further_losses_that_leave_room(ask) -> None:
     kind = "count: 2, cores: 32, mhz: 2000, memory: 64GiB"
     racks = "\n".join(f'  - {{name: "r{n}-{{}}", rack: r{n}, {kind}}}' for n in range(3))
     found = ask(f"datacenter: new\nhosts:\n{racks}")
-    assert "there is even room for the VMs of any 4 hosts at once or any rack" in found.out
-    assert "even room" not in ask(platform(3)).out
+    assert "the VMs fit even after the failure of any 4 hosts at once or any rack" in found.out
+    assert "fit even after" not in ask(platform(3)).out

@@ -40,7 +40,7 @@ def test_the_text_names_assumed_and_missing_curves(studied):
     ended = studied(", power: milan")
     text = " ".join(ended.out.split())
     assert f"2 {ASSUMED}" in text
-    assert "2 of 4 hosts have no power curve, so that their energy is unknown" in text
+    assert "2 of 4 hosts have no power curve, so their energy use is unknown" in text
     assert "kWh" not in text
 
 

@@ -48,15 +48,15 @@ def test_new_hosts_replace_the_present_ones(kind: str, ask) -> None:
 def test_limits_hold_on_new_hosts(ask) -> None:
     told = ask("--buy", KIND, "--limit=vcpus-per-core=1", "--tolerated-hosts=1").out.splitlines()
     assert told[:2] == [
-        "a: 5 new hosts in place of 8 are enough, and any one of them may fail; vCPUs per core "
-        "decide",
-        "  with 4, cluster a could not lose a host",
+        "a: 5 new hosts in place of 8 are enough, with reserve for the failure of any one; "
+        "limited by vCPUs per core",
+        "  with 4, cluster a could not tolerate the loss of a host",
     ]
 
 
 def test_vms_that_are_too_large_for_new_hosts(ask) -> None:
     told = ask("--buy", "cores: 2, mhz: 2600, memory: 64GiB, dom0: none").out
-    assert "a: no number of such hosts holds all its VMs" in told
+    assert "a: its VMs do not fit on any number of such hosts" in told
     assert "b: 5 new hosts in place of 6 are enough" in told
 
 

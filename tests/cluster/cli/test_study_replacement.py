@@ -53,7 +53,7 @@ def test_the_power_of_new_hosts_is_beside_that_of_the_present_ones(ask, tmp_path
     assert answer["mean_watts"] == pytest.approx((300 + 200) / 2)
     assert answer["mean_watts_if_any_host_may_fail"] == pytest.approx(2 * (250 + 200) / 2)
     assert "0.45 kW" in (tmp_path / "out" / "report.html").read_text(encoding="utf-8")
-    assert "2 new hosts would draw 0.45 kW on average, in place of 0.50 kW" in ask(kind).out
+    assert "2 new hosts would draw 0.45 kW on average, instead of 0.50 kW" in ask(kind).out
     assert "1 new host would draw 0.25 kW" in ask(kind, "--tolerated-hosts", "0").out
 
 

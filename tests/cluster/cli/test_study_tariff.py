@@ -44,7 +44,7 @@ def test_costs_are_beside_the_energy_in_all_forms(files, tmp_path, fusion: Fusio
     assert policy["co2_kg"] == pytest.approx(2 * CO2_KG)
     assert found.document["currency"] == "EUR"
     page = (tmp_path / "out" / "report.html").read_text(encoding="utf-8")
-    assert "Price of the energy in EUR" in page
+    assert "Energy cost in EUR" in page
     assert "Price of a kWh: 0.05 to 0.1" in page
     with (tmp_path / "out" / "policies.csv").open() as table:
         (row,) = csv.DictReader(table)
@@ -55,8 +55,8 @@ def test_the_text_has_them(files, fusion: Fusion):
     lines = fusion("study", *files, "--policy", "static").out.splitlines()
     assert [line.split() for line in lines[1:4]] == [
         ["Energy", "3.60", "kWh"],
-        ["Price", "of", "the", "energy", "0.24", "EUR"],
-        ["CO2", "of", "the", "energy", "0.8", "kg"],
+        ["Energy", "cost", "0.24", "EUR"],
+        ["CO2", "emissions", "0.8", "kg"],
     ]
     table = fusion("study", *files, "--policy", "static", "--policy", "thr-mmt").out
     assert table.splitlines()[2] == "one: 1 host, 1 VM, 1d, prices in EUR"

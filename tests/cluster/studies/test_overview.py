@@ -54,12 +54,16 @@ def test_sentences_name_the_fullest_cluster_and_why(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("memory: 1GiB", "memory: 8GiB"))
     first, second, *_ = sentences(found)
     assert first.startswith("default fills up first: its VMs need 75 % of the memory")
-    assert second == "default could not lose a host: without h-1, its VMs need 150 % of the memory"
+    assert second == (
+        "default could not tolerate a host failure: without h-1, its VMs need 150 % of the memory"
+    )
 
 
 def test_pins_are_the_reason_where_there_is_room(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("count: 3,", "count: 3, pinned_to: h-1,"))
-    assert sentences(found)[1].endswith("lose a host: 3 of its VMs can run on one host only")
+    assert sentences(found)[1].endswith(
+        "tolerate a host failure: 3 of its VMs can run on one host only"
+    )
 
 
 def test_thin_volumes_can_outgrow_their_datastore(tmp_path):
@@ -74,7 +78,7 @@ def test_clusters_with_many_vcpus_are_named(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("count: 3, vcpus: 1", "count: 9, vcpus: 8"))
     (told,) = [each for each in sentences(found) if "vCPUs per core" in each]
     assert told == (
-        "default may let VMs wait for processors: it has 4.5 vCPUs per core, and 4 are usual for "
+        "default may have CPU contention: it has 4.5 vCPUs per core, while up to 4 are usual for "
         "servers"
     )
 

@@ -98,7 +98,7 @@ def test_periods_of_migrations_are_those_of_the_variant_with_most_steps():
 def test_planners_see_waiting_and_researchers_the_published_measures(compared):
     request, results = compared
     first, _, detail = page(request, results, "x", {}).rpartition("In detail")
-    assert "Energy against waiting" in first
+    assert "Energy against CPU ready" in first
     assert "SLA violation" not in first
     assert "SLA violation (SLAV)" in detail
 

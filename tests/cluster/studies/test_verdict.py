@@ -30,8 +30,8 @@ def result(policy: str, left_out: int = 0, vms: int = 0, **measures: float) -> C
                 result("a", energy_kwh=100),
                 result("b", energy_kwh=37, ready_share=0.02, migrations=9),
             ],
-            "b uses 63 % less energy than a; its VMs lack 2 % of their demand in place of 0 %; it "
-            "needs 9 migrations in place of 0",
+            "b uses 63 % less energy than a; its CPU ready time is 2 % instead of 0 %; it needs 9 "
+            "migrations instead of 0",
         ),
         (
             [result("a", energy_kwh=50), result("b", energy_kwh=60), result("c", energy_kwh=100)],
@@ -44,12 +44,12 @@ def result(policy: str, left_out: int = 0, vms: int = 0, **measures: float) -> C
         ([result("a", hosts_on=4), result("b", hosts_on=3)], "b keeps 25 % fewer hosts on than a"),
         (
             [result("a", hosts_on=4), result("b", hosts_on=4)],
-            "the policies do not differ in hosts that are on, waiting or migrations",
+            "the policies do not differ in hosts powered on, CPU ready time or migrations",
         ),
         (
             [result("a", vms=10, energy_kwh=1), result("a", 3, vms=20, energy_kwh=2)],
-            "VMs find no host in 1 of 2 variants, the fewest (3) with a, vms 20; VMs that run get "
-            "all their demand",
+            "VMs find no host in 1 of 2 variants, the fewest (3) with a, vms 20; the CPU demand "
+            "of all running VMs is met",
         ),
     ],
 )
@@ -59,4 +59,6 @@ def test_the_best_policy_is_named_with_its_price(results: list[Compared], senten
 
 def test_a_difference_within_its_interval_may_be_chance() -> None:
     second = result("b", energy_kwh=99)._replace(differences={"energy_kwh": Estimate(-1, -3, 1)})
-    assert verdict_of([result("a", energy_kwh=100), second]).caveats == ["chance may explain that"]
+    assert verdict_of([result("a", energy_kwh=100), second]).caveats == [
+        "the difference is not statistically significant"
+    ]

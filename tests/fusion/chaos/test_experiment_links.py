@@ -46,5 +46,5 @@ def test_what_would_change_nothing_is_refused() -> None:
     check_links(["cna-01"], ["vrm"], PLANES, PARTIES)
     with pytest.raises(NotFound, match="have no traffic; name other peers"):
         check_links(["san-1"], ["san-2"], PLANES, PARTIES)
-    with pytest.raises(NotFound, match=r"on storage; there is management$"):
+    with pytest.raises(NotFound, match=r"on storage, only on management$"):
         check_links(["cna-01"], ["vrm"], ["storage"], PARTIES)

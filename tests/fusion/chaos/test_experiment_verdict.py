@@ -99,11 +99,11 @@ def test_what_did_not_hold_is_told_in_words() -> None:
     asked = experiment(hypothesis(When.END, 1.0), expectations=(QUICK,))
     verdict = judge(asked, CONTROL, broken)
     assert verdict.why == (
-        '"all run" did not hold from 8s on for 2s: it came to 50 % (VMs running ≥ 100 %, '
-        "after all has healed, or not for longer than 1s). (1 more did not hold.)"
+        '"all run" did not hold for 2s, starting at 8s: the value reached 50 % (VMs running ≥ 100 '
+        "%, after recovery, except for up to 1s at a time). (1 more did not hold.)"
     )
     assert [each.sentence for each in verdict.findings] == [
-        "Did not hold from 8s on for 2s: it came to 50 %.",
+        "Did not hold for 2s, starting at 8s: the value reached 50 %.",
         "30s (expected ≤ 20s).",
     ]
     assert format_finding(verdict.findings[1]) == "RTO: 30s (expected ≤ 20s)."
@@ -126,7 +126,7 @@ def test_what_fails_without_faults_as_well_is_not_their_doing() -> None:
     broken = a_run("11115555555", rto_s=30.0)
     findings = judge(asked, broken, broken).findings
     assert [finding.judgement for finding in findings] == [Judgement.INCONCLUSIVE] * 2
-    assert "so it does without faults" in findings[0].sentence
+    assert "it also fails without faults" in findings[0].sentence
     assert findings[1].control == 30.0
     assert judge(asked, CONTROL, broken).judgement is Judgement.FAIL
 
@@ -151,7 +151,7 @@ SOON = Condition("alarm_s", Comparison.AT_MOST, 15.0, "host.dead")
     ("outcomes", "expected", "sentence"),
     [
         ({"alarms": 3.0, "alarm_s@host.dead": 7.0}, Judgement.PASS, "7s (expected ≤ "),
-        ({"alarms": 3.0, "alarm_s": 7.0}, Judgement.FAIL, "None came (expected ≤ "),
+        ({"alarms": 3.0, "alarm_s": 7.0}, Judgement.FAIL, "No alarm was raised (expected ≤ "),
         ({}, Judgement.INCONCLUSIVE, "Could not be measured"),
     ],
 )
@@ -176,14 +176,14 @@ def test_of_a_fault_that_was_not_seen_nothing_is_learned() -> None:
     assert judge(asked, CONTROL, unseen).judgement is Judgement.INCONCLUSIVE
     assert judge(asked, CONTROL, replace(run, faults=())).judgement is Judgement.INCONCLUSIVE
     stays = replace(run, faults=(replace(SEEN, unhealed="it is gone."),))
-    assert judge(asked, CONTROL, stays).why == "The fault plug could not be undone: it is gone."
+    assert judge(asked, CONTROL, stays).why == "The fault plug could not be healed: it is gone."
 
 
 def test_a_random_fault_that_stays_leaves_it_open() -> None:
     drawn = replace(SEEN, name="random-1", unhealed="it is gone.")
     run = replace(a_run("11111111111"), faults=(SEEN, drawn))
     why = judge(experiment(hypothesis(When.EDGE)), CONTROL, run).why
-    assert why == "The fault random-1 could not be undone: it is gone."
+    assert why == "The fault random-1 could not be healed: it is gone."
 
 
 def test_an_abort_condition_that_was_never_measured_leaves_it_open() -> None:
@@ -229,7 +229,7 @@ def test_nothing_held_at_an_end_that_did_not_come(when: When) -> None:
     run = replace(a_run("1111"), aborted="It was interrupted at 3.0 s.")
     (finding,) = judge(experiment(hypothesis(when)), CONTROL, run).findings
     assert finding.judgement is Judgement.INCONCLUSIVE
-    assert "for there was none" in finding.sentence
+    assert "because the run was aborted" in finding.sentence
 
 
 def test_a_fault_that_missed_one_of_its_targets_teaches_nothing_for_sure() -> None:
@@ -238,7 +238,7 @@ def test_a_fault_that_missed_one_of_its_targets_teaches_nothing_for_sure() -> No
         experiment(hypothesis(When.EDGE)), CONTROL, replace(a_run("11111111111"), faults=(part,))
     )
     assert verdict.judgement is Judgement.INCONCLUSIVE
-    assert verdict.why == "The fault plug was not seen to change anything at web-02: it is off."
+    assert verdict.why == "The fault plug had no visible effect at web-02: it is off."
 
 
 def test_what_was_ended_early_is_aborted() -> None:

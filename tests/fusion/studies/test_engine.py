@@ -160,7 +160,7 @@ def test_an_invalid_decision_is_refused(hosts, problem):
         (Plan(vms=[-1], targets=[0]), "has VM -1; there are VMs 0 to 1"),
         (Plan(vms=[0], targets=[-1]), "which has no target"),
         (Plan(off=np.array([2])), "has host 2; there are hosts 0 to 1"),
-        (Plan(vms=[0], targets=[1], duration_s=[np.nan]), "has duration_s that are no times"),
+        (Plan(vms=[0], targets=[1], duration_s=[np.nan]), "has duration_s that are not times"),
         (Plan(vms=[0], targets=[1], duration_s=[]), "of shape"),
     ],
 )

@@ -114,8 +114,8 @@ def test_runs_add_up() -> None:
 def test_the_summary_says_it_in_plain_words(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "300")
     assert list(availability_lines(ONE)) == [
-        "failovers     2 VMs ran again after a failure, half of them within 12s, the slowest "
-        "after 14s; 1 VM did not run again; the death of one host alone costs at most 20s",
+        "failovers     2 VMs recovered after a failure, median 12s, longest downtime 14s; 1 VM "
+        "did not recover; failover after a single host failure takes at most 20s",
         "clients       1,100 of 1,200 requests answered; longest time without an answer 15.5s; "
         "3 acknowledged entries lost, 0 of them from disk; "
         "the data of 1 VM could not be read at the end",

@@ -251,9 +251,9 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
 
     outcome = run(RunRequest(load(str(tmp_path / "shop.yaml")), 20.0))
     assert document_of(outcome)["services"][1] == {"name": "data", "state": "up", "lost_s": 0.0}
-    assert list(outcome_lines(outcome))[-1] == "services      none lost any time"
+    assert list(outcome_lines(outcome))[-2] == "services      no downtime"
     struck = replace(outcome, services=(web, data))
-    assert list(outcome_lines(struck))[-1].startswith("services      web lost 1")
+    assert list(outcome_lines(struck))[-2].startswith("services      web was down for 1")
 
 
 @pytest.mark.parametrize(

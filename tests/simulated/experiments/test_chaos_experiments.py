@@ -375,10 +375,10 @@ async def _idle(self: object, name: str) -> Health:
         (
             "inject",
             _refuses,
-            "The fault plug was not seen to change anything: there is no such switch.",
+            "The fault plug had no visible effect: there is no such switch.",
         ),
-        ("health", _idle, "The fault plug was not seen to change anything: nothing is seen."),
-        ("heal", _sticks, "The fault plug could not be undone: the switch is stuck"),
+        ("health", _idle, "The fault plug had no visible effect: nothing is seen."),
+        ("heal", _sticks, "The fault plug could not be healed: the switch is stuck"),
     ],
 )
 def test_what_does_not_go_as_planned_is_said(

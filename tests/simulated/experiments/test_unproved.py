@@ -106,7 +106,7 @@ def test_an_order_that_is_under_way_at_the_end_proves_nothing(tmp_path: Path) ->
     evidence = carry_out(loaded)
     assert [order.outcome for order in evidence.run.orders] == [OrderOutcome.UNDER_WAY]
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
-    assert "had not ended at the end" in evidence.verdict.why
+    assert "had not finished when the run ended" in evidence.verdict.why
 
 
 def test_an_order_outlives_a_restart_of_the_vrm(tmp_path: Path) -> None:

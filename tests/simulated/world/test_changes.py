@@ -102,8 +102,8 @@ def test_every_message_survives_with_all_its_fields(variant: int) -> None:
 @pytest.mark.parametrize(
     ("record", "mistake"),
     [
-        ({}, "no change with its instant"),
-        ({"at_s": 1.0}, "no change of a run"),
+        ({}, "not a change with a time"),
+        ({"at_s": 1.0}, "not a change of a run"),
         ({"at_s": 1.0, "request": "/fusion.v1.Vrm/Nothing", "message": {}}, "no method"),
         ({"at_s": 1.0, "request": STOP, "message": {"nothing": 1}}, "nothing"),
         ({"at_s": 1.0, "request": "/fusion.v1.Vrm/WatchEvents", "message": {}}, "stream"),

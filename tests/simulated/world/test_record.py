@@ -122,7 +122,7 @@ def test_a_damaged_manifest_is_named(
 
 
 def test_a_folder_without_a_run_is_named(tmp_path: Path) -> None:
-    with pytest.raises(FusionError, match="no recorded run"):
+    with pytest.raises(FusionError, match="not a recorded run"):
         read_manifest(tmp_path)
     (tmp_path / "manifest.json").write_text("{")
     with pytest.raises(FusionError, match="not JSON"):

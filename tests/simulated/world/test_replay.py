@@ -107,14 +107,14 @@ def test_other_code_and_libraries_are_named() -> None:
         "recorded with numpy 1.0, this is 2.0",
     ]
     assert differences(then, replace(then, clean=False)) == [
-        "the code of commit abc was or is changed"
+        "the code of commit abc has uncommitted changes, or had them when the run was recorded"
     ]
 
 
 def test_another_version_is_named_outside_git_too() -> None:
     now = replace(ORIGIN, commit=None, clean=None)
     assert differences(now, now) == []
-    for code, said in (("0123456789abcdef", "hash 0123456789ab;"), (None, "noted no hash")):
+    for code, said in (("0123456789abcdef", "hash 0123456789ab;"), (None, "recorded no hash")):
         (sentence,) = differences(replace(now, code=code), now)
         assert sentence.startswith("recorded by another version")
         assert said in sentence

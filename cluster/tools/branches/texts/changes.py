@@ -72,7 +72,7 @@ def _split(text: str) -> Iterator[list[str]]:
                 yield words
                 words = []
     except ValueError:
-        raise InvalidInput(f"{text!r}: a quotation mark has no counterpart") from None
+        raise InvalidInput(f"{text!r}: a quotation mark is not closed") from None
     if words:
         yield words
 

@@ -36,7 +36,7 @@ def requests(action: str, words: Sequence[str], scene: Scene) -> Iterator[SentRe
     rest = [word for word in words if word.lower() not in ("force", "--force")]
     force = len(rest) < len(words)
     if force and action not in _FORCIBLE:
-        raise InvalidInput(f"{action} has no force; only {' and '.join(_FORCIBLE)} have")
+        raise InvalidInput(f"{action} cannot be forced; only {' and '.join(_FORCIBLE)} can")
     options = ["--mode=force"] if force else []
     if action == MIGRATE:
         rest, destination = _with_destination(rest, scene)

@@ -78,4 +78,4 @@ class Scene:
         for name in names:
             if name.lower() == written.lower():
                 return name
-        raise InvalidInput(f"{written!r} is no cluster; there is {' and '.join(names)}")
+        raise InvalidInput(f"{written!r} is not a cluster; there is {' and '.join(names)}")

@@ -68,7 +68,7 @@ def settings(words: Sequence[str], scene: Scene) -> list[Change]:
     cluster, text = scene.cluster(words[0]), " ".join(words[1:])
     parts = _KEY.split(text)
     if parts[0].strip() or len(parts) < 3:
-        raise InvalidInput(f"{text!r} is no setting; write for example drs.automation=off")
+        raise InvalidInput(f"{text!r} is not a setting; write for example drs.automation=off")
     request = balancing_pb2.ConfigureBalancingRequest(cluster=cluster)
     changes: list[Change] = []
     for written, value in zip(parts[1::2], parts[2::2], strict=True):
@@ -93,7 +93,7 @@ def replaced_policy(words: Sequence[str], scene: Scene) -> ReplacedPolicy:
         return ReplacedPolicy(scene.at_s, cluster, reference)
     if name.lower() not in list(Placement):
         built_in = " or ".join(Placement)
-        raise InvalidInput(f"{name!r} is no policy; write path.py:Name, {built_in}")
+        raise InvalidInput(f"{name!r} is not a policy; write path.py:Name, {built_in}")
     return ReplacedPolicy(scene.at_s, cluster, name.lower())
 
 

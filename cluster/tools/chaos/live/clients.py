@@ -92,8 +92,8 @@ async def added_clients(
     except grpc.aio.AioRpcError as failure:
         why = failure.details() or failure.code().name
         raise Refused(
-            f"the running datacenter took no more clients: {why}; shut it down with 'fusion down', "
-            "and one is launched that has all"
+            f"the running datacenter accepted no more clients: {why}; shut it down with 'fusion "
+            "down', so that the experiment launches its own"
         ) from failure
     try:
         yield (*(row for row in choice.rows if row >= 0), *added)

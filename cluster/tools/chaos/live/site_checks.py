@@ -75,5 +75,5 @@ async def _running(network: Network) -> set[str]:
     try:
         answer = await VrmStub(network.channel(VRM)).ListVms(query, timeout=ANSWER_S)
     except grpc.aio.AioRpcError as failure:
-        raise FusionError("the invariants could not be checked: a VRM is silent") from failure
+        raise FusionError("the invariants could not be checked: a VRM does not answer") from failure
     return {vm.spec.name for vm in answer.vms if vm.state == common_pb2.VM_STATE_RUNNING}

@@ -20,10 +20,10 @@ def blast_radius(blast: BlastRadius) -> Markup:
     beyond = [name for name in blast.actual if name not in carried | planned]
     return element(
         "div",
-        _part("Planned, and struck", "struck", both),
-        _part("Struck with their hosts", "carried", with_hosts) if with_hosts else None,
-        _part("Planned, and spared", "spared", spared),
-        _part("Struck beyond the plan", "beyond", beyond),
+        _part("Affected as planned", "struck", both),
+        _part("Affected through their hosts", "carried", with_hosts) if with_hosts else None,
+        _part("Planned, but not affected", "spared", spared),
+        _part("Affected, but not planned", "beyond", beyond),
         class_="blast",
     )
 

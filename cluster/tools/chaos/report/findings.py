@@ -32,9 +32,9 @@ OF_ANSWERS = ("answered_share", "latency_p95_s", "longest_gap_s", "availability"
 
 #: Said where VMs send each other requests, for readers who expect services of several tiers.
 ON_ITS_OWN = (
-    "Each VM answers its clients on its own: an answer does not wait for the VMs behind it. Name "
-    "what belongs together as 'services' in the datacenter file, and the figures of services show "
-    "what users see."
+    "Each VM answers its clients without waiting for the VMs that it depends on. To measure what "
+    "users see, group the VMs under 'services' in the datacenter file, and use the service "
+    "figures."
 )
 
 _MOST_WARNINGS = 6  # the others are folded
@@ -82,13 +82,13 @@ def warnings(evidence: Evidence) -> Markup | None:
     """Return the warnings: broken invariants, and faults that had no effect or were not undone."""
     run = evidence.run
     texts = [f"Aborted: {run.aborted}"] if run.aborted not in {"", evidence.verdict.why} else []
-    texts += [f"Invariant broken: {violation}" for violation in run.violations]
+    texts += [f"Invariant violated: {violation}" for violation in run.violations]
     texts += [
-        f"Invariant broken without any fault: {violation}"
+        f"Invariant violated without any fault: {violation}"
         for violation in evidence.control.violations
     ]
     texts += [
-        f"Not undone: {fault.name} ({', '.join(fault.targets)}): {fault.unhealed}"
+        f"Not healed: {fault.name} ({', '.join(fault.targets)}): {fault.unhealed}"
         for fault in run.faults
         if fault.unhealed
     ]
@@ -127,7 +127,7 @@ def measures(evidence: Evidence) -> list[Markup]:
         ("Time to alert", alerted_after_s(run), f"until {alert.name} of {alert.of} fired")
         if alert
         else ("Time to alert", None, ""),
-        ("All running again", recovered_after_s(run), "after the first fault"),
+        ("All VMs recovered", recovered_after_s(run), "after the first fault"),
     )
     measured = [
         (name, format_seconds(after_s), note)
@@ -179,15 +179,15 @@ def _without_faults(evidence: Evidence, figure: str) -> str:
 _MOST_IN_A_ROW = 5
 _ALARM, _DETECT = "Time to alarm", "Time to detect"
 _ALARM_AND_DETECT = (
-    "An alarm is raised as soon as a host falls silent. The host counts as lost only when the VRM "
-    "is sure, for its VMs must never run twice: the time to detect lasts until then, so it may be "
-    "the longer one."
+    "An alarm is raised as soon as a host misses its heartbeats. The VRM declares the host failed "
+    "only when it is certain, because a VM must never run twice. The time to detect can therefore "
+    "be longer than the time to alarm."
 )
 
 _OUTCOMES = (
     ("Service downtime", "service_lost_s", ""),
-    (_DETECT, "detection_s", "from the last sign of life until the loss was certain"),
-    ("Longest failover", "rto_s", "from the last sign of life until the VM ran again"),
+    (_DETECT, "detection_s", "from the last heartbeat until the failure was confirmed"),
+    ("Longest failover", "rto_s", "from the last heartbeat until the VM ran again"),
     ("Longest gap", "longest_gap_s", ""),
     ("Availability", "availability", ""),
     ("Lost durable entries", "lost_durable_entries", ""),

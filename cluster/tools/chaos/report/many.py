@@ -81,7 +81,7 @@ def _differences(campaign: ReportedCampaign) -> Markup | None:
     ]
     headings = ("Figure", "Difference", "#Seeds", "#Mean", "#Interval", "Significant")
     return folded_table(
-        "Differences, seed by seed", format_count(len(rows), "difference"), headings, rows
+        "Differences on the same seeds", format_count(len(rows), "difference"), headings, rows
     )
 
 

@@ -27,7 +27,7 @@ MOVED = "moved"
 #: Style classes of migrations, with their meaning, in the order of the key.
 _STYLES = {
     "moved": "on request",
-    "evacuated": "off a host that is taken out of use",
+    "evacuated": "to evacuate a host",
     "balanced": "by balancing or power management",
     "unmoved": "did not move",
 }

@@ -46,8 +46,8 @@ def overview(campaign: ReportedCampaign) -> list[Child]:
     notes = [f"Always 0: {', '.join(silent)}."] if silent else []
     if len(campaign.trials) > 1:
         notes.append(
-            f"Below a range is the difference from {campaign.trials[0].name}, seed by seed, where "
-            "it is larger than chance explains (95 %)."
+            f"Below each range is the difference from {campaign.trials[0].name} on the same "
+            "seeds, where statistically significant (95 % confidence)."
         )
     notes += [sentence for trials in campaign.trials if (sentence := _not_passed(trials, campaign))]
     return [
@@ -136,7 +136,7 @@ def _verdicts(campaign: ReportedCampaign) -> Markup:
         judged = list(trials.judgements.values())
         counts = [(each, judged.count(each)) for each in Judgement if each in judged]
         words = [badge(each, f"{count:,} {JUDGEMENTS[each].lower()}") for each, count in counts]
-        cells.append(element("td", words or "no seed has ended", class_="number verdicts"))
+        cells.append(element("td", words or "no run has finished", class_="number verdicts"))
     if len(cells) == 1:
         cells.append(element("td", f"of {format_count(len(judged), 'seed')}", class_="number"))
     return element("tr", element("th", "Verdicts", scope="row"), cells)
@@ -187,7 +187,7 @@ def _table(
         )
         for key in keys
     ]
-    headings = ("Mean", "Least to most") if alone else names
+    headings = ("Mean", "Range") if alone else names
     head = [element("th", name, scope="col", class_="number") for name in headings]
     table = element(
         "table",

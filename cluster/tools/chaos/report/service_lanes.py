@@ -12,8 +12,8 @@ from fusion.chaos.experiment.formatting import format_count, format_seconds, for
 
 _DOWN, _PARTLY, _DEGRADED = "broken", "doubtful", "wanted"
 _EXPLAINED = {
-    _DOWN: "nobody has an answer",
-    _PARTLY: "some users have none",
+    _DOWN: "down for all users",
+    _PARTLY: "down for some users",
     _DEGRADED: "degraded",
 }
 

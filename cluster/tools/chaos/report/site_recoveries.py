@@ -17,7 +17,7 @@ _HEADINGS = ("#Step", "VMs", "#Started", "#Answered")
 _CAUSES = {
     RecoveryKind.PLANNED: "took over {} as planned",
     RecoveryKind.FORCED: "took over {} by force",
-    RecoveryKind.RESUMED: "started {} again, since the other site gave its failover up",
+    RecoveryKind.RESUMED: "started {} again, since the other site abandoned its failover",
     RecoveryKind.TEST: "tested {}",
 }
 
@@ -41,14 +41,17 @@ def _course(recovery: SiteRecovery) -> str:
     if recovery.lasted_s is None:
         return f"{began} Not all VMs answered: {recovery.problem or 'the run ended before'}."
     lasted, bound = format_seconds(recovery.lasted_s), format_seconds(recovery.bound_s)
-    return f"{began} All VMs answered after {lasted}; the formula allows {bound}."
+    return f"{began} All VMs answered after {lasted}; the calculated limit is {bound}."
 
 
 def _loss(recovery: SiteRecovery, run: Run) -> str:
     """Return a sentence on what the ledgers lack, which only a recovery by force may cause."""
     if recovery.kind != RecoveryKind.FORCED:
         return ""
-    copy = f"The copy was {format_seconds(recovery.began_s - recovery.copy_s)} old at the order."
+    copy = (
+        f"The copy was {format_seconds(recovery.began_s - recovery.copy_s)} old when the failover "
+        "was requested."
+    )
     vms = {vm for step in recovery.steps for vm in step.vms}
     clients = [client for client in run.clients if client.vm in vms]
     if not clients or any(client.lost is None for client in clients):

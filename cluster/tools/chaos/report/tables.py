@@ -44,8 +44,16 @@ def tables(evidence: Evidence) -> list[Markup]:
 # A heading that begins with # is that of a numeric column.
 _FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Ended", "Observed", "Undone")
 _OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
-_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "When, and without what")
-_CLIENTS = ("Client", "VM", "#Requests", "#Answered", "#Longest gap", "#Lost", "#Lost, durable")
+_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "Periods and causes")
+_CLIENTS = (
+    "Client",
+    "VM",
+    "#Requests",
+    "#Answered",
+    "#Longest gap",
+    "#Lost",
+    "#Lost durable entries",
+)
 _TRAFFIC = ("Traffic", "From", "To", "#Requests", "#Answered", "#Longest gap")
 _FAILOVERS = ("VM", "From", "To", "Cause", "#Began", "#Took", "Phases", "Outcome")
 _MIGRATIONS = ("VM", "From", "To", "#Began", "#Took", "#Paused", "Cause", "Outcome")

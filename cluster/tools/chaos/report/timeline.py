@@ -59,7 +59,7 @@ _STYLES = {
 }
 #: Explanations of states whose names are not clear.
 _EXPLAINED = {
-    LOST: "lost, and not noticed yet",
+    LOST: "failed, not yet detected",
     UNKNOWN: "unknown to the VRM",
     "disconnected": "silent",
 }
@@ -80,7 +80,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
         group(
             "Faults",
             rows_as_lanes(axis, [_fault(fault, axis) for fault in run.faults], "fault"),
-            key=[key_entry("fault", "a fault; the ground is shaded while any lasts")],
+            key=[key_entry("fault", "a fault; the background is shaded while any fault is active")],
         ),
         group("Orders", order_lanes(axis, run.orders)),
         group(
@@ -152,7 +152,7 @@ def _fault(fault: ObservedFault, axis: TimeAxis) -> Row:
     lasted = format_seconds(_until(fault.ended_s, axis) - fault.began_s)
     title = f"{fault.name}: {kind} of {targets} from {format_seconds(fault.began_s)} for {lasted}"
     notes = [] if fault.observed else ["not observed"]
-    notes += [f"not undone: {fault.unhealed}"] if fault.unhealed else []
+    notes += [f"not healed: {fault.unhealed}"] if fault.unhealed else []
     bar = Bar(fault.began_s, _until(fault.ended_s, axis), "fault", title, fault.name)
     return Row(f"{kind}: {format_names(fault.targets, _MOST_TARGETS)}", [bar], "; ".join(notes))
 
@@ -211,7 +211,7 @@ def _clients(axis: TimeAxis, clients: Sequence[ClientResult]) -> list[Markup]:
     points = [point for client in clients for point in client.latencies]
     if any(value_s > 0 for _, value_s in points):
         label = f"Latency of {format_count(len(clients), 'client')}"
-        note = element("small", "the slowest answers; logarithmic")
+        note = element("small", "highest latency; logarithmic scale")
         lanes.append(lane([label, note], scatter(axis, label, points)))
     return lanes
 

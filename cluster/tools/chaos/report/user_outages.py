@@ -22,7 +22,7 @@ from fusion.health.verdict import Observations, VmCounts, assess
 #: Limits of the rows, and of the faults and targets that a row names.
 MOST, NAMED = 20, 3
 
-_HEADINGS = ("Users lost", "Fault", "#Began", "#Lasted")
+_HEADINGS = ("Users affected", "Fault", "#Began", "#Lasted")
 
 
 def outages_of(run: Run) -> list[Outage]:

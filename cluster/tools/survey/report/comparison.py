@@ -26,12 +26,16 @@ def changes(comparison: Comparison, name: str, page: str) -> list[Markup]:
     headings = ("Service", f"#{name}", f"#{comparison.name}", "#Difference (90 %)", "Objective")
     rows = [_row(change) for change in comparison.services]
     return [
-        element("p", "Expected downtime in a year; both designs have the same unknown rates."),
+        element(
+            "p",
+            "Expected downtime in a year; both designs are compared under the same uncertain "
+            "failure rates.",
+        ),
         grid("Effect on services", headings, rows),
         *(element("p", f"Assumed there: {each}", class_="note") for each in comparison.assumptions),
         element(
             "p",
-            "Weak spots that remain or are new have their numbers on the ",
+            "Remaining and new weak spots are numbered as on the ",
             element("a", f"page of {comparison.name}", href=page),
             ".",
         ),

@@ -37,8 +37,9 @@ def failures(result: SurveyResult) -> list[Child]:
     return [
         element(
             "p",
-            "Time without answers; “repair”: the service does not return by itself. A number "
-            "such as +2 counts equal parts, whose failures have the same effect.",
+            "Downtime of each service. “repair” means that the service stays down until the part "
+            "is repaired. A number such as +2 counts equivalent parts, whose failures have the "
+            "same effect.",
             class_="note",
         ),
         element(

@@ -85,7 +85,7 @@ def _sources(result: SurveyResult) -> Markup | None:
         "Failure",
         "#Each part fails",
         "#Repair (median)",
-        "#Within a factor",
+        "#Uncertainty factor",
         "Source",
     )
-    return folded_table("Rates of failures", "and their sources", headings, rows, least=40)
+    return folded_table("Failure rates", "and their sources", headings, rows, least=40)

@@ -13,7 +13,7 @@ _HEADINGS = (
     "Service",
     "#Forecast",
     "#Simulated",
-    "#By chance alone",
+    "#Range of random variation",
     "#Forecast for these failures",
     "Judgement",
 )

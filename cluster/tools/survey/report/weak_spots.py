@@ -24,8 +24,8 @@ def weak_spots(result: SurveyResult) -> list[Markup]:
     key = element(
         "p",
         key_entry("fault", "the failure, until its repair"),
-        key_entry("gap", "nobody has an answer"),
-        key_entry("doubtful", "some users have none"),
+        key_entry("gap", "down for all users"),
+        key_entry("doubtful", "down for some users"),
         class_="legend",
     )
     note = element("p", "Run the commands in the folder of this page.", class_="note")

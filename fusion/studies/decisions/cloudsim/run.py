@@ -90,7 +90,7 @@ def _check(estate: Estate, until_s: float, moves: bool) -> None:
         name = estate.vm_groups[int(lasting_s.argmax())].name
         raise InvalidInput(
             f"VM {name} would migrate for longer than a step of {STEP_S:g} s, which the rules of "
-            "CloudSim do not have; study this file by the usual rules"
+            "CloudSim do not allow; study this file by the usual rules"
         )
 
 

@@ -188,17 +188,20 @@ def test_faults_to_come_are_left_out() -> None:
     [
         ("", "a branch needs a change; write for example 'migrate db-01'"),
         (" ; ", "a branch needs a change"),
-        ("migrate 'db-01", "a quotation mark has no counterpart"),
+        ("migrate 'db-01", "a quotation mark is not closed"),
         ("migrte db-01", "'migrte' is neither a request nor a fault; did you mean migrate?"),
         ("crash cna-01", "did you mean host_crash?"),
         ("migrate", "migrate needs a VM; write for example migrate web-01"),
         ("enter_maintenance", "needs a host; write for example enter_maintenance cna-01"),
-        ("migrate db-1", "'db-1' is the name of no VM; did you mean db-01?"),
-        ("migrate db-01 cna-99", "'cna-99' is the name of no VM or host; did you mean cna-08?"),
+        ("migrate db-1", "'db-1' is not the name of any VM; did you mean db-01?"),
+        (
+            "migrate db-01 cna-99",
+            "'cna-99' is not the name of any VM or host; did you mean cna-08?",
+        ),
         ("migrate db-01 to cna-*", "'cna-*' matches 8 hosts; write one of them"),
         ("migrate db-01 to", "needs one host"),
-        ("pause db-01 force", "pause has no force; only stop and reboot have"),
-        ("host_crash db-01 for 5s", "'db-01' is the name of no host; there are cna-01"),
+        ("pause db-01 force", "pause cannot be forced; only stop and reboot can"),
+        ("host_crash db-01 for 5s", "'db-01' is not the name of any host; there are cna-01"),
         ("host_crash cna-01 for soon", "'soon' is not a duration"),
         ("host_crash cna-01 for 0s", "it lasts 0s; write for example 60s"),
         ("guest_crash db-01 for 5s", "guest_crash has no duration; leave 'for 5s' out"),
@@ -208,12 +211,12 @@ def test_faults_to_come_are_left_out() -> None:
         ("node_loss cna-01 for 5s", "in the simulated world a node is the process"),
         ("uplink_down eth0 for 5s", "there is none without 'networks' in the datacenter file"),
         ("set production", "write for example set default drs.automation=off"),
-        ("set production drs", "'drs' is no setting; write for example drs.automation=off"),
-        ("set nothing drs=off", "'nothing' is no cluster; there is production"),
+        ("set production drs", "'drs' is not a setting; write for example drs.automation=off"),
+        ("set nothing drs=off", "'nothing' is not a cluster; there is production"),
         ("set production ha=off", "'ha' cannot be changed in a running datacenter; possible: drs"),
         ("set production drs.automation=maybe", "write off, manual or automatic"),
         ("set production drs.automatio=off", "unknown key; did you mean automation?"),
-        ("policy production best", "'best' is no policy; write path.py:Name, balance or pack"),
+        ("policy production best", "'best' is not a policy; write path.py:Name, balance or pack"),
         ("policy production nix.py:Best", "no file nix.py"),
         ("policy production", "write for example policy default best_fit.py:BestFit"),
         (
@@ -248,7 +251,7 @@ def test_a_fault_that_has_begun_cannot_be_left_out() -> None:
 def test_vms_that_may_be_created_are_accepted_until_the_instant_is_reached() -> None:
     scene = replace(SCENE, expected=True)
     assert only("stop made-12", scene).target == "made-12"
-    with pytest.raises(FusionError, match="'made-12' is the name of no VM"):
+    with pytest.raises(FusionError, match="'made-12' is not the name of any VM"):
         changes_of("stop made-12", SCENE)
     assert PartyRole.VM in scene.parties.names
 

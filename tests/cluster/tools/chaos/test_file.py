@@ -206,17 +206,23 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"faults": [a_fault(kind="host_crush")]},
             "faults[0].kind: 'host_crush' is not a kind of fault; did",
         ),
-        ({"faults": [a_fault(targets="cna-99")]}, "faults[0].targets: 'cna-99' is the name of no"),
+        (
+            {"faults": [a_fault(targets="cna-99")]},
+            "faults[0].targets: 'cna-99' is not the name of any",
+        ),
         (
             {"faults": [a_fault(targets={"rack": "r9"})]},
-            "faults[0].targets: 'r9' is no rack; there are r1",
+            "faults[0].targets: 'r9' is not a rack; there are r1",
         ),
         ({"faults": [a_fault(targets={})]}, "faults[0].targets: empty; write for example"),
         (
             {"faults": [{"kind": "guest_hang", "at": "2s"}]},
             "faults[0].targets: missing; write for example targets: {role: vm, count: 1}",
         ),
-        ({"faults": [a_fault(targets="web-01")]}, "faults[0].targets: 'web-01' is the name of no"),
+        (
+            {"faults": [a_fault(targets="web-01")]},
+            "faults[0].targets: 'web-01' is not the name of any",
+        ),
         ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; write key:"),
         (
             {"faults": [a_fault(targets={"role": "vm"})]},
@@ -249,7 +255,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets={"host_of": "cna-01"})]},
-            "faults[0].targets: 'cna-01' is the name of no VM; there are web-01, web-02",
+            "faults[0].targets: 'cna-01' is not the name of any VM; there are web-01, web-02",
         ),
         (
             {"faults": [a_fault(kind="partition", peers="cna-01")]},
@@ -257,8 +263,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="partition", peers="vrm", planes=["storage", "service"])]},
-            "faults[0]: partition has no effect: nothing passes between them on storage, "
-            "service; there is management",
+            "faults[0]: partition has no effect: its targets and peers have no traffic on "
+            "storage, service, only on management",
         ),
         (
             {
@@ -510,11 +516,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"orders": [{"fail_over": "shop"}]},
-            "orders[0].fail_over: 'shop' is the name of no site group; there is none without",
+            "orders[0].fail_over: 'shop' is not the name of any site group; there is none without",
         ),
         (
             {"orders": [{"power_off": "web-01"}]},
-            "orders[0].power_off: 'web-01' is the name of no host",
+            "orders[0].power_off: 'web-01' is not the name of any host",
         ),
         ({"durations": "3s"}, "durations: unknown key; did you mean duration?"),
     ],

@@ -145,7 +145,7 @@ class TestThePage:
 
     def test_tells_why_each_vm_migrated_and_hosts_were_switched(self) -> None:
         words = told(chaos_evidence.balanced())
-        for cause in ("on request", "off a host that is taken out of use", "by balancing"):
+        for cause in ("on request", "to evacuate a host", "by balancing"):
             assert cause in words
         assert "cna-02, rule" in words
         assert "Reason: VM web-14 from cna-01 to cna-02: must not run with web-13" in words
@@ -221,7 +221,7 @@ class TestThePage:
     def test_warns_of_what_could_not_be_undone(self) -> None:
         words = told(chaos_evidence.aborted())
         assert "Aborted: vms_running_share <= 0.5 held for 3 s" in words
-        assert "Not undone: the link is cut (cna-03): cna-03 does not answer" in words
+        assert "Not healed: the link is cut (cna-03): cna-03 does not answer" in words
         assert "Not observed: the link is cut" in words
 
     def test_folds_warnings_beyond_the_first(self) -> None:
@@ -279,8 +279,8 @@ class TestThePage:
 
     def test_explains_why_an_alarm_comes_before_the_loss_is_certain(self) -> None:
         words = told(chaos_evidence.passed())
-        assert "the time to detect lasts until then" in words
-        assert "the time to detect lasts" not in told(chaos_evidence.inconclusive())
+        assert "The time to detect can therefore be longer" in words
+        assert "The time to detect can" not in told(chaos_evidence.inconclusive())
 
     @pytest.mark.parametrize(("lost", "judgement"), [(0.0, "pass"), (3.0, "fail")])
     def test_says_what_was_measured_once(self, lost: float, judgement: str) -> None:

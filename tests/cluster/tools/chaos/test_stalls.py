@@ -43,7 +43,7 @@ def test_a_stall_makes_a_run_inconclusive_and_a_wait_does_not():
     calm = judge(experiment, RUN, RUN)
     waited = replace(RUN, waited_s={"stalled": 29.8, "behind": 0.4, "paused": 0.2})
     assert judge(experiment, RUN, waited) == calm
-    assert explain_waits(waited).startswith("Time waited 30s for this machine;")
+    assert explain_waits(waited).startswith("Emulated time waited 30s for this machine;")
     verdict = judge(experiment, RUN, replace(RUN, stalls=("vrm did not run for 5s at 30s",)))
     assert verdict.judgement is Judgement.INCONCLUSIVE
     assert "vrm did not run for 5s" in verdict.why

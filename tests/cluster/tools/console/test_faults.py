@@ -105,7 +105,7 @@ def test_the_table_has_the_end_of_a_fault(world: SimulatedWorld) -> None:
     [
         ({}, "kind: write one of"),
         ({"kind": "host_crash"}, "targets: missing; name a host"),
-        ({"kind": "host_crash", "targets": ["cna-*"]}, "is the name of no host"),
+        ({"kind": "host_crash", "targets": ["cna-*"]}, "is not the name of any host"),
         ({"kind": "host_crash", "targets": ["cna-01"], "lasts": "long"}, "lasts: "),
         ({"kind": "host_crash", "targets": ["cna-01"], "latency": "1s"}, "latency: unknown here"),
         ({"kind": "slow_link", "targets": ["cna-01"], "latency": "much"}, "latency: "),

@@ -181,7 +181,7 @@ def alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     [
         (["nowhere"], "there is no folder nowhere either"),
         (["./nowhere"], "nowhere: no such folder"),
-        (["home"], "home: no recorded run"),
+        (["home"], "home: not a recorded run"),
         (["run/manifest.json"], "is a file"),
         (["run", "run", "run"], "one, or two"),
         (["run", "--force"], "--force: only with --to"),

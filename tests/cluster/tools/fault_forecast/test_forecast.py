@@ -56,7 +56,7 @@ def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) 
     assert expected.keys() == ran_s.keys()
     assert expected == pytest.approx(ran_s, abs=2.0)
     assert found.notes == (
-        () if known else ("cna-1 has been silent for 7 s, and is taken as dead",)
+        () if known else ("cna-1 has sent no heartbeat for 7 s, and is treated as failed",)
     )
     return found
 

@@ -36,7 +36,7 @@ def result(*steps: tuple[float, float]) -> Result:
 
 
 def test_an_outage_from_the_beginning_is_not_due_to_the_failure() -> None:
-    with pytest.raises(Refused, match="shop has no answer even while nothing fails"):
+    with pytest.raises(Refused, match="shop gets no answer even without a failure"):
         check_answers(result((0.5, 22.0)))
 
 

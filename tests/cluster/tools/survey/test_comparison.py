@@ -85,5 +85,5 @@ def test_differences_become_words() -> None:
 def test_a_design_for_which_no_time_was_left_is_not_compared() -> None:
     found = comparison_of(result(["shop"]), replace(result(["shop"]), runs=0, complete=False))
     texts = [text for _, text in comparison_lines(found) if text]
-    assert texts == ["new.yaml was not surveyed, since the time ended before"]
+    assert texts == ["new.yaml was not surveyed, since the time limit was reached"]
     assert "not surveyed" in "".join(changes(found, "old.yaml", ""))

@@ -49,7 +49,7 @@ def test_no_objective_is_met_by_vms_that_stay_off(tmp_path: Path, vms: int) -> N
     }
     for output in outputs(result):
         assert "at least " in output
-        assert "nothing starts app-1" in output
+        assert "nothing restarts app-1" in output
 
 
 def test_a_host_that_boots_slowly_leaves_nothing_down(tmp_path: Path) -> None:
@@ -104,5 +104,5 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
         assert "1 VM returns within 1" in output
         assert " s, 1 VM waits for the repair" in output
         assert "each running VM counts as one" in output
-        assert "taken to be in one rack" in output
-        assert "taken to be on one array" in output
+        assert "assumed to be in one rack" in output
+        assert "assumed to be on one array" in output

@@ -162,7 +162,7 @@ def catch_a_difference(datacenter: Datacenter) -> None:
 
     assert [spot.confirmed for spot in unconfirmed.weak_spots] == [False]
     assert "rack r1 loses power (not confirmed)" in [text for _, text in lines(unconfirmed, "")]
-    assert "Exact runs confirmed 0 of 1 weak spots before the time ended." in extent(unconfirmed)
+    assert "Exact runs confirmed 0 of 1 weak spots within the time limit." in extent(unconfirmed)
     assert [(spot.failure, spot.confirmed) for spot in result.weak_spots] == [
         ("rack r2 loses power", True)
     ]

@@ -99,4 +99,4 @@ def test_a_file_without_a_running_vm_is_refused(fusion: Fusion, tmp_path: Path) 
     file.write_text(FILE[: FILE.index("vms:")], encoding="utf-8")
     done = fusion("chaos", "survey", str(file))
     assert done.code == 2
-    assert "no services, and no VM that runs" in done.err
+    assert "no services and no running VMs" in done.err

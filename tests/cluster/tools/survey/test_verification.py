@@ -170,7 +170,7 @@ def test_both_figures_are_printed_and_written(fusion: Fusion, file: str, tmp_pat
     for text in (" ".join(done.out.split()), (out / "survey.html").read_text(encoding="utf-8")):
         assert f"Forecast against 3 simulated years with {found['failures']} failures" in text
         assert "too few failures to tell" in text
-        assert "Drawn as well, but did not occur" in text
+        assert "Possible, but did not occur" in text
 
 
 def test_ctrl_c_keeps_the_years_so_far(
