@@ -2,5 +2,5 @@
 
 The supervisor is a process beside the emulator, with namespaces of its own. It follows the facts
 that agents publish about guests, and starts, stops and kills programs accordingly. Roles never
-import this package. ``docs/guides/programs.md`` describes its interfaces.
+import this package. ``docs/internals/launched-runs.md`` describes its interfaces.
 """

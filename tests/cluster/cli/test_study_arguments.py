@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from pathlib import Path
 
@@ -27,11 +28,13 @@ WRITTEN = sorted(
 
 @pytest.mark.parametrize("line", WRITTEN)
 def test_commands_in_the_documentation(
-    line: str, fusion: Fusion, monkeypatch: pytest.MonkeyPatch
+    line: str, tmp_path: Path, fusion: Fusion, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     read: list[StudyArguments] = []
     monkeypatch.setattr(command, "carry_out", read.append)
-    monkeypatch.chdir(DOCS.parent)  # their policies are examples
+    monkeypatch.chdir(tmp_path)
+    for name in re.findall(r"(\w+\.py):", line):
+        assert fusion("example", name).code == 0
     assert fusion(*shlex.split(line, comments=True)[1:]).code == 0
     (arguments,) = read
     assert arguments.source in scenarios() or arguments.source.endswith(".yaml")

@@ -1,4 +1,4 @@
-"""The page on traces: its example loads, and it has every format and key."""
+"""The pages on traces: the example loads, and the reference has every format and key."""
 
 from __future__ import annotations
 
@@ -10,7 +10,9 @@ from cluster.files.datacenter.schema.schema import TracesLoad
 from cluster.files.traces.formats import Format
 from tests.cluster.files.traces.files import bitbrains
 
-PAGE = (Path(__file__).parents[4] / "docs" / "guides/traces.md").read_text(encoding="utf-8")
+DOCS = Path(__file__).parents[4] / "docs"
+PAGE = (DOCS / "guides/traces.md").read_text(encoding="utf-8")
+REFERENCE = (DOCS / "reference/trace-formats.md").read_text(encoding="utf-8")
 
 
 def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
@@ -21,6 +23,6 @@ def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
 
 
 def test_formats_and_keys_are_those_of_the_product() -> None:
-    first_cells = set(re.findall(r"^\| `([^`]+)` \|", PAGE, re.MULTILINE))
+    first_cells = set(re.findall(r"^\| `([^`]+)` \|", REFERENCE, re.MULTILINE))
     assert set(Format) <= first_cells
     assert set(TracesLoad.key_names()) - {"kind"} <= first_cells
