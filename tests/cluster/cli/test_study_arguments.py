@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+import shutil
 from pathlib import Path
 
 import pytest
@@ -20,6 +21,7 @@ WRITTEN = sorted(
     {
         line.strip()
         for page in DOCS.rglob("*.md")
+        if page.parent.name != "cli"  # its lines have placeholders
         for line in page.read_text(encoding="utf-8").splitlines()
         if line.strip().startswith("fusion study ")
     }
@@ -33,8 +35,9 @@ def test_commands_in_the_documentation(
     read: list[StudyArguments] = []
     monkeypatch.setattr(command, "carry_out", read.append)
     monkeypatch.chdir(tmp_path)
-    for name in re.findall(r"(\w+\.py):", line):
-        assert fusion("example", name).code == 0
+    for stem in re.findall(r"(\w+)\.py:", line):
+        for file in DOCS.parent.glob(f"examples/*/{stem}.*"):
+            shutil.copy(file, tmp_path)
     assert fusion(*shlex.split(line, comments=True)[1:]).code == 0
     (arguments,) = read
     assert arguments.source in scenarios() or arguments.source.endswith(".yaml")
