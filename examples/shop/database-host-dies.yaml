@@ -1,7 +1,7 @@
 # The host of the shop's database loses its power for a minute.
 question: How long do my customers wait when the host of the database dies?
 datacenter: shop.yaml
-duration: 3m
+duration: 2m
 faults:
   - {name: host-dies, kind: host_crash, at: 20s, lasts: 1m, targets: {host_of: db}}
 hypotheses:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import select
@@ -64,6 +65,12 @@ class Browser:
         )
         assert "exceptionDetails" not in said, said
         return said["result"].get("value")
+
+    def picture(self, width: int, height: int) -> bytes:
+        """Return a PNG of the top left corner of the open page."""
+        clip = {"x": 0, "y": 0, "width": width, "height": height, "scale": 1}
+        taken = self._ask("Page.captureScreenshot", clip=clip, captureBeyondViewport=True)
+        return base64.b64decode(taken["data"])
 
     def _ask(self, method: str, **parameters: object) -> dict[str, Any]:
         self._asked += 1

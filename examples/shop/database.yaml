@@ -1,0 +1,7 @@
+# One database on three hosts: the first file of the tutorial.
+hosts:
+  - {name: "cna-{}", count: 3, cores: 16, mhz: 2600, memory: 128GiB}
+vms:
+  - {name: db, vcpus: 8, mhz: 2600, memory: 32GiB, boot: 40s}
+clients:
+  - {vms: db, every: 1s}

@@ -1,0 +1,9 @@
+# The host of the database loses its power for a minute.
+question: How long is the database down when its host dies?
+datacenter: database.yaml
+duration: 2m
+faults:
+  - {kind: host_crash, targets: {host_of: db}, at: 20s, lasts: 1m}
+expectations:
+  - longest_gap_s <= 10s
+  - lost_durable_entries == 0
