@@ -31,8 +31,8 @@ def console(
         list[str] | None,
         typer.Argument(
             metavar="[NAME|DIR]...",
-            help="Running datacenter, or a folder that fusion sim --out wrote; ./DIR is always a "
-            "folder. Two folders are compared.",
+            help="Running datacenter, or a folder written by 'fusion sim --out'; ./DIR always "
+            "means a folder. Two folders are compared. Default: the running datacenter.",
         ),
     ] = None,
     *,
@@ -40,15 +40,17 @@ def console(
         Path | None,
         typer.Option(
             metavar="FILE.html",
-            help="Write the run as one page, which opens without the emulator; of a running "
-            "datacenter, its last hour.",
+            help="Save the run as one HTML file that opens without the emulator. For a running "
+            "datacenter, the file has the last hour.",
         ),
     ] = None,
-    force: Annotated[bool, typer.Option("--force", help="Replace the file of --to.")] = False,
+    force: Annotated[
+        bool, typer.Option("--force", help="Overwrite the file of --to if it exists.")
+    ] = False,
     browser: Annotated[bool, typer.Option(help="Open a browser, if there is a desktop.")] = True,
     json: Json = False,
 ) -> int:
-    """Show a datacenter on a page in the browser: live, or a recorded run with all its past."""
+    """Open the web console of a running datacenter, or of a recorded run."""
     names = what or []
     if len(names) > 2:
         raise InvalidInput(f"{len(names)} runs: give one, or two to compare them")

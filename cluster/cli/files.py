@@ -118,17 +118,28 @@ def traces(
         Path, typer.Argument(metavar="FOLDER", help="Folder to write to; created if missing.")
     ],
     *,
-    count: Annotated[int, typer.Option(min=1, max=100_000, metavar="N", help="Number of VMs.")],
+    count: Annotated[
+        int,
+        typer.Option(min=1, max=100_000, metavar="N", help="Number of traces, one for each VM."),
+    ],
     samples: Annotated[
         int,
-        typer.Option(min=1, max=1_000_000, metavar="N", help="Samples per trace; 288 are a day."),
+        typer.Option(
+            min=1,
+            max=1_000_000,
+            metavar="N",
+            help="Samples in each trace; 288 samples are one day.",
+        ),
     ] = 288,
     seed: Annotated[
-        int, typer.Option(metavar="N", help="Seed; equal seeds give equal traces.")
+        int, typer.Option(metavar="N", help="Random seed; the same seed gives the same traces.")
     ] = 1,
     json: Json = False,
 ) -> None:
-    """Write synthetic CPU traces in the PlanetLab format: one whole percentage a line."""
+    """Generate synthetic CPU load traces in the PlanetLab format.
+
+    Each VM gets one file, with one whole percentage on each line.
+    """
     from fusion.base.seeds import generator
     from fusion.vms.guest.trace import format_trace, synthetic_traces
 

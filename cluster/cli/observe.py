@@ -43,8 +43,9 @@ class _ShowsByDefault(TyperGroup):
 
 observe = typer.Typer(
     cls=_ShowsByDefault,
-    help="Dashboards and alerts: 'fusion observe [NAME|DIR]' starts Prometheus and Grafana for a "
-    "datacenter that runs or has ended, or for the folder of a simulated run or experiment.",
+    help="Show Grafana dashboards and Prometheus alerts.\n\n'fusion observe [NAME|DIR]' "
+    "starts Prometheus and Grafana for a datacenter that is running or has ended, or "
+    "for the folder of a simulated run or an experiment.",
 )
 
 
@@ -54,17 +55,17 @@ def show(
         str | None,
         typer.Argument(
             metavar="[NAME|DIR]",
-            help="Datacenter that runs or has ended, or a folder of 'fusion sim --out' or 'fusion "
-            "chaos run --report'; ./DIR is always a folder.",
+            help="Datacenter that is running or has ended, or a folder written by 'fusion sim "
+            "--out' or 'fusion chaos run --report'; ./DIR always means a folder.",
         ),
     ] = None,
     *,
     json: Json = False,
 ) -> None:
-    """Start Prometheus and Grafana on loopback until Ctrl-C; the word 'show' may be left out.
+    """Run Prometheus and Grafana on localhost until Ctrl-C; 'show' can be left out.
 
-    A simulated run is repeated with scrapes, once. If both programs run already, their address is
-    printed.
+    A simulated run is replayed once, to collect its metrics. If both programs are already running,
+    only their address is printed.
     """
     from cluster.tools.observe.finding import find_subject
     from cluster.tools.observe.session import observe_record, observe_run
@@ -210,11 +211,11 @@ def write(
     ] = "1m",
     json: Json = False,
 ) -> None:
-    """Write alert rules, recording rules and Grafana dashboards for a datacenter.
+    """Write alert rules, recording rules and dashboards for your own Prometheus and Grafana.
 
-    Delays of alerts follow from the heartbeat interval and the speed in the file; rates cover at
-    least four scrapes. A launch writes the same files to the folder of its run, with a Prometheus
-    configuration for that run.
+    The delays of alerts depend on the heartbeat interval and the speed in the datacenter file.
+    Rates cover at least four scrapes. 'fusion up' writes the same files to the folder of its run,
+    together with a Prometheus configuration for that run.
     """
     from cluster.files.datacenter import load
     from cluster.telemetry.observe import folder as observe_folder

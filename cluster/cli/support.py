@@ -27,27 +27,38 @@ def collect(
         typer.Option(
             "--run",
             metavar="RUN",
-            help="Name or folder of a run, or 'previous'; default: the present or the last one.",
+            help="Name or folder of a run, or 'previous'; default: the current run, or else the "
+            "last one.",
         ),
     ] = None,
     last: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="Only the end of the run, such as 30m of emulated time."),
+        typer.Option(
+            metavar="TIME",
+            help="Collect only the end of the run, such as the last 30m of emulated time.",
+        ),
     ] = None,
     only: Annotated[
         list[str] | None,
-        typer.Option(metavar="PART", help="Only logs, black-boxes or state, beside the summary."),
+        typer.Option(
+            metavar="PART",
+            help="Collect only the summary and this part: logs, black-boxes or state; can be "
+            "repeated.",
+        ),
     ] = None,
     out: Annotated[
         Path | None,
-        typer.Option(metavar="DIR", help="New folder; default: one in the current folder."),
+        typer.Option(
+            metavar="DIR", help="Folder to create; default: a new one in the current folder."
+        ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Write logs, black boxes, state and a summary to a folder and its archive, without secrets.
+    """Collect a support bundle: logs, black boxes, state and a summary.
 
-    It also works with a dead VRM, and after 'fusion down'.
+    The bundle is written as a folder and as an archive, without secrets. This also works while the
+    VRM is down, and after 'fusion down'.
     """
     from cluster.tools.support.collection.collect import collect as write_collection
 
@@ -103,13 +114,16 @@ def _new_folder(datacenter: str) -> Path:
 def audit(
     datacenter: Annotated[
         str | None,
-        typer.Option("--datacenter", "-d", metavar="NAME", help="Datacenter; default: all."),
+        typer.Option(
+            "--datacenter", "-d", metavar="NAME", help="Check only this datacenter; default: all."
+        ),
     ] = None,
     json: Json = False,
 ) -> int:
-    """Check the ports, files, certificates and users of the emulator on this machine.
+    """Check the security of the emulator's ports, files and logins.
 
-    It connects to nothing. With any finding, the exit code is 1.
+    The audit covers the ports, files, certificates and users of the emulator on this machine. It
+    opens no connections, and exits 1 if there are findings.
     """
     from cluster.tools.support.audit.audit import audit as check
 

@@ -21,22 +21,34 @@ Kind = Annotated[
 Targets = Annotated[
     list[str] | None,
     typer.Argument(
-        metavar="TARGET...", help="Names or patterns of names; not for faults of VRM and gateway."
+        metavar="TARGET...",
+        help="Hosts, VMs or other targets, as names or patterns such as 'cna-*'. Faults of "
+        "the VRM and the gateway need no target.",
     ),
 ]
 Peers = Annotated[
     list[str] | None,
-    typer.Option("--peer", metavar="NAME", help="Other end of links; default: all others."),
+    typer.Option(
+        "--peer",
+        metavar="NAME",
+        help="Other end of the affected links; can be repeated. Default: all peers.",
+    ),
 ]
 Planes = Annotated[
     list[str] | None,
     typer.Option(
-        "--plane", metavar="PLANE", help=f"Plane of links: {', '.join(PLANES)}; default: all."
+        "--plane",
+        metavar="PLANE",
+        help=f"Affected network: {', '.join(PLANES)}; can be repeated. Default: all.",
     ),
 ]
 Way = Annotated[
     Direction | None,
-    typer.Option("--direction", help="Direction on links; out is from targets to peers."),
+    typer.Option(
+        "--direction",
+        help="Affected direction of the links; out is from the targets to their peers. "
+        "Default: both.",
+    ),
 ]
 
 
@@ -46,22 +58,33 @@ def inject(
     targets: Targets = None,
     *,
     lasts: Annotated[
-        str, typer.Option("--for", metavar="TIME", help="Wait for this time, then heal the fault.")
+        str,
+        typer.Option(
+            "--for",
+            metavar="TIME",
+            help="Heal the fault after this time, such as 30s; default: it lasts until 'fusion "
+            "chaos heal'.",
+        ),
     ] = "",
     peer: Peers = None,
     plane: Planes = None,
     direction: Way = None,
     latency: Annotated[
-        str | None, typer.Option(metavar="20ms", help="slow_link: delay of each message.")
+        str | None, typer.Option(metavar="20ms", help="slow_link: latency added to each message.")
     ] = None,
     jitter: Annotated[
-        str | None, typer.Option(metavar="5ms", help="slow_link: mean additional delay.")
+        str | None,
+        typer.Option(
+            metavar="5ms", help="slow_link: mean of a random delay on top of the latency."
+        ),
     ] = None,
     loss: Annotated[
-        str | None, typer.Option(metavar="5%", help="lossy_link: share of calls that are lost.")
+        str | None,
+        typer.Option(metavar="5%", help="lossy_link: percentage of calls that are lost."),
     ] = None,
     duplication: Annotated[
-        str | None, typer.Option(metavar="5%", help="lossy_link: share of calls sent twice.")
+        str | None,
+        typer.Option(metavar="5%", help="lossy_link: percentage of calls that are sent twice."),
     ] = None,
     percent: Annotated[
         float | None,
@@ -73,43 +96,56 @@ def inject(
         ),
     ] = None,
     bandwidth: Annotated[
-        str | None, typer.Option(metavar="10Mbit/s", help="bandwidth: remaining bandwidth.")
+        str | None, typer.Option(metavar="10Mbit/s", help="bandwidth: the bandwidth that remains.")
     ] = None,
     down: Annotated[
-        str | None, typer.Option(metavar="2s", help="flapping: time for which links are down.")
+        str | None,
+        typer.Option(metavar="2s", help="flapping: how long the links are down in each cycle."),
     ] = None,
     up: Annotated[
-        str | None, typer.Option(metavar="5s", help="flapping: time for which links are up.")
+        str | None,
+        typer.Option(metavar="5s", help="flapping: how long the links are up in each cycle."),
     ] = None,
     written: Annotated[
         str | None,
         typer.Option(
             "--rate",
             metavar="500MiB/s",
-            help="guest_memory_hog: memory written; guest_network_hog: sent.",
+            help="guest_memory_hog: rate of writes to memory; guest_network_hog: rate of network "
+            "traffic.",
         ),
     ] = None,
     offset: Annotated[
         str | None,
-        typer.Option(metavar="-30s", help="clock_offset: time ahead, or behind if negative."),
+        typer.Option(
+            metavar="-30s",
+            help="clock_offset: how far the clock is ahead; negative if it is behind.",
+        ),
     ] = None,
     delay: Annotated[
-        str | None, typer.Option(metavar="5s", help="late_ports: time until ports work.")
+        str | None,
+        typer.Option(metavar="5s", help="late_ports: delay until the ports pass traffic."),
     ] = None,
     vlan: Annotated[
-        str | None, typer.Option(metavar="20", help="wrong_vlan: VLAN of the ports.")
+        str | None,
+        typer.Option(metavar="20", help="wrong_vlan: the VLAN that the ports are put into."),
     ] = None,
     forecast: Annotated[
         bool,
-        typer.Option("--forecast", help="Simulate it from the present state; change nothing."),
+        typer.Option(
+            "--forecast", help="Only predict the impact, by a simulation from the current state."
+        ),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> int:
-    """Start a fault in a running datacenter; it lasts until it is healed.
+    """Inject a fault into a running datacenter; it lasts until it is healed.
 
-    With --for, the command waits and heals the fault at the end of that time or on Ctrl-C. With
+    With --for, the command waits, and heals the fault when the time is over or on Ctrl-C. With
     --forecast, it only prints which VMs and services the fault would affect, and for how long.
+    'fusion docs faults' describes every kind of fault.
+
+    Example: fusion chaos inject host_crash cna-01 --for 2m
     """
     from cluster.api.operations.faults import wanted_fault
     from cluster.cli.chaos import by_hand
@@ -146,13 +182,16 @@ def inject(
 @chaos_live.command()
 def heal(
     name: Annotated[
-        str, typer.Argument(metavar="[ID]", help="Id of a fault; default: all faults.")
+        str,
+        typer.Argument(
+            metavar="[ID]", help="ID of a fault, from 'fusion chaos status'; default: all faults."
+        ),
     ] = "",
     *,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> int:
-    """Heal an active fault, or all of them, including those of other commands."""
+    """Heal one active fault or all of them, whichever command injected them."""
     from cluster.cli.chaos import by_hand
 
     return by_hand.heal(datacenter, name, json=json)
@@ -160,7 +199,7 @@ def heal(
 
 @chaos_live.command()
 def status(datacenter: DatacenterName = None, json: Json = False) -> int:
-    """List the active faults and their effect."""
+    """List the active faults and their effects."""
     from cluster.cli.chaos import by_hand
 
     return by_hand.status(datacenter, json=json)

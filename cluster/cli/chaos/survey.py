@@ -33,46 +33,65 @@ def survey(
     now: Annotated[
         str,
         typer.Option(
-            metavar="NAME", help="In place of FILE: the present state of a running datacenter."
+            metavar="DATACENTER",
+            help="Survey the current state of this running datacenter instead of a FILE.",
         ),
     ] = "",
     within: Annotated[
-        str, typer.Option(metavar="TIME", help="Stop after this time; default: try everything.")
+        str,
+        typer.Option(
+            metavar="TIME",
+            help="Stop after this much real (wall-clock) time, such as 5m; default: test "
+            "everything.",
+        ),
     ] = "",
     compare: Annotated[
         str,
         typer.Option(
-            metavar="FILE", help="Another design: survey both, and show what the change brings."
+            metavar="FILE",
+            help="Datacenter file of another design: survey both, and show the differences.",
         ),
     ] = "",
     report: Annotated[
         Path | None,
         typer.Option(
-            metavar="DIR", help="Folder for a page, survey.json, and the weak spots as experiments."
+            metavar="DIR",
+            help="Write an HTML report, survey.json, and an experiment for each weak spot to this "
+            "folder.",
         ),
     ] = None,
     verify: Annotated[
         bool,
-        typer.Option("--verify", help="Also simulate years, and compare them with the forecast."),
+        typer.Option(
+            "--verify",
+            help="Also simulate years of random failures, to check the estimated downtime.",
+        ),
     ] = False,
     years: Annotated[
         float | None,
-        typer.Option(metavar="N", help="Years for --verify; default: enough for 100 failures."),
+        typer.Option(
+            metavar="N", help="Years to simulate for --verify; default: enough for 100 failures."
+        ),
     ] = None,
     exact: Annotated[
         bool,
-        typer.Option("--exact", help="Send every message in all runs, not only for weak spots."),
+        typer.Option(
+            "--exact",
+            help="Simulate every run in full detail, which is slower. Default: only the weak "
+            "spots.",
+        ),
     ] = False,
     jobs: Jobs = None,
     ray_address: RayAddress = None,
     datasets: Datasets = None,
     json: Json = False,
 ) -> int:
-    """Find the failures that break services, alone and in pairs, and what they cost in a year.
+    """Find single points of failure and harmful pairs of failures, and estimate yearly downtime.
 
-    Every single failure is simulated first, then pairs, the most harmful first. Exits 1 if a
-    service misses its objective, and 3 if the time ended before all single failures were tried, or
-    if --verify has no year.
+    Every single failure is simulated first, then pairs of failures, the most harmful first.
+
+    Exit codes: 1 if a service misses its availability objective; 3 if the time ran out before all
+    single failures were tested, or before --verify had simulated a year.
     """
     from cluster.cli.chaos.survey_now import file_of_now
     from cluster.cli.chaos.survey_output import deliver_surveys

@@ -27,8 +27,8 @@ def import_estate(
         Path,
         typer.Argument(
             metavar="EXPORT",
-            help="Workbook of RVTools or Live Optics, folder of CSV files of RVTools, JSON of "
-            "Proxmox VE, or traces.",
+            help="RVTools or Live Optics workbook, folder of RVTools CSV files, Proxmox VE JSON, "
+            "or traces.",
         ),
     ],
     file: Annotated[
@@ -40,22 +40,24 @@ def import_estate(
         list[Path] | None,
         typer.Option(
             metavar="FILE",
-            help="Table with the columns host and rack, or datastore and array; repeatable.",
+            help="Table that assigns hosts to racks (columns host and rack) or datastores to "
+            "arrays (columns datastore and array); can be repeated.",
         ),
     ] = None,
     loads: Annotated[
         list[Path] | None,
         typer.Option(
             metavar="FILE",
-            help="Measured loads of the VMs, as Get-Stat, vROps or Prometheus export them; "
-            "repeatable.",
+            help="Measured loads of the VMs, exported from Get-Stat, vROps or Prometheus; can be "
+            "repeated.",
         ),
     ] = None,
     load_unit: Annotated[
         str | None,
         typer.Option(
             metavar="UNIT",
-            help="Unit of loads whose file does not tell it: mhz, ghz, percent, share or cores.",
+            help="Unit of the loads, if their file does not state it: mhz, ghz, percent, share or "
+            "cores.",
         ),
     ] = None,
     encoding: Annotated[
@@ -67,13 +69,13 @@ def import_estate(
     ] = None,
     decimal_mark: DecimalMark = None,
     date_order: DateOrder = None,
-    force: Annotated[bool, typer.Option("--force", help="Replace FILE if it exists.")] = False,
+    force: Annotated[bool, typer.Option("--force", help="Overwrite FILE if it exists.")] = False,
     json: Json = False,
 ) -> None:
-    """Write the datacenter file of an exported inventory, or of traces.
+    """Create a datacenter file from a vSphere or Proxmox inventory, or from traces.
 
-    VMs start on the hosts on which they were. What the export lacks is assumed, and marked in the
-    file.
+    VMs start on the hosts on which they ran. Values that the export lacks are assumed, and marked
+    as assumptions in the file.
     """
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--json: standard output has the datacenter file; name a file instead")

@@ -20,16 +20,19 @@ from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
 from fusion.units import format_duration, format_size
 
-states = typer.Typer(help="Saved states, for 'fusion up --resume'.", no_args_is_help=True)
+states = typer.Typer(
+    help="Save the state of a datacenter, to resume or simulate it later.", no_args_is_help=True
+)
 
-StateName = Annotated[str, typer.Argument(metavar="STATE", help="Name of the state.")]
+StateName = Annotated[str, typer.Argument(metavar="STATE", help="Name of the saved state.")]
 
 
 @states.command("save")
 def save(name: StateName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Save the VMs, disks, settings and time of a running datacenter, but no memory of guests.
+    """Save the VMs, disks, settings and time of a running datacenter.
 
-    Its time is paused meanwhile. A state of the same name is replaced.
+    The memory of guests is not saved. Emulated time is paused while the state is saved. A state
+    with the same name is replaced.
     """
     run = find(datacenter)
     folder = places.state_folder(run.datacenter, name)
@@ -47,7 +50,7 @@ def save(name: StateName, datacenter: DatacenterName = None, json: Json = False)
 
 @states.command("list")
 def list_states(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the saved states of all datacenters, whether they run or not."""
+    """List the saved states of all datacenters, running or not."""
     rows = [state_row(each) for name in _named(datacenter) for each in places.states_of(name)]
     if json:
         output.document({"states": rows})

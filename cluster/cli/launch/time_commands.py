@@ -25,7 +25,7 @@ Change = Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]]
 
 @time_commands.callback()
 def show(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the emulated time of a running datacenter, pause it, or set its speed."""
+    """Show, pause, speed up or advance the emulated time."""
     context.obj = datacenter, json
     if context.invoked_subcommand is None:
         run = find_living(datacenter)
@@ -34,13 +34,13 @@ def show(context: typer.Context, datacenter: DatacenterName = None, json: Json =
 
 @time_commands.command()
 def pause(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Stop the emulated time. Commands that read still answer."""
+    """Pause the emulated time. Commands that only read still work."""
     _change(context, datacenter, json, TimeControl.pause)
 
 
 @time_commands.command()
 def resume(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Let the emulated time go on after a pause."""
+    """Resume the emulated time after a pause."""
     _change(context, datacenter, json, TimeControl.resume)
 
 
@@ -48,12 +48,15 @@ def resume(context: typer.Context, datacenter: DatacenterName = None, json: Json
 def speed(
     context: typer.Context,
     factor: Annotated[
-        float, typer.Argument(metavar="N", help="Emulated seconds per second, 0.01 to 1000.")
+        float, typer.Argument(metavar="N", help="Emulated seconds per real second, 0.01 to 1000.")
     ],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Set the speed. It is an upper limit: time passes slower while this machine is behind."""
+    """Set the speed of the emulated time.
+
+    The speed is an upper limit: time passes more slowly while this machine cannot keep up.
+    """
     check_new_speed(factor)
     _change(context, datacenter, json, lambda control: control.set_speed(factor))
 
@@ -61,14 +64,20 @@ def speed(
 @time_commands.command(context_settings={"ignore_unknown_options": True})
 def advance(
     context: typer.Context,
-    duration: Annotated[str, typer.Argument(metavar="DURATION", help="Such as 90s, 30m or 6h.")],
+    duration: Annotated[
+        str,
+        typer.Argument(
+            metavar="DURATION", help="Emulated time to advance by, such as 90s, 30m or 6h."
+        ),
+    ],
     skip_quiet: SkipQuiet = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Let time pass as fast as possible, also in a pause; Ctrl-C stops where it is.
+    """Fast-forward the emulated time, even while it is paused.
 
-    Only a datacenter of 'fusion up --world simulated' can do so.
+    Ctrl-C stops at the time reached. This works only for a datacenter launched with 'fusion up
+    --world simulated'.
     """
     from cluster.cli.launch.advance_display import showing_advance
 

@@ -23,42 +23,61 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.alarms import LEVELS
 
-alarms = typer.Typer(help="Alarms, and the thresholds that raise some.", no_args_is_help=True)
+alarms = typer.Typer(
+    help="List, acknowledge and forward alarms, and set their thresholds.", no_args_is_help=True
+)
 
 Serials = Annotated[
     list[int] | None,
     typer.Argument(
-        metavar="SERIAL...", min=0, max=MOST_64, help="As 'fusion alarm list' shows them."
+        metavar="SERIAL...",
+        min=0,
+        max=MOST_64,
+        help="Serial numbers of alarms, from 'fusion alarm list'.",
     ),
 ]
 Levels = Annotated[
     list[str] | None,
-    typer.Option("--level", metavar="LEVEL", help=f"{', '.join(LEVELS)}; can be repeated."),
+    typer.Option(
+        "--level",
+        metavar="LEVEL",
+        help=f"Only alarms of this severity: {', '.join(LEVELS)}; can be repeated.",
+    ),
 ]
-All = Annotated[bool, typer.Option("--all", help="All active ones.")]
+All = Annotated[bool, typer.Option("--all", help="Apply to all active alarms.")]
 
 
 @alarms.command("list")
 def list_alarms(
     *,
-    everything: Annotated[bool, typer.Option("--all", help="Also those that are cleared.")] = False,
+    everything: Annotated[
+        bool, typer.Option("--all", help="Include alarms that were cleared.")
+    ] = False,
     levels: Levels = None,
     name: Annotated[
-        str, typer.Option("--name", metavar="PATTERN", help="Only such alarms, as 'host.*'.")
+        str,
+        typer.Option(
+            "--name", metavar="PATTERN", help="Only alarms whose name matches, such as 'host.*'."
+        ),
     ] = "",
     of: Annotated[
-        str, typer.Option("--about", metavar="NAME", help="Only those of a VM, host or cluster.")
+        str,
+        typer.Option("--about", metavar="NAME", help="Only alarms about this VM, host or cluster."),
     ] = "",
     last: Annotated[
         int,
         typer.Option(
-            "--last", min=0, max=MOST_32, metavar="N", help="Most alarms to show; 0 shows all."
+            "--last",
+            min=0,
+            max=MOST_32,
+            metavar="N",
+            help="Show at most this many alarms; 0 shows all.",
         ),
     ] = 50,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the active alarms, the latest first."""
+    """List the active alarms, newest first."""
     found = ask(
         datacenter,
         lambda client: operations.list_alarms(
@@ -78,11 +97,16 @@ def list_alarms(
 
 @alarms.command("show")
 def show_alarm(
-    serial: Annotated[int, typer.Argument(metavar="SERIAL", min=0, max=MOST_64)],
+    serial: Annotated[
+        int,
+        typer.Argument(
+            metavar="SERIAL", min=0, max=MOST_64, help="Serial number, from 'fusion alarm list'."
+        ),
+    ],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show an alarm."""
+    """Show the details of an alarm."""
     row = ask(datacenter, lambda client: operations.show_alarm(client, serial))
     if json:
         output.document(row)
@@ -117,25 +141,33 @@ _add_order(
     "acknowledge",
     "acknowledged",
     operations.acknowledge_alarms,
-    "Record that somebody takes care of alarms; they stay active.",
+    "Acknowledge alarms, to show that someone is handling them; they stay active.",
 )
 _add_order(
     "clear",
     "cleared",
     operations.clear_alarms,
-    "Clear active alarms by hand; their conditions can raise them again.",
+    "Clear active alarms manually; they are raised again if their cause persists.",
 )
 
 
 _Limit = Annotated[
-    str | None, typer.Option(metavar="PERCENT", help="The level begins above it; or 'none'.")
+    str | None,
+    typer.Option(
+        metavar="PERCENT",
+        help="Usage in per cent above which the alarm has this severity; 'none' turns the "
+        "severity off.",
+    ),
 ]
 
 
 @alarms.command("threshold")
 def threshold(
     name: Annotated[
-        str | None, typer.Argument(metavar="[ALARM]", help="Such as cluster.cpu-usage.")
+        str | None,
+        typer.Argument(
+            metavar="[ALARM]", help="Name of the alarm, such as cluster.cpu-usage; default: all."
+        ),
     ] = None,
     *,
     critical: _Limit = None,
@@ -145,13 +177,15 @@ def threshold(
     offset: Annotated[
         str | None,
         typer.Option(
-            metavar="PERCENT", help="A level ends this much of its limit below it; at most 10."
+            metavar="PERCENT",
+            help="Hysteresis: a severity ends when usage is this many per cent below its "
+            "threshold; at most 10.",
         ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the thresholds of alarms about usage, or change those of one."""
+    """Show the thresholds of usage alarms, or change the thresholds of one alarm."""
     limits = {"critical": critical, "major": major, "minor": minor, "warning": warning}
     rows = ask(datacenter, lambda it: operations.thresholds(it, name, **limits, offset=offset))
     if json:
@@ -165,17 +199,26 @@ def forward_alarms(
     *,
     webhooks: Annotated[
         list[str] | None,
-        typer.Option("--webhook", metavar="URL", help="Gets a JSON document for each change."),
+        typer.Option(
+            "--webhook",
+            metavar="URL",
+            help="Webhook that receives a JSON document for each change; can be repeated.",
+        ),
     ] = None,
     syslogs: Annotated[
         list[str] | None,
-        typer.Option("--syslog", metavar="ADDRESS", help="Such as udp://localhost:514, or tcp://…"),
+        typer.Option(
+            "--syslog",
+            metavar="ADDRESS",
+            help="Syslog server, such as udp://localhost:514 or tcp://localhost:514; can be "
+            "repeated.",
+        ),
     ] = None,
     levels: Levels = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Send active alarms and all changes to webhooks and syslog servers, until Ctrl-C."""
+    """Forward active alarms and all changes to webhooks and syslog servers, until Ctrl-C."""
     from cluster.api.operations.alarm_forwarding import receivers_of
     from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
 

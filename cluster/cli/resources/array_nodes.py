@@ -14,21 +14,25 @@ from cluster.cli.terminal.options import DatacenterName, Json
 
 ArrayName = Annotated[
     str | None,
-    typer.Argument(metavar="[NAME]", help="Array; default: the only one with a standby."),
+    typer.Argument(
+        metavar="[ARRAY]", help="Name of the storage array; default: the only array with a standby."
+    ),
 ]
 
-array_nodes = typer.Typer(help="Storage arrays with a standby.", no_args_is_help=True)
+array_nodes = typer.Typer(
+    help="Show and switch over storage arrays that have a standby node.", no_args_is_help=True
+)
 
 
 @array_nodes.command("status")
 def status(name: ArrayName = None, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the active node, the standby with its lag, and the last switchover."""
+    """Show the active node, the standby with its replication lag, and the last switchover."""
     found = ask_parties(find_living(datacenter), lambda it: array_status(it, name))
     pair_nodes.show_state(found, json=json)
 
 
 @array_nodes.command("switch")
 def switch(name: ArrayName = None, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Let the standby take over, and wait until it is active."""
+    """Switch over to the standby node, and wait until it is active."""
     done = ask_parties(find_living(datacenter), lambda it: switch_array(it, name))
     pair_nodes.show_switchover(done, json=json)

@@ -17,18 +17,22 @@ from cluster.cli.terminal.exits import TasksFailed
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json, NoWait
 from fusion.units import format_count, format_duration, format_percent
 
-balancing = typer.Typer(help="Balance of clusters, and why VMs are moved.", no_args_is_help=True)
+balancing = typer.Typer(
+    help="Load balancing (DRS), power management (DPM) and affinity rules.", no_args_is_help=True
+)
 balancing.add_typer(rules, name="rule")
 
 #: Migrations in flight that are named.
 TASKS_NAMED = 3
 
-Cluster = Annotated[str, typer.Argument(metavar="[CLUSTER]", help="Default: all.")]
+Cluster = Annotated[
+    str, typer.Argument(metavar="[CLUSTER]", help="Name of the cluster; default: all clusters.")
+]
 
 
 @balancing.command("show")
 def show(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the load of each host, moves in flight, and the result of the last plan."""
+    """Show the load of each host, migrations in progress, and the result of the last DRS run."""
     found = ask(datacenter, lambda client: operations.balance(client, cluster))
     if json:
         output.document({"clusters": found})
@@ -46,14 +50,14 @@ def show(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = 
 def recommendations(
     cluster: InCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """List the recommendations that can be applied, with reasons, loads and costs."""
+    """List the open DRS recommendations, with their reasons, benefits and costs."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=True))
     _list(found, json, "There are no recommendations; 'fusion drs show' says why.")
 
 
 @balancing.command("history")
 def history(cluster: InCluster = "", datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List all recommendations, oldest first, with what became of them."""
+    """List all DRS recommendations and their outcomes, oldest first."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=False))
     _list(found, json, "There were no recommendations yet.")
     output.note_kept("recommendations", len(found))
@@ -61,7 +65,7 @@ def history(cluster: InCluster = "", datacenter: DatacenterName = None, json: Js
 
 @balancing.command("run")
 def run(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Plan now, without waiting for the next interval."""
+    """Run DRS now, without waiting for the next interval."""
     answer = ask(datacenter, lambda client: operations.run(client, cluster))
     if json:
         output.document(answer)
@@ -76,15 +80,16 @@ def run(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = F
 def apply(
     *,
     numbers: Annotated[
-        list[int] | None, typer.Argument(metavar="[NUMBER...]", help="Recommendations.")
+        list[int] | None,
+        typer.Argument(metavar="[NUMBER...]", help="Numbers from 'fusion drs recommendations'."),
     ] = None,
-    every: Annotated[bool, typer.Option("--all", help="All that are open.")] = False,
+    every: Annotated[bool, typer.Option("--all", help="Apply all open recommendations.")] = False,
     cluster: InCluster = "",
     no_wait: NoWait = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Apply recommendations, with those that they depend on, and wait until they are done."""
+    """Apply DRS recommendations and their prerequisites, and wait until they are done."""
     found = ask(
         datacenter,
         lambda client: operations.apply(
@@ -106,44 +111,56 @@ def apply(
 @balancing.command("set")
 def configure(
     *,
-    cluster: Annotated[str, typer.Argument(metavar="CLUSTER", help="Name.")],
+    cluster: Annotated[str, typer.Argument(metavar="CLUSTER", help="Name of the cluster.")],
     automation: Annotated[
-        str | None, typer.Option(metavar="WORD", help="off, manual or automatic.")
+        str | None,
+        typer.Option(metavar="MODE", help="Automation level of DRS: off, manual or automatic."),
     ] = None,
     criterion: Annotated[
-        str | None, typer.Option(metavar="WORD", help="cpu, memory, both or configured.")
+        str | None,
+        typer.Option(
+            metavar="LOAD",
+            help="Load to balance: cpu, memory, both, or configured (the vCPUs and memory of the "
+            "VMs).",
+        ),
     ] = None,
     aggressiveness: Annotated[
         list[str] | None,
         typer.Option(
-            metavar="LEVEL", help="0, 1, 3, 5, 7 or 9; 8-18=1 for some hours. Can be repeated."
+            metavar="LEVEL",
+            help="Migration threshold: 0 (off), 1 (only enforce rules), 3, 5, 7 or 9 (most "
+            "aggressive). 8-18=1 sets it for some hours of the day. Can be repeated.",
         ),
     ] = None,
     interval: Annotated[
-        str | None, typer.Option(metavar="TIME", help="Time between two plans, such as 10m.")
+        str | None, typer.Option(metavar="TIME", help="Time between two DRS runs, such as 10m.")
     ] = None,
     exception: Annotated[
         list[str] | None,
         typer.Option(
-            metavar="VMS=WORD",
-            help="Automation of some VMs, such as 'db-*=manual'. Replaces all exceptions; none "
-            "removes them.",
+            metavar="VMS=MODE",
+            help="Automation level for some VMs, such as 'db-*=manual'; can be repeated. Replaces "
+            "all existing exceptions; 'none' removes them.",
         ),
     ] = None,
     power: Annotated[
         str | None,
-        typer.Option(metavar="WORD", help="Power management: off, manual or automatic."),
+        typer.Option(
+            metavar="MODE", help="Automation level of power management: off, manual or automatic."
+        ),
     ] = None,
     power_aggressiveness: Annotated[
-        list[str] | None, typer.Option(metavar="LEVEL", help="As above, for power management.")
+        list[str] | None,
+        typer.Option(metavar="LEVEL", help="Like --aggressiveness, for power management."),
     ] = None,
     least_hosts: Annotated[
-        int | None, typer.Option(metavar="N", help="Hosts that power management leaves on.")
+        int | None,
+        typer.Option(metavar="N", help="Minimum number of hosts that power management leaves on."),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change the settings of a cluster for balancing and power management."""
+    """Change the DRS and power management (DPM) settings of a cluster."""
     changed = ask(
         datacenter,
         lambda client: operations.configure(

@@ -16,7 +16,9 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.units import format_duration
 
-clients = typer.Typer(help="Clients of VMs and the responses they got.", no_args_is_help=True)
+clients = typer.Typer(
+    help="Emulated clients that measure downtime and data loss.", no_args_is_help=True
+)
 
 
 @clients.callback()
@@ -29,7 +31,9 @@ def list_clients(
     verify: Annotated[
         bool,
         typer.Option(
-            "--verify", help="Also read the ledgers, and count acknowledged entries that are lost."
+            "--verify",
+            help="Also check for data loss: count acknowledged entries that the VMs no longer "
+            "have.",
         ),
     ] = False,
     datacenter: DatacenterName = None,

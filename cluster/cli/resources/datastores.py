@@ -18,16 +18,22 @@ from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.cli.terminal.task_lines import submit_timed
 from fusion.units import format_size
 
-datastores = typer.Typer(help="Datastores of the storage arrays.", no_args_is_help=True)
+datastores = typer.Typer(help="List, create, expand and evacuate datastores.", no_args_is_help=True)
 
-Datastore = Annotated[str, typer.Argument(metavar="DATASTORE", help="Name.")]
+Datastore = Annotated[str, typer.Argument(metavar="DATASTORE", help="Name of the datastore.")]
 Devices = Annotated[
     list[str] | None,
-    typer.Option("--device", metavar="DEVICE", help="A free device; may be repeated."),
+    typer.Option(
+        "--device", metavar="DEVICE", help="Free device (LUN) of the array to use; can be repeated."
+    ),
 ]
 To = Annotated[
     list[str] | None,
-    typer.Option("--to", metavar="DATASTORE", help="Use only this target; may be repeated."),
+    typer.Option(
+        "--to",
+        metavar="DATASTORE",
+        help="Move volumes only to this datastore; can be repeated. Default: any.",
+    ),
 ]
 
 
@@ -43,7 +49,7 @@ def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> No
 
 @datastores.command("devices")
 def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the devices of the arrays, free or with their datastores."""
+    """List the devices (LUNs) of the arrays, and the datastores that use them."""
     rows = ask(datacenter, operations.list_devices)
     if json:
         output.document({"devices": rows})
@@ -65,9 +71,15 @@ def create_datastore(
     options: SubmitOptions,
     devices: Devices = None,
     size: Annotated[
-        str, typer.Option("--size", help="Capacity, for example 2TiB, in place of devices.")
+        str,
+        typer.Option("--size", help="Capacity, such as 2TiB; instead of --device.", metavar="SIZE"),
     ] = "",
-    array: Annotated[str, typer.Option("--array", help="Needed if several are possible.")] = "",
+    array: Annotated[
+        str,
+        typer.Option(
+            "--array", help="Storage array; needed only if several are possible.", metavar="ARRAY"
+        ),
+    ] = "",
 ) -> None:
     """Create a datastore on free devices of one array."""
     space = operations.space_of(devices or [], size or None)
@@ -82,10 +94,15 @@ def expand_datastore(
     options: SubmitOptions,
     devices: Devices = None,
     size: Annotated[
-        str, typer.Option("--size", help="New capacity, for example 3TiB; its last device grows.")
+        str,
+        typer.Option(
+            "--size",
+            help="New capacity, such as 3TiB; the last device of the datastore grows.",
+            metavar="SIZE",
+        ),
     ] = "",
 ) -> None:
-    """Enlarge a datastore while it is in use; VMs that wait for room go on."""
+    """Expand a datastore while it is in use; VMs that were waiting for space continue."""
     space = operations.space_of(devices or [], size or None)
     order = partial(operations.expand_datastore, space=space)
     submit_timed("datastore", [name], order, "expanded in", options)
@@ -98,7 +115,10 @@ def evacuate_datastore(
     options: SubmitOptions,
     to: To = None,
 ) -> None:
-    """Admit no new volumes to a datastore, and move all others away while their VMs run."""
+    """Move all volumes off a datastore while their VMs run, and allow no new ones.
+
+    This is maintenance mode for a datastore; 'fusion datastore reopen' ends it.
+    """
     order = partial(operations.evacuate_datastore, to=to or ())
     submit_timed("datastore", [name], order, "emptied in", options)
 
@@ -106,7 +126,7 @@ def evacuate_datastore(
 @datastores.command("reopen")
 @submits_tasks
 def reopen_datastore(name: Datastore, options: SubmitOptions) -> None:
-    """Let a datastore admit new volumes again after an evacuation."""
+    """Allow new volumes on a datastore again after an evacuation."""
     submit_timed("datastore", [name], operations.reopen_datastore, "reopened in", options)
 
 

@@ -3,32 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Annotated
-
-import typer
 
 from cluster.api.operations.events import event_row
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.options import DatacenterName, Follow, Json, Last
 from fusion.base.retention import KEPT_EVENTS
 
 
 def events(
-    follow: Annotated[
-        bool,
-        typer.Option(
-            "--follow", "-f", help="Continue with new events; with --json, one document a line."
-        ),
-    ] = False,
-    last: Annotated[
-        int, typer.Option(min=0, metavar="N", help="Number of past events; 0 shows all.")
-    ] = 50,
+    follow: Follow = False,
+    last: Last = 50,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the events, oldest first."""
+    """Show the event log of the datacenter, oldest first."""
     asyncio.run(_show(follow, last, datacenter, json))
 
 

@@ -36,7 +36,7 @@ Mappings = list[str] | None
 
 def _mapping(option: str, noun: str) -> typer.models.OptionInfo:
     """Return an option that replaces names in the file."""
-    text = f"{noun} to use here: NAME for all, or OLD=NAME for one in the file; repeatable."
+    text = f"{noun} to use: NAME replaces all in the file, OLD=NAME only one; can be repeated."
     made: typer.models.OptionInfo = typer.Option(option, metavar="[OLD=]NAME", help=text)
     return made
 
@@ -52,11 +52,11 @@ def export_vm(
         bool,
         typer.Option("--memory", help="Include the memory of a running or hibernated VM."),
     ] = False,
-    force: Annotated[bool, typer.Option("--force", help="Replace an existing file.")] = False,
+    force: Annotated[bool, typer.Option("--force", help="Overwrite FILE if it exists.")] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Write a VM to a file, with the content of its disks; it runs on meanwhile."""
+    """Export a VM and its disks to a file; the VM keeps running."""
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--json: standard output gets the VM; leave out --json, or name a file")
     with whole_file(file, force=force) as stream:
@@ -85,13 +85,16 @@ async def _export(vm: str, memory: bool, stream: BinaryIO, datacenter: str | Non
 
 @vm_transfers.command("import")
 def import_vm(
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="File of an exported VM.")],
+    file: Annotated[
+        Path, typer.Argument(metavar="FILE", help="File written by 'fusion vm export'.")
+    ],
     name: Annotated[
-        str, typer.Argument(metavar="[NAME]", help="Name of the new VM; default: as in the file.")
+        str,
+        typer.Argument(metavar="[NAME]", help="Name of the new VM; default: the name in the file."),
     ] = "",
     *,
     cluster: Annotated[
-        str, typer.Option("--cluster", "-c", metavar="NAME", help="Cluster for the VM.")
+        str, typer.Option("--cluster", "-c", metavar="CLUSTER", help="Cluster for the new VM.")
     ] = "",
     datastore: Annotated[Mappings, _mapping("--datastore", "Datastore")] = None,
     network: Annotated[Mappings, _mapping("--network", "Network")] = None,
@@ -99,16 +102,23 @@ def import_vm(
     security_group: Annotated[Mappings, _mapping("--security-group", "Security group")] = None,
     host: Annotated[
         str | None,
-        typer.Option(metavar="NAME", help=f"Host for a VM that is pinned to one, or {ANY_HOST}."),
+        typer.Option(
+            metavar="HOST",
+            help=f"For a VM that is pinned to a host: its new host, or '{ANY_HOST}'.",
+        ),
     ] = None,
     new_addresses: Annotated[
-        bool, typer.Option("--new-addresses", help="Give the network cards other addresses.")
+        bool, typer.Option("--new-addresses", help="Give the network cards (NICs) new addresses.")
     ] = False,
-    start: Annotated[bool, typer.Option("--start", help="Start or wake the VM as well.")] = False,
+    start: Annotated[bool, typer.Option("--start", help="Also start or wake the VM.")] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Make a VM from a file; with its memory, it is hibernated, and goes on where it was."""
+    """Import a VM from an exported file.
+
+    If the file includes memory, the new VM is hibernated, and continues where it was when you wake
+    it.
+    """
     settings = operations.import_settings(
         name,
         cluster=cluster,

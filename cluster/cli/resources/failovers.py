@@ -16,7 +16,7 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.base.names import format_names
 from fusion.units import format_duration
 
-failovers = typer.Typer(help="Restarts of VMs whose host was lost.", no_args_is_help=True)
+failovers = typer.Typer(help="List HA restarts of VMs after host failures.", no_args_is_help=True)
 
 SILENT_NAMED = 5
 
@@ -28,9 +28,9 @@ def _group() -> None:
 
 @failovers.command("list")
 def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the failovers, oldest first, with the duration of each phase.
+    """List the HA failovers, oldest first, with the duration of each phase.
 
-    The phases add up to the gap: the time for which a client of the VM got no response.
+    The phases add up to the gap: the downtime during which a client of the VM got no response.
     """
 
     async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[str]]:

@@ -18,13 +18,13 @@ from cluster.cli.terminal.task_lines import submit_timed
 from fusion.units import format_duration, format_percent
 
 fault_tolerance = typer.Typer(
-    help="Fault tolerance: VMs with a standby on another host.", no_args_is_help=True
+    help="Fault tolerance (FT): VMs with a live standby on another host.", no_args_is_help=True
 )
 
 
 @fault_tolerance.command("list")
 def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List protected VMs with their standbys, and the overhead."""
+    """List the fault-tolerant VMs with their standbys and their overhead."""
     rows = ask(datacenter, operations.list_pairs)
     if json:
         output.document({"pairs": rows})
@@ -47,7 +47,7 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
 @fault_tolerance.command("switch")
 @submits_tasks
 def switch_vms(names: Vms, options: SubmitOptions) -> None:
-    """Let the standbys of VMs continue them, after a last checkpoint."""
+    """Switch VMs over to their standbys after a last checkpoint, to test a failover."""
     submit_timed("vm", names, operations.switch_vm, "continues on its standby after", options)
 
 

@@ -14,7 +14,9 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 
-guest_clusters = typer.Typer(help="VMs that serve from one shared volume.", no_args_is_help=True)
+guest_clusters = typer.Typer(
+    help="Guest failover clusters: VMs that serve from one shared volume.", no_args_is_help=True
+)
 
 
 @guest_clusters.command("list")
@@ -29,14 +31,19 @@ def list_guest_clusters(datacenter: DatacenterName = None, json: Json = False) -
 
 @guest_clusters.command("switch")
 def switch(
-    name: Annotated[str, typer.Argument(metavar="GUEST_CLUSTER", help="Name.")],
+    name: Annotated[
+        str, typer.Argument(metavar="GUEST_CLUSTER", help="Name of the guest cluster.")
+    ],
     to: Annotated[
-        str, typer.Option("--to", metavar="VM", help="Standby to take over; by default the next.")
+        str,
+        typer.Option(
+            "--to", metavar="VM", help="Standby member that takes over; default: the next one."
+        ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Let a standby take over, and wait until it is active."""
+    """Switch over to a standby member, and wait until it is active."""
     row = ask(datacenter, lambda client: operations.switch_guest_cluster(client, name, to))
     if json:
         output.document(row)

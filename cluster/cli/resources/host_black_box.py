@@ -14,21 +14,29 @@ from cluster.telemetry.black_boxes.journal import Source
 
 
 def show_black_box(
-    name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
+    name: Annotated[str, typer.Argument(metavar="HOST", help="Name of the host.")],
     *,
     last: Annotated[
-        str | None, typer.Option(metavar="DURATION", help="Only the last rows, such as 10s.")
+        str | None,
+        typer.Option(
+            metavar="DURATION",
+            help="Show only this much time before the end of the recording, such as 10s.",
+        ),
     ] = None,
     source: Annotated[
-        Source | None, typer.Option(help="Only copies from there; default: the newest.")
+        Source | None,
+        typer.Option(help="Read only the copies kept in this place; default: the newest copy."),
     ] = None,
     everything: Annotated[
-        bool, typer.Option("--all", help="Show earlier losses and incarnations too.")
+        bool,
+        typer.Option("--all", help="Also show earlier failures and earlier boots of the host."),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the last minute of a host, and that before its last loss; also without the VRM.
+    """Show the flight recorder of a host: its last minute, and the minute before it last failed.
+
+    This also works while the VRM is down.
 
     Example: fusion host black-box cna-03
     """

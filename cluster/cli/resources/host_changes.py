@@ -14,7 +14,7 @@ from cluster.cli.terminal import submission
 from cluster.cli.terminal.submission import SubmissionOutcome, SubmitOptions, submits_tasks
 from cluster.cli.terminal.task_lines import took
 
-Names = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of hosts.")]
+Names = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")]
 
 
 @submits_tasks
@@ -23,34 +23,50 @@ def add(
     *,
     options: SubmitOptions,
     cluster: Annotated[
-        str, typer.Option(metavar="NAME", help="Its cluster, if there are several.")
+        str,
+        typer.Option(metavar="CLUSTER", help="Cluster to join; needed only if there are several."),
     ] = "",
     like: Annotated[
-        str, typer.Option(metavar="HOST", help="Take all that is not given from this host.")
+        str,
+        typer.Option(metavar="HOST", help="Copy all settings that you do not give from this host."),
     ] = "",
-    rack: Annotated[str | None, typer.Option(metavar="NAME", help="Its rack.")] = None,
-    sockets: Annotated[int | None, typer.Option(metavar="N", help="Processors.")] = None,
-    cores: Annotated[int | None, typer.Option(metavar="N", help="Cores of each.")] = None,
+    rack: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Rack that the host is in.")
+    ] = None,
+    sockets: Annotated[int | None, typer.Option(metavar="N", help="Number of CPU sockets.")] = None,
+    cores: Annotated[
+        int | None, typer.Option(metavar="N", help="Number of cores per socket.")
+    ] = None,
     mhz: Annotated[
-        str | None, typer.Option(metavar="SPEED", help="Speed of a core, such as 2.6GHz.")
+        str | None, typer.Option(metavar="SPEED", help="Clock speed of a core, such as 2.6GHz.")
     ] = None,
     memory: Annotated[
-        str | None, typer.Option(metavar="SIZE", help="Memory, such as 256GiB.")
+        str | None, typer.Option(metavar="SIZE", help="Memory size, such as 256GiB.")
     ] = None,
     threads_per_core: Annotated[
-        int | None, typer.Option(metavar="N", help="2 for hyper-threads.")
+        int | None,
+        typer.Option(metavar="N", help="Threads per core: 2 with hyper-threading, otherwise 1."),
     ] = None,
-    numa_nodes: Annotated[int | None, typer.Option(metavar="N", help="NUMA nodes.")] = None,
+    numa_nodes: Annotated[
+        int | None, typer.Option(metavar="N", help="Number of NUMA nodes.")
+    ] = None,
     cpu_generation: Annotated[
-        str | None, typer.Option(metavar="NAME", help="Generation of its processors.")
+        str | None,
+        typer.Option(
+            metavar="NAME", help="CPU generation, which decides migration compatibility (EVC)."
+        ),
     ] = None,
     boot: Annotated[
-        str | None, typer.Option(metavar="TIME", help="Time from its power to its agent.")
+        str | None,
+        typer.Option(
+            metavar="TIME",
+            help="Boot time, from power-on until the host agent starts, such as 30s.",
+        ),
     ] = None,
 ) -> None:
-    """Add hosts to the running datacenter, and wait until they are in use.
+    """Add hosts to the running datacenter, and wait until they are in service.
 
-    A host gets the hardware of the first one in its cluster and rack, unless options give other.
+    By default, a new host gets the hardware of the first host in its cluster and rack.
 
     Example: fusion host add cna-09 --like cna-01 --memory 512GiB
     """
@@ -73,7 +89,7 @@ def add(
 
 @submits_tasks
 def remove(names: Names, options: SubmitOptions) -> None:
-    """Power hosts off, and take them out of the datacenter. They have to be in maintenance.
+    """Power off hosts that are in maintenance mode, and remove them from the datacenter.
 
     Example: fusion host remove cna-09
     """

@@ -13,10 +13,10 @@ from cluster.cli.terminal.options import DatacenterName
 
 
 def crash(
-    names: Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of hosts.")],
+    names: Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")],
     datacenter: DatacenterName = None,
 ) -> None:
-    """Cut the power of hosts without notifying the VRM, which has to detect the failure."""
+    """Crash hosts to test HA: cut their power, and leave the VRM to detect the failure."""
     from cluster.api.operations.faults import check_hosts, crash_host
 
     async def cut_power() -> None:

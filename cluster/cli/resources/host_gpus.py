@@ -16,12 +16,13 @@ from cluster.cli.terminal.options import DatacenterName, Json
 
 def show_gpus(
     name: Annotated[
-        str, typer.Argument(metavar="[HOST]", help="Name; all hosts with GPUs by default.")
+        str,
+        typer.Argument(metavar="[HOST]", help="Name of the host; default: all hosts with GPUs."),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the GPUs of hosts, the VMs that use them, and what each gets.
+    """Show the GPUs of hosts, the VMs that use them, and the share that each VM gets.
 
     Example: fusion host gpus cna-01
     """

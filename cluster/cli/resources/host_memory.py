@@ -26,11 +26,11 @@ _LITTLE = 0.001
 
 
 def show_memory(
-    name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
+    name: Annotated[str, typer.Argument(metavar="HOST", help="Name of the host.")],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the memory of a host: frames by use, what it takes from VMs, and what that costs them.
+    """Show the memory of a host: usage, sharing, ballooning, swapping, and the slowdown of VMs.
 
     Example: fusion host memory cna-01
     """

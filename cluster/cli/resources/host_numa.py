@@ -20,11 +20,11 @@ _LITTLE = 0.0005
 
 
 def show_numa(
-    name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
+    name: Annotated[str, typer.Argument(metavar="HOST", help="Name of the host.")],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the NUMA nodes of a host, the nodes of each VM, and its accesses to distant memory.
+    """Show the NUMA nodes of a host, the nodes of each VM, and its remote memory accesses.
 
     Example: fusion host numa cna-01
     """

@@ -16,11 +16,11 @@ from fusion.units import format_duration, format_mhz, format_percent
 
 
 def show_processors(
-    name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
+    name: Annotated[str, typer.Argument(metavar="HOST", help="Name of the host.")],
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show how fast the VMs of a host run on its processors, the slowest first.
+    """Show CPU contention on a host: the demand, usage and speed of each VM, slowest first.
 
     Example: fusion host cpu cna-01
     """

@@ -32,18 +32,20 @@ from cluster.live.run.run_state import find
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_mhz, format_rate, format_size
 
-hosts = typer.Typer(help="Physical hosts.", no_args_is_help=True)
-maintenance = typer.Typer(help="Take hosts out of service, and back.", no_args_is_help=True)
+hosts = typer.Typer(
+    help="List, power, add and remove hosts; enter maintenance mode.", no_args_is_help=True
+)
+maintenance = typer.Typer(help="Enter or exit maintenance mode.", no_args_is_help=True)
 
-Hosts = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of hosts.")]
+Hosts = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")]
 Migrate = Annotated[
-    bool, typer.Option("--migrate", help="Migrate its running VMs to other hosts first.")
+    bool, typer.Option("--migrate", help="First migrate the running VMs to other hosts.")
 ]
-ShutDown = Annotated[bool, typer.Option("--shut-down", help="Shut its VMs down first.")]
+ShutDown = Annotated[bool, typer.Option("--shut-down", help="First shut down the running VMs.")]
 Force = Annotated[
     bool,
     typer.Option(
-        "--force", help="Cut the power at once; protected VMs are restarted on other hosts."
+        "--force", help="Cut the power at once; HA restarts protected VMs on other hosts."
     ),
 ]
 
@@ -62,10 +64,12 @@ def list_hosts(
 
 @hosts.command("show")
 def show_host(
-    name: Annotated[str, typer.Argument(metavar="HOST", help="Name.")],
+    name: Annotated[str, typer.Argument(metavar="HOST", help="Name of the host.")],
     libvirt: Annotated[
         bool,
-        typer.Option("--libvirt", help="Print only its address for virsh and virt-manager."),
+        typer.Option(
+            "--libvirt", help="Print only the libvirt URI of the host, for virsh and virt-manager."
+        ),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
@@ -100,7 +104,7 @@ hosts.command("remove")(host_changes.remove)
 @hosts.command("on")
 @submits_tasks
 def power_on(names: Hosts, options: SubmitOptions) -> None:
-    """Power hosts on, and wait until their agents have registered."""
+    """Power on hosts, and wait until they have connected to the VRM."""
     _submit(names, operations.power_on, options)
 
 
@@ -114,9 +118,9 @@ def power_off(
     shut_down: ShutDown = False,
     force: Force = False,
 ) -> None:
-    """Power hosts off.
+    """Power off hosts.
 
-    A host that still has running VMs is refused without --migrate, --shut-down or --force.
+    If a host has running VMs, you must give --migrate, --shut-down or --force.
     """
     _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=False)
 
@@ -131,9 +135,9 @@ def reboot(
     shut_down: ShutDown = False,
     force: Force = False,
 ) -> None:
-    """Power hosts off and on again.
+    """Reboot hosts.
 
-    A host that still has running VMs is refused without --migrate, --shut-down or --force.
+    If a host has running VMs, you must give --migrate, --shut-down or --force.
     """
     _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
@@ -150,13 +154,14 @@ def enter_maintenance(
     migrate: Annotated[
         bool,
         typer.Option(
-            "--migrate/--shut-down", help="Migrate its running VMs to other hosts, or stop them."
+            "--migrate/--shut-down",
+            help="Migrate the running VMs to other hosts, or shut them down.",
         ),
     ] = True,
 ) -> None:
-    """Take hosts out of service: they get no VMs until they leave maintenance.
+    """Put hosts into maintenance mode: evacuate their VMs, and place no new ones there.
 
-    Their VMs are migrated to other hosts first, several at a time. If a VM cannot be migrated, the
+    The VMs are migrated to other hosts, several at a time. If any VM cannot be migrated, the
     request is refused with the reason, and nothing moves. 'fusion task cancel' returns the host to
     service; VMs that have already moved stay on their new hosts.
 
@@ -172,10 +177,10 @@ def exit_maintenance(
     *,
     options: SubmitOptions,
     bring_back: Annotated[
-        bool, typer.Option("--return", help="Migrate the VMs back that were moved away for it.")
+        bool, typer.Option("--return", help="Also migrate the evacuated VMs back to the host.")
     ] = False,
 ) -> None:
-    """Return hosts to service.
+    """Take hosts out of maintenance mode.
 
     Example: fusion host maintenance exit cna-01 --return
     """

@@ -16,7 +16,9 @@ from cluster.cli.terminal.migration_figures import with_forecast
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.units import format_duration, format_size
 
-migrations = typer.Typer(help="Live migrations of VMs.", no_args_is_help=True)
+migrations = typer.Typer(
+    help="List live migrations (vMotion) and their downtime.", no_args_is_help=True
+)
 
 
 @migrations.callback()
@@ -26,11 +28,11 @@ def _group() -> None:
 
 @migrations.command("list")
 def list_migrations(
-    vm: Annotated[str, typer.Option(metavar="VM", help="Only those of this VM.")] = "",
+    vm: Annotated[str, typer.Option(metavar="VM", help="Only the migrations of this VM.")] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the migrations, oldest first, with forecasts in brackets."""
+    """List the live migrations, oldest first; predicted values are in brackets."""
     rows = ask(datacenter, lambda client: operations.list_migrations(client, vm))
     if json:
         output.document({"migrations": rows})

@@ -25,19 +25,21 @@ def capture(
     ],
     *,
     write: Annotated[
-        Path, typer.Option("--write", "-w", metavar="FILE", help="File in the format pcapng.")
+        Path, typer.Option("--write", "-w", metavar="FILE", help="File to write, in pcapng format.")
     ],
     duration: Annotated[
-        str | None, typer.Option("--for", metavar="30s", help="End after this emulated time.")
+        str | None, typer.Option("--for", metavar="30s", help="Stop after this emulated time.")
     ] = None,
-    count: Annotated[int, typer.Option(metavar="N", help="End after this number of frames.")] = 0,
+    count: Annotated[
+        int, typer.Option(metavar="N", help="Stop after this many frames; 0 means no limit.")
+    ] = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Write the frames at a port to a file for Wireshark, until Ctrl-C.
+    """Capture the packets of a port to a file for Wireshark, until Ctrl-C.
 
-    The capture follows the port when its VM migrates or is restarted elsewhere. Requests and their
-    answers have frames, bulk transfers do not.
+    The capture follows the port when its VM migrates or is restarted on another host. Requests and
+    responses are captured; bulk transfers are not.
 
     Example:
 

@@ -13,7 +13,7 @@ from cluster.cli.terminal import network_tables, output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
 
-firewalls = typer.Typer(help="Rules for connections of hosts.", no_args_is_help=True)
+firewalls = typer.Typer(help="Manage the firewall rules of hosts.", no_args_is_help=True)
 
 Host = Annotated[
     str, typer.Argument(metavar="HOST", help="Name of a host, or a pattern such as 'cna-*'.")
@@ -29,19 +29,23 @@ def add_to(net: typer.Typer) -> None:
 def add_rule(
     host: Host,
     rule: Annotated[
-        str, typer.Argument(metavar="RULE", help="Such as 'refuse migration from cna-03'.")
+        str,
+        typer.Argument(metavar="RULE", help="The rule, such as 'refuse migration from cna-03'."),
     ],
     *,
     number: Annotated[
-        int, typer.Option(metavar="N", help="Its place among the rules; default: the last.")
+        int,
+        typer.Option(
+            metavar="N", help="Position in the list of rules, from 1; 0 adds the rule at the end."
+        ),
     ] = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a rule for connections to a host (from) or of it (to). The first that fits decides.
+    """Add a firewall rule for inbound (from) or outbound (to) connections of a host.
 
-    A wrong rule can isolate the host. To recover, remove the rule, then reboot the host with
-    --force.
+    The first rule that matches decides. A wrong rule can isolate the host. To recover, remove the
+    rule, then reboot the host with --force.
 
     Examples:
 
@@ -55,7 +59,7 @@ def add_rule(
 
 @firewalls.command("list")
 def list_rules(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the rules of all hosts that have some."""
+    """List the firewall rules of all hosts."""
     found = ask(datacenter, operations.list_firewalls)
     if json:
         output.document({"firewalls": found})
@@ -68,12 +72,12 @@ def list_rules(datacenter: DatacenterName = None, json: Json = False) -> None:
 def remove_rule(
     host: Host,
     number: Annotated[
-        int, typer.Argument(metavar="[N]", help="Number of the rule; default: all.")
+        int, typer.Argument(metavar="[N]", help="Number of the rule; 0 removes all rules.")
     ] = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Remove a rule of a host, or all of them."""
+    """Remove one firewall rule of a host, or all its rules."""
     changed = ask(datacenter, lambda it: operations.remove_rule(it, host, number))
     _print_changed(changed, "rule removed" if number else "all rules removed", json=json)
 

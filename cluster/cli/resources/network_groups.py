@@ -14,17 +14,21 @@ from cluster.cli.terminal.option_groups import with_groups
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.port_group_settings import PortSettings, Vlans
 
-port_groups = typer.Typer(help="Settings that ports share.", no_args_is_help=True)
-security_groups = typer.Typer(help="Groups of ports with rules.", no_args_is_help=True)
+port_groups = typer.Typer(
+    help="Manage port groups: VLANs, traffic shaping and port security.", no_args_is_help=True
+)
+security_groups = typer.Typer(
+    help="Manage security groups: firewall rules for the ports of VMs.", no_args_is_help=True
+)
 
-Name = Annotated[str, typer.Argument(metavar="NAME", help="Name.")]
+Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the group.")]
 Rules = Annotated[
     list[str] | None,
     typer.Option(
         "--rule",
         metavar="RULE",
-        help="Such as 'allow tcp 80 from 10.0.0.0/8'; can be repeated, the first that fits "
-        "decides.",
+        help="A rule, such as 'allow tcp 80 from 10.0.0.0/8'; can be repeated. The first rule "
+        "that matches decides.",
     ),
 ]
 
@@ -39,10 +43,18 @@ def add_port_group(
     *,
     vlans: Vlans,
     subnet: Annotated[
-        str, typer.Option("--subnet", metavar="NAME", help="Subnet that gives addresses.")
+        str,
+        typer.Option(
+            "--subnet", metavar="SUBNET", help="Subnet from which the ports get their IP addresses."
+        ),
     ] = "",
     switch: Annotated[
-        str, typer.Option("--switch", metavar="NAME", help="Switch; needed if there are several.")
+        str,
+        typer.Option(
+            "--switch",
+            metavar="SWITCH",
+            help="Distributed switch; needed only if there are several.",
+        ),
     ] = "",
     settings: PortSettings,
     datacenter: DatacenterName = None,
@@ -73,16 +85,21 @@ def set_port_group(
     vlans: Vlans,
     subnet: Annotated[
         str | None,
-        typer.Option("--subnet", metavar="NAME", help="Subnet that gives addresses, or none."),
+        typer.Option(
+            "--subnet",
+            metavar="SUBNET",
+            help="Subnet from which the ports get their IP addresses, or 'none'.",
+        ),
     ] = None,
     up: Annotated[
-        bool | None, typer.Option("--up/--down", help="Open or close all its ports.")
+        bool | None,
+        typer.Option("--up/--down", help="Bring all ports of the group up, or take them down."),
     ] = None,
     settings: PortSettings,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change a port group. Its ports follow within two heartbeats."""
+    """Change a port group. Hosts apply the change within two heartbeats."""
     row = ask(
         datacenter,
         lambda it: operations.set_port_group(
@@ -94,7 +111,7 @@ def set_port_group(
 
 @port_groups.command("remove")
 def remove_port_group(name: Name, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Remove a port group without ports."""
+    """Remove a port group that has no ports."""
     row = ask(datacenter, lambda it: operations.remove_port_group(it, name))
     print_row(row, f"port group {name} removed", json=json)
 
@@ -106,7 +123,7 @@ def remove_port_group(name: Name, datacenter: DatacenterName = None, json: Json 
 def add_security_group(
     name: Name, rule: Rules = None, datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """Add a security group. Its members reach each other, and others by its rules."""
+    """Add a security group. Members can reach each other; its rules govern all other traffic."""
     row = ask(datacenter, lambda it: operations.put_security_group(it, name, rule or ()))
     print_row(row, f"security group {name} added", json=json)
 
@@ -115,7 +132,7 @@ def add_security_group(
 def set_security_group(
     name: Name, rule: Rules = None, datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """Replace all rules of a security group. Hosts follow within two heartbeats."""
+    """Replace all rules of a security group. Hosts apply the change within two heartbeats."""
     row = ask(
         datacenter, lambda it: operations.put_security_group(it, name, rule or (), replace=True)
     )

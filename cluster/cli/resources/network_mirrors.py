@@ -12,7 +12,7 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
 
-mirrors = typer.Typer(help="Copies of the frames of ports.", no_args_is_help=True)
+mirrors = typer.Typer(help="Manage port mirroring (SPAN).", no_args_is_help=True)
 
 
 def add_to(net: typer.Typer) -> None:
@@ -23,22 +23,27 @@ def add_to(net: typer.Typer) -> None:
 @mirrors.command("add")
 def add_mirror(
     sources: Annotated[
-        list[str], typer.Argument(metavar="SOURCE...", help="Ports, or VMs with one port.")
+        list[str],
+        typer.Argument(metavar="SOURCE...", help="Ports to mirror, or VMs with one port."),
     ],
     *,
     to: Annotated[
         str,
         typer.Option(
             metavar="PORT|VLAN|TUNNEL",
-            help="Port on the same host, VLAN for copies only, or IPv4 address.",
+            help="Destination: a port on the same host, a VLAN reserved for mirroring, or the "
+            "IPv4 address of a tunnel.",
         ),
     ],
     direction: Annotated[
         str,
-        typer.Option(metavar="WORD", help="Frames received (in), sent (out), or both."),
+        typer.Option(
+            metavar="in|out|both", help="Mirror received frames (in), sent frames (out), or both."
+        ),
     ] = "both",
     session: Annotated[
-        int, typer.Option(metavar="N", help="Number that marks the copies in a tunnel.")
+        int,
+        typer.Option(metavar="N", help="Session ID that marks the mirrored frames in a tunnel."),
     ] = 1,
     name: Annotated[
         str, typer.Option(metavar="NAME", help="Name of the mirror; default: its first source.")
@@ -46,7 +51,7 @@ def add_mirror(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Copy the frames of ports to another port, a VLAN or a tunnel.
+    """Mirror the traffic of ports to another port, a VLAN or a tunnel.
 
     Examples:
 
@@ -67,7 +72,7 @@ def add_mirror(
 
 @mirrors.command("list")
 def list_mirrors(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the mirrors."""
+    """List the port mirrors."""
     rows = ask(datacenter, operations.list_mirrors)
     if json:
         output.document({"mirrors": rows})
@@ -81,6 +86,6 @@ def remove_mirror(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Remove a mirror."""
+    """Remove a port mirror."""
     row = ask(datacenter, lambda it: operations.remove_mirror(it, name))
     print_row(row, f"mirror {name} removed", json=json)

@@ -32,14 +32,15 @@ def add_to(net: typer.Typer) -> None:
 
 def top(
     once: Annotated[
-        bool, typer.Option("--once", help="Print all ports and uplinks once, and end.")
+        bool, typer.Option("--once", help="Print all ports and uplinks once, and exit.")
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the busiest ports and uplinks until Ctrl-C. Directions are as the VM or host sees them.
+    """Show the busiest ports and uplinks, until Ctrl-C.
 
-    Rates are those between the last two heartbeats, peaks the highest ones since the VRM started.
+    Sent and received are from the view of the VM or host. Rates are measured between the last two
+    heartbeats. Peaks are the highest rates since the VRM started.
     """
     console = output.console()
     if json or once or not output.watched(console):

@@ -11,29 +11,44 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
 
-subnets = typer.Typer(help="Networks that give ports their addresses.", no_args_is_help=True)
-switches = typer.Typer(help="Distributed switches and their uplinks.", no_args_is_help=True)
+subnets = typer.Typer(
+    help="Manage subnets, from which ports get their IP addresses.", no_args_is_help=True
+)
+switches = typer.Typer(help="Manage distributed switches and their uplinks.", no_args_is_help=True)
 
-Name = Annotated[str, typer.Argument(metavar="NAME", help="Name.")]
+Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the subnet or switch.")]
 Gateway = Annotated[
     str | None,
-    typer.Option(metavar="ADDRESS", help="Address of the router; none: it reaches no other."),
+    typer.Option(
+        metavar="ADDRESS",
+        help="IP address of the gateway; 'none' isolates the subnet from other subnets.",
+    ),
 ]
 Reserved = Annotated[
     list[str] | None,
     typer.Option(
-        metavar="RANGE", help="Addresses for no port, such as 10.0.0.2-10.0.0.9; can be repeated."
+        metavar="RANGE",
+        help="Addresses that are never assigned to ports, such as 10.0.0.2-10.0.0.9; can be "
+        "repeated.",
     ),
 ]
 Vlans = Annotated[
-    str | None, typer.Option(metavar="LIST", help="Its VLANs, such as 1-100; default: all.")
+    str | None,
+    typer.Option(
+        metavar="LIST",
+        help="VLANs that the switch carries, such as 1-100; default for a new switch: all.",
+    ),
 ]
 Uplinks = Annotated[
     str | None,
-    typer.Option(metavar="NAMES", help="Network cards of hosts, such as eth0,eth1; default: all."),
+    typer.Option(
+        metavar="NAMES",
+        help="Physical NICs of the hosts, such as eth0,eth1; default for a new switch: all.",
+    ),
 ]
 Bonding = Annotated[
-    str | None, typer.Option(metavar="WORD", help="Use of several: active-backup or balanced.")
+    str | None,
+    typer.Option(metavar="MODE", help="NIC teaming of several uplinks: active-backup or balanced."),
 ]
 
 
@@ -47,14 +62,19 @@ def add_to(net: typer.Typer) -> None:
 def add_subnet(
     name: Name,
     *,
-    vlan: Annotated[int, typer.Option(metavar="N", help="Its VLAN.")],
-    network: Annotated[str, typer.Option(metavar="NETWORK", help="Such as 10.0.10.0/24.")],
+    vlan: Annotated[int, typer.Option(metavar="N", help="VLAN ID of the subnet.")],
+    network: Annotated[
+        str,
+        typer.Option(
+            metavar="NETWORK", help="Address range in CIDR notation, such as 10.0.10.0/24."
+        ),
+    ],
     gateway: Gateway = None,
     reserved: Reserved = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a subnet. The router has its first address, unless another is given."""
+    """Add a subnet. By default, the gateway has its first address."""
     row = ask(
         datacenter,
         lambda it: operations.put_subnet(
@@ -68,9 +88,12 @@ def add_subnet(
 def set_subnet(
     name: Name,
     *,
-    vlan: Annotated[int | None, typer.Option(metavar="N", help="Its VLAN.")] = None,
+    vlan: Annotated[int | None, typer.Option(metavar="N", help="VLAN ID of the subnet.")] = None,
     network: Annotated[
-        str | None, typer.Option(metavar="NETWORK", help="Such as 10.0.10.0/23.")
+        str | None,
+        typer.Option(
+            metavar="NETWORK", help="Address range in CIDR notation, such as 10.0.10.0/23."
+        ),
     ] = None,
     gateway: Gateway = None,
     reserved: Reserved = None,
@@ -104,7 +127,7 @@ def add_switch(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a distributed switch over all hosts."""
+    """Add a distributed switch that spans all hosts."""
     row = ask(
         datacenter,
         lambda it: operations.put_switch(it, name, uplinks=uplinks, vlans=vlans, bonding=bonding),
@@ -122,7 +145,7 @@ def set_switch(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change a distributed switch. Hosts follow within two heartbeats."""
+    """Change a distributed switch. Hosts apply the change within two heartbeats."""
     row = ask(
         datacenter,
         lambda it: operations.put_switch(
@@ -134,6 +157,6 @@ def set_switch(
 
 @switches.command("remove")
 def remove_switch(name: Name, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Remove a distributed switch without port groups."""
+    """Remove a distributed switch that has no port groups."""
     row = ask(datacenter, lambda it: operations.remove_switch(it, name))
     print_row(row, f"switch {name} removed", json=json)

@@ -24,39 +24,55 @@ def add_to(net: typer.Typer) -> None:
 
 def trace(
     source: Annotated[
-        str, typer.Argument(metavar="FROM", help="VM, port, or client for those outside.")
+        str,
+        typer.Argument(
+            metavar="FROM",
+            help="Sending VM or port, or 'client' for a sender outside the datacenter.",
+        ),
     ],
     destination: Annotated[
-        str, typer.Argument(metavar="TO", help="VM, port, or broadcast for all in the VLAN.")
+        str,
+        typer.Argument(
+            metavar="TO", help="Receiving VM or port, or 'broadcast' for all ports in the VLAN."
+        ),
     ],
     *,
     port: Annotated[
-        int, typer.Option("--port", metavar="N", help="Port of the receiver, for tcp and udp.")
+        int, typer.Option("--port", metavar="N", help="Destination port number, for tcp and udp.")
     ] = 0,
     protocol: Annotated[
         str,
         typer.Option(
             "--protocol",
-            metavar="WORD",
-            help="tcp, udp, icmp, arp, or dhcp for the answer of a DHCP server.",
+            metavar="PROTOCOL",
+            help="tcp, udp, icmp, arp, or dhcp (the reply of a DHCP server).",
         ),
     ] = "",
     sender: Annotated[
-        str, typer.Option(metavar="ADDRESS", help="IPv4 address in place of the sender's own.")
+        str,
+        typer.Option(
+            metavar="ADDRESS", help="Source IPv4 address to use instead of the sender's own."
+        ),
     ] = "",
     sender_mac: Annotated[
-        str, typer.Option(metavar="ADDRESS", help="MAC address in place of the sender's own.")
+        str,
+        typer.Option(
+            metavar="ADDRESS", help="Source MAC address to use instead of the sender's own."
+        ),
     ] = "",
     sender_port: Annotated[
-        int, typer.Option(metavar="N", help="Port of the sender, for tcp and udp.")
+        int, typer.Option(metavar="N", help="Source port number, for tcp and udp.")
     ] = 0,
     rate: Annotated[
-        str, typer.Option(metavar="RATE", help="Rate at which it repeats the packet.")
+        str,
+        typer.Option(
+            metavar="RATE", help="Rate at which the sender repeats the packet, such as 500kbit/s."
+        ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the way of a packet: every hop, rule and copy, and the verdict. No packet is sent.
+    """Trace the path of a packet through every hop, rule and mirror. No packet is sent.
 
     Examples:
 

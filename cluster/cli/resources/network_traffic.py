@@ -22,14 +22,19 @@ def add_to(net: typer.Typer) -> None:
 
 def traffic(
     name: Annotated[
-        str, typer.Argument(metavar="[NAME]", help="Only those of this entry of the file, or VM.")
+        str,
+        typer.Argument(
+            metavar="[NAME]",
+            help="Only the traffic of this VM, or of this entry under 'traffic' in the datacenter "
+            "file.",
+        ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the requests between VMs: answered and lost ones, latencies, and the longest gap.
+    """List the traffic between VMs: answered and lost requests, latency, and the longest gap.
 
-    With --json also all gaps that are longer than the interval and the time limit together.
+    --json also lists every gap that is longer than the request interval plus the timeout.
     """
     rows = ask(datacenter, lambda it: operations.traffic(it, name))
     if json:

@@ -23,8 +23,12 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
 
-net = typer.Typer(help="The distributed switch between VMs and clients.", no_args_is_help=True)
-ports = typer.Typer(help="Ports: connections of VMs to port groups.", no_args_is_help=True)
+net = typer.Typer(
+    help="Manage and inspect the network: switches, port groups, firewalls.", no_args_is_help=True
+)
+ports = typer.Typer(
+    help="List and change ports, which connect VMs to port groups.", no_args_is_help=True
+)
 
 PortName = Annotated[
     str, typer.Argument(metavar="PORT", help="Name of the port, or of a VM with one port.")
@@ -35,7 +39,7 @@ PortName = Annotated[
 def list_networks(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List switches, port groups, subnets, security groups and uplinks.
 
-    Limits, use and peak are those of each port group's ports, and of each uplink.
+    Limits, usage and peaks are shown for the ports of each port group, and for each uplink.
     """
     network = ask(datacenter, operations.read_network)
     if json:
@@ -76,7 +80,7 @@ for part in (
 
 @ports.command("list")
 def list_ports(
-    vm: Annotated[str, typer.Argument(metavar="[VM]", help="Only those of this VM.")] = "",
+    vm: Annotated[str, typer.Argument(metavar="[VM]", help="Only the ports of this VM.")] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
@@ -90,7 +94,7 @@ def list_ports(
 
 @ports.command("show")
 def show_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show a port."""
+    """Show the details of a port."""
     print_row(ask(datacenter, lambda it: operations.show_port(it, name)), json=json)
 
 
@@ -100,31 +104,40 @@ def set_port(
     *,
     port_group: Annotated[
         str | None,
-        typer.Option("--port-group", metavar="NAME", help="Port group to which it moves."),
+        typer.Option("--port-group", metavar="GROUP", help="Move the port to this port group."),
     ] = None,
     security_group: Annotated[
         list[str] | None,
         typer.Option(
             "--security-group",
-            metavar="NAME",
-            help="In place of its present ones; can be repeated. none: it leaves all.",
+            metavar="GROUP",
+            help="Replace the security groups of the port; can be repeated. 'none' removes them "
+            "all.",
         ),
     ] = None,
     address: Annotated[
-        str | None, typer.Option("--address", metavar="ADDRESS", help="IPv4 address, or any.")
+        str | None,
+        typer.Option(
+            "--address",
+            metavar="ADDRESS",
+            help="IPv4 address of the port, or 'any' for a free one.",
+        ),
     ] = None,
     ip_mac_binding: Annotated[
         str | None,
         typer.Option(
             "--ip-mac-binding",
-            metavar="WORD",
-            help="on or off: whether the VM can use only its own addresses; group: as its group.",
+            metavar="on|off|group",
+            help="on: the VM can use only its own IP and MAC addresses (anti-spoofing). group: "
+            "use the setting of the port group.",
         ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change the settings of a port. Its VM can run; the host follows within two heartbeats.
+    """Change the settings of a port, even while its VM runs.
+
+    The host applies the change within two heartbeats.
 
     Examples:
 
@@ -148,13 +161,13 @@ def set_port(
 
 @ports.command("up")
 def open_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Open a port again."""
+    """Bring a port up again."""
     _set_port(datacenter, name, down=False, json=json)
 
 
 @ports.command("down")
 def close_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Close a port: nothing passes it, in either direction."""
+    """Take a port down, which blocks its traffic in both directions."""
     _set_port(datacenter, name, down=True, json=json)
 
 

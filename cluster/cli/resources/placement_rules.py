@@ -18,14 +18,17 @@ from cluster.rpc.balancing import rule_from_message
 from fusion.policy.balancing.settings import Across
 
 rules = typer.Typer(
-    help="Rules that keep VMs together, apart, or on certain hosts.", no_args_is_help=True
+    help="Manage affinity and anti-affinity rules for VMs and hosts.", no_args_is_help=True
 )
 
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the rule.")]
 OfCluster = Annotated[
     str,
     typer.Option(
-        "--cluster", "-c", metavar="NAME", help="Cluster; needed if several are possible."
+        "--cluster",
+        "-c",
+        metavar="CLUSTER",
+        help="Cluster of the rule; needed only if several are possible.",
     ),
 ]
 Vms = list[str] | None
@@ -43,36 +46,46 @@ def _hosts(option: str, help_text: str) -> Any:
 def add_rule(
     name: Name,
     *,
-    keep_together: Annotated[Vms, _vms("--keep-together", "VMs that share one host.")] = None,
-    keep_apart: Annotated[Vms, _vms("--keep-apart", "VMs that have a host each.")] = None,
-    vms: Annotated[Vms, _vms("--vms", "VMs to which the hosts below apply.")] = None,
-    must_run_on: Annotated[Vms, _hosts("--must-run-on", "Only these hosts.")] = None,
-    should_run_on: Annotated[Vms, _hosts("--should-run-on", "These hosts if possible.")] = None,
-    must_not_run_on: Annotated[Vms, _hosts("--must-not-run-on", "Never these hosts.")] = None,
+    keep_together: Annotated[
+        Vms, _vms("--keep-together", "Affinity: keep these VMs on one host.")
+    ] = None,
+    keep_apart: Annotated[
+        Vms, _vms("--keep-apart", "Anti-affinity: keep these VMs on different hosts.")
+    ] = None,
+    vms: Annotated[Vms, _vms("--vms", "VMs of a VM-host rule, for the four options below.")] = None,
+    must_run_on: Annotated[Vms, _hosts("--must-run-on", "Run the VMs only on these hosts.")] = None,
+    should_run_on: Annotated[Vms, _hosts("--should-run-on", "Prefer these hosts.")] = None,
+    must_not_run_on: Annotated[
+        Vms, _hosts("--must-not-run-on", "Never run the VMs on these hosts.")
+    ] = None,
     should_not_run_on: Annotated[
-        Vms, _hosts("--should-not-run-on", "These hosts only if no other is possible.")
+        Vms, _hosts("--should-not-run-on", "Avoid these hosts if possible.")
     ] = None,
     should: Annotated[
         bool,
         typer.Option(
-            "--should", help="With --keep-together or --keep-apart: yield if no host satisfies it."
+            "--should",
+            help="With --keep-together or --keep-apart: make it a soft rule, which is ignored if "
+            "no host satisfies it.",
         ),
     ] = False,
     across: Annotated[
         Across,
         typer.Option(
             "--across",
-            help="With --keep-apart: VMs have a host each, or are spread over the racks.",
+            help="With --keep-apart: put the VMs on different hosts, or spread them over the "
+            "racks.",
         ),
     ] = Across.HOSTS,
     cluster: OfCluster = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a rule. VMs and hosts are names, or patterns that also match those created later.
+    """Add an affinity or anti-affinity rule.
 
-    Every option for VMs and hosts can be repeated. VMs that break the rule now are moved when the
-    cluster is balanced next.
+    Give VMs and hosts as names or as patterns; patterns also match VMs and hosts that are created
+    later. Every option for VMs and hosts can be repeated. VMs that violate the new rule are moved
+    by the next DRS run.
 
     Examples:
 
@@ -106,12 +119,12 @@ def add_rule(
 @rules.command("list")
 def list_rules(
     cluster: Annotated[
-        str, typer.Argument(metavar="[CLUSTER]", help="Only those of this cluster.")
+        str, typer.Argument(metavar="[CLUSTER]", help="Only the rules of this cluster.")
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the rules, and the VMs that break them now."""
+    """List the rules, and the VMs that currently violate them."""
     found = ask(datacenter, lambda client: operations.list_rules(client, cluster))
     if json:
         output.document({"rules": [operations.rule_row(rule) for rule in found]})

@@ -14,7 +14,7 @@ from cluster.api.operations.programs import find_program, line_row, read_program
 from cluster.api.worlds.run_deployment import RunDeployment
 from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output, tables
-from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.options import DatacenterName, Follow, Json, Last
 from cluster.cli.terminal.program_rows import probe_columns
 from cluster.live.run.run_state import find
 from cluster.programs.client import SupervisorClient
@@ -30,29 +30,37 @@ CANNOT_START, SIGNALLED = 127, 128
 _LOOK_S = 0.1
 
 vm_programs = typer.Typer()
-probes = typer.Typer(help="Probes of real programs.", no_args_is_help=True)
+probes = typer.Typer(
+    help="List the probes that measure the downtime of real programs.", no_args_is_help=True
+)
 
-Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or id of a VM with a program.")]
+Vm = Annotated[
+    str, typer.Argument(metavar="VM", help="Name or ID of a VM that runs a real program.")
+]
 Words = Annotated[
     list[str],
-    typer.Argument(metavar="-- COMMAND...", help="Program and arguments; no shell reads them."),
+    typer.Argument(
+        metavar="-- COMMAND...",
+        help="Program and its arguments; they are not passed through a shell.",
+    ),
 ]
 
 
 def exec_among_clients(command: Words, datacenter: DatacenterName = None) -> int:
-    """Run a command among the clients of real programs, where the names of VMs resolve.
+    """Run a client command on the network of the VMs' real programs.
 
-    It has your folder, variables, input and output. Its exit code is that of this command.
+    The names of VMs resolve as host names there. The command gets your working folder, environment
+    variables, input and output, and fusion exits with its exit code.
     """
     return _execute(datacenter, None, command)
 
 
 @vm_programs.command("exec")
 def exec_in_vm(name: Vm, command: Words, datacenter: DatacenterName = None) -> int:
-    """Run a command beside the real program of a VM; it is paused and killed as the VM is.
+    """Run a command inside a VM that has a real program.
 
-    It begins in the VM's folder DATA, with your input and output. Its exit code is that of this
-    command.
+    The command is paused and killed together with the VM. It starts in the VM's DATA folder, with
+    your input and output, and fusion exits with its exit code.
     """
     return _execute(datacenter, name, command)
 
@@ -75,19 +83,12 @@ def _execute(datacenter: str | None, vm: str | None, words: list[str]) -> int:
 @vm_programs.command("logs")
 def show_logs(
     name: Vm,
-    follow: Annotated[
-        bool,
-        typer.Option(
-            "--follow", "-f", help="Continue with new lines; with --json, one document a line."
-        ),
-    ] = False,
-    last: Annotated[
-        int, typer.Option(min=0, metavar="N", help="Number of past lines; 0 shows all.")
-    ] = 0,
+    follow: Follow = False,
+    last: Last = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show what the real program of a VM has written, in all its boots, oldest first."""
+    """Show the output of the real program of a VM, from all its boots, oldest first."""
     run = find(datacenter)
     deployment = RunDeployment(run)
     file = _log_of(deployment, required(deployment.programs_folder, run.datacenter), name)
@@ -124,7 +125,7 @@ def _print(entries: list[Entry], json: bool) -> None:
 
 @probes.command("list")
 def list_probes(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the probes with their figures since the launch; latencies are of 1,000 answers."""
+    """List the probes with their results since the launch; latencies cover 1,000 responses."""
     rows = read_programs(RunDeployment(find_living(datacenter))).probes
     if json:
         output.document({"probes": rows})

@@ -26,22 +26,22 @@ from cluster.cli.terminal.submission import (
 from cluster.cli.terminal.task_lines import task_lines
 from cluster.rpc.site_groups import group_row, groups_of
 
-Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the group.")]
+Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the protection group.")]
 Force = Annotated[
     bool,
     typer.Option(
         "--force",
-        help="Go on if the site that serves the group does not answer; what came after the last "
-        "complete copy is lost then.",
+        help="Continue even if the site that runs the group is unreachable. Changes since the "
+        "last complete copy are then lost.",
     ),
 ]
 
 
 @submits_tasks
 def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
-    """Start a group at its second site, or at that of --datacenter.
+    """Fail over a group to its recovery site, or to the site given by --datacenter.
 
-    The other site stops the VMs first and sends the last changes, so that nothing is lost.
+    The site that runs the VMs first stops them and sends the last changes, so no data is lost.
     """
     named = options.datacenter
     order = asyncio.run(operations.fail_over(_sites(named), group, named, force=force))
@@ -50,9 +50,9 @@ def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> 
 
 @submits_tasks
 def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
-    """Return a group to the site at which it was protected; only what has changed is copied.
+    """Fail back a group to its original site; only changed data is copied.
 
-    After a forced fail-over, changes that only that site has are discarded.
+    After a forced fail-over, changes that exist only at the original site are discarded.
     """
     sites = _sites(options.datacenter)
     order = asyncio.run(operations.fail_back(sites, group, force=force, note=output.note))
@@ -63,12 +63,16 @@ def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> 
 def try_recovery(
     group: Group,
     keep: Annotated[
-        str, typer.Option(metavar="TIME", help="Let the copies run for this time once all answer.")
+        str,
+        typer.Option(
+            metavar="TIME",
+            help="Keep the test VMs running for this long after all of them respond.",
+        ),
     ] = "0s",
     *,
     options: SubmitOptions,
 ) -> None:
-    """Start copies of a group in a network of their own, and remove them; production goes on."""
+    """Test the recovery of a group in an isolated network, without affecting production."""
     order = asyncio.run(operations.try_recovery(_sites(options.datacenter), group, keep))
     _submit(order, options, f"tested at {order.site}")
 
@@ -77,21 +81,24 @@ def try_recovery(
 def unprotect(
     group: Group,
     force: Annotated[
-        bool, typer.Option("--force", help="End it at one site if the other does not answer.")
+        bool,
+        typer.Option(
+            "--force", help="Unprotect the group at one site even if the other site is unreachable."
+        ),
     ] = False,
     *,
     options: SubmitOptions,
 ) -> None:
-    """Stop copying a group, and delete its copies; the VMs stay where they are served."""
+    """Stop replicating a group, and delete its replicas; the VMs stay where they run."""
     named = options.datacenter
     order = asyncio.run(operations.unprotect(_sites(named), group, named, force=force))
     _submit(order, options, "not copied from now on")
 
 
 def discard(group: Group, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Give up what a site has of a group that the other one took over by force.
+    """Discard the outdated data of a group at the site that it left in a forced fail-over.
 
-    The site takes copies again from then on.
+    Replication to that site then resumes.
     """
     site = asyncio.run(operations.discard(_sites(datacenter), group, datacenter))
     if json:

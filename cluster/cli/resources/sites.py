@@ -24,27 +24,30 @@ from cluster.cli.terminal.site_rows import (
 from fusion.units import format_count, format_duration, format_size
 
 sites = typer.Typer(
-    help="Two datacenters: copies of groups of VMs, and their recovery.", no_args_is_help=True
+    help="Disaster recovery: replicate VMs to a second site, and fail over.", no_args_is_help=True
 )
 
 
 @sites.command("pair")
 def pair(
-    first: Annotated[str, typer.Argument(metavar="SITE", help="A running datacenter.")],
-    second: Annotated[str, typer.Argument(metavar="OTHER", help="Another one.")],
+    first: Annotated[str, typer.Argument(metavar="SITE", help="Name of a running datacenter.")],
+    second: Annotated[
+        str, typer.Argument(metavar="OTHER", help="Name of the other running datacenter.")
+    ],
     address: Annotated[
         str,
         typer.Option(
             metavar="HOST:PORT",
-            help="Address of the VRM of OTHER, if that was launched elsewhere; pair it there, too.",
+            help="Address of the VRM of OTHER, if OTHER was launched on another machine. Run the "
+            "pairing on that machine too.",
         ),
     ] = "",
     bandwidth: Annotated[
-        str, typer.Option(metavar="RATE", help="Bandwidth of the line between both.")
+        str, typer.Option(metavar="RATE", help="Bandwidth of the link between the sites.")
     ] = "1Gbit/s",
     json: Json = False,
 ) -> None:
-    """Make two running datacenters each other's site."""
+    """Pair two running datacenters as sites for disaster recovery."""
     row = asyncio.run(
         operations.pair(
             RunningSites(connect, first), first, second, address=address, bandwidth=bandwidth
@@ -61,7 +64,7 @@ def pair(
 
 @sites.command("unpair")
 def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Separate two sites that have no groups."""
+    """Unpair two sites that have no protection groups."""
     names = asyncio.run(operations.unpair(RunningSites(connect, datacenter), datacenter))
     if json:
         output.document({"unpaired": names})
@@ -72,36 +75,43 @@ def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
 @sites.command("protect")
 def protect(
     *,
-    group: Annotated[str, typer.Option(metavar="NAME", help="Name of the group.")],
+    group: Annotated[str, typer.Option(metavar="NAME", help="Name of the protection group.")],
     vms: Annotated[
-        str, typer.Option(metavar="NAMES", help="Names or patterns of its VMs: 'web-*,db-*'.")
+        str,
+        typer.Option(
+            metavar="NAMES", help="VMs of the group, as names or patterns, such as 'web-*,db-*'."
+        ),
     ],
     every: Annotated[
-        str, typer.Option(metavar="TIME", help="Greatest age of the last complete copy.")
+        str,
+        typer.Option(
+            metavar="TIME",
+            help="Recovery point objective (RPO): maximum age of the last complete copy.",
+        ),
     ] = "15m",
     order: Annotated[
         str,
         typer.Option(
             metavar="NAMES",
-            help="Order in which the VMs start at the other site: 'db-*,web-*'; those that it does "
-            "not name are the last.",
+            help="Boot order at the other site, such as 'db-*,web-*'. VMs that are not named "
+            "start last.",
         ),
     ] = "",
     port_group: Annotated[
         list[str] | None,
         typer.Option(
             metavar="HERE=THERE",
-            help="Port group of the other site for one of this site; repeatable. Default: that of "
-            "the same name.",
+            help="Map a port group of this site to one of the other site; can be repeated. "
+            "Default: the port group with the same name.",
         ),
     ] = None,
     no_wait: Annotated[
-        bool, typer.Option("--no-wait", help="Return at once, while the first copy is sent.")
+        bool, typer.Option("--no-wait", help="Return at once, without waiting for the first copy.")
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Copy a group of VMs to the other site at an interval; repeat it to change the group."""
+    """Replicate a group of VMs to the other site; run it again to change the group."""
 
     async def first_copy() -> Row:
         directory = RunningSites(connect, datacenter)
@@ -138,7 +148,7 @@ def protect(
 
 @sites.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the groups: their site and size, the age of the last complete copy, and the next one."""
+    """Show the site and size of each protection group, and its last and next copy."""
     found = asyncio.run(operations.ask_sites(RunningSites(connect, datacenter), of_each_other=True))
     document = operations.sites_row(found)
     rows = document["groups"]

@@ -18,9 +18,9 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration
 
-tasks = typer.Typer(help="Operations that take time: list, watch, cancel.", no_args_is_help=True)
+tasks = typer.Typer(help="List, watch and cancel long-running operations.", no_args_is_help=True)
 
-TaskName = Annotated[str, typer.Argument(metavar="TASK", help="Id, such as t-000001.")]
+TaskName = Annotated[str, typer.Argument(metavar="TASK", help="ID of the task, such as t-000001.")]
 
 
 @tasks.command("list")
@@ -36,7 +36,7 @@ def list_tasks(datacenter: DatacenterName = None, json: Json = False) -> None:
 
 @tasks.command("show")
 def show_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show a task."""
+    """Show the details of a task."""
     task = ask(datacenter, lambda client: operations.find_task(client, name))
     if json:
         output.document(task_row(task))
@@ -46,7 +46,7 @@ def show_task(name: TaskName, datacenter: DatacenterName = None, json: Json = Fa
 
 @tasks.command("watch")
 def watch_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Wait until a task has ended; exits 1 if it did not succeed."""
+    """Wait until a task ends; exits 1 if it did not succeed."""
 
     async def session() -> vrm.Task:
         async with connect(datacenter) as client:
@@ -71,7 +71,7 @@ def watch_task(name: TaskName, datacenter: DatacenterName = None, json: Json = F
 
 @tasks.command("cancel")
 def cancel_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Cancel a task that can still be undone."""
+    """Cancel a running task, if it can still be undone."""
     row = task_row(ask(datacenter, lambda client: operations.cancel_task(client, name)))
     if json:
         output.document(row)

@@ -33,23 +33,19 @@ from cluster.cli.terminal.task_lines import submit_timed, task_lines
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
-templates = typer.Typer(
-    help="Templates: frozen images from which VMs are made.", no_args_is_help=True
-)
+templates = typer.Typer(help="Create templates, and deploy VMs from them.", no_args_is_help=True)
 
 Template = Annotated[str, typer.Argument(metavar="TEMPLATE", help="Name of the template.")]
 Source = Annotated[
     str,
-    typer.Option(
-        "--from", metavar="VM[/SNAPSHOT]", help="VM with the disks, as they are or in a snapshot."
-    ),
+    typer.Option("--from", metavar="VM[/SNAPSHOT]", help="Source VM, or one of its snapshots."),
 ]
 
 
 @templates.command("create")
 @submits_tasks
 def create_template(name: Template, source: Source, options: SubmitOptions) -> None:
-    """Make a template of the disks of a VM, which may be running."""
+    """Create a template from the disks of a VM, which may be running."""
     _submit(name, partial(operations.create_template, source=source), "created", options)
 
 
@@ -59,14 +55,12 @@ def update_template(
     name: Template,
     source: Source,
     options: SubmitOptions,
-    yes: Annotated[
-        bool, typer.Option("--yes", "-y", help="Do not ask for a confirmation.")
-    ] = False,
+    yes: Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")] = False,
 ) -> None:
-    """Give a template another image.
+    """Replace the image of a template.
 
-    Its linked clones get that when they are started the next time, and lose what they have written
-    to their first disks. Restarts after a failure and wakes do not update them.
+    Its linked clones get the new image at their next start, and lose what they have written to
+    their first disks. An HA restart or a wake from hibernation does not update a clone.
     """
     if not yes:
         _confirm(name, options.datacenter)
@@ -86,7 +80,7 @@ def deploy_template(
     cluster: Cluster = "",
     datastore: Datastore = "",
 ) -> None:
-    """Make VMs from a template. All of them are made, or none."""
+    """Deploy VMs from a template. Either all of them are created, or none."""
     clones = operations.clone_settings(
         name, count=count, linked=linked, start=start, cluster=cluster, datastore=datastore
     )

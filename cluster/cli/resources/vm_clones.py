@@ -21,7 +21,7 @@ Name = Annotated[
     str,
     typer.Argument(
         metavar="NAME",
-        help="Name of the new VM. With --count 100: NAME-001 to NAME-100.",
+        help="Name of the new VM. With --count 100, the names are NAME-001 to NAME-100.",
     ),
 ]
 Count = Annotated[int, typer.Option("--count", metavar="N", help="Number of new VMs.")]
@@ -29,15 +29,26 @@ Linked = Annotated[
     bool,
     typer.Option(
         "--linked",
-        help="Let the first disk read the image instead of a copy; other disks are empty.",
+        help="Create linked clones: the first disk shares the source image instead of copying "
+        "it, and other disks are empty.",
     ),
 ]
-Start = Annotated[bool, typer.Option("--start/--no-start", help="Start the new VMs as well.")]
+Start = Annotated[bool, typer.Option("--start/--no-start", help="Also start the new VMs.")]
 Cluster = Annotated[
-    str, typer.Option("--cluster", metavar="NAME", help="Another cluster than that of the source.")
+    str,
+    typer.Option(
+        "--cluster",
+        metavar="CLUSTER",
+        help="Cluster for the new VMs; default: the cluster of the source.",
+    ),
 ]
 Datastore = Annotated[
-    str, typer.Option("--datastore", metavar="NAME", help="Another datastore of the same array.")
+    str,
+    typer.Option(
+        "--datastore",
+        metavar="DATASTORE",
+        help="Datastore for the new VMs, on the same array; default: the datastore of the source.",
+    ),
 ]
 
 
@@ -52,15 +63,20 @@ def clone_vm(
     linked: Linked = False,
     from_snapshot: Annotated[
         str,
-        typer.Option("--from-snapshot", metavar="S", help="Clone this snapshot, not the VM as is."),
+        typer.Option(
+            "--from-snapshot",
+            metavar="SNAPSHOT",
+            help="Clone this snapshot instead of the current state.",
+        ),
     ] = "",
     start: Start = False,
     cluster: Cluster = "",
     datastore: Datastore = "",
 ) -> None:
-    """Make new VMs with the disks of a VM, which may be running.
+    """Clone a VM, which may be running.
 
-    They have its settings, and their own identity and addresses. All of them are made, or none.
+    The clones have the disks and settings of the VM, and their own identities and addresses. Either
+    all of them are created, or none.
 
     Examples:
 

@@ -33,22 +33,26 @@ def protect_vms(
     *,
     options: SubmitOptions,
     to: Annotated[
-        str, typer.Option("--to", metavar="HOST", help="Host of the standby; default: the best.")
+        str,
+        typer.Option("--to", metavar="HOST", help="Host for the standby; default: the best host."),
     ] = "",
     interval: Annotated[
         str, typer.Option(metavar="TIME", help="Time between two checkpoints.")
     ] = "50ms",
     timeout: Annotated[
-        str, typer.Option(metavar="TIME", help="Silence after which the standby takes over.")
+        str,
+        typer.Option(
+            metavar="TIME", help="Time without a heartbeat after which the standby takes over."
+        ),
     ] = "500ms",
     dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="Show the checks and the overhead; change nothing.")
+        bool, typer.Option("--dry-run", help="Only show the checks and the expected overhead.")
     ] = False,
 ) -> None:
-    """Protect running VMs by standbys, which continue them if their hosts die.
+    """Turn on fault tolerance (FT): a standby takes over if the host of a VM fails.
 
-    Nothing that a client was answered is lost, not even what was only in memory. After a failure
-    the VM gets another standby.
+    The VMs must be running. Nothing that was acknowledged to a client is lost, not even data that
+    was only in memory. After a failure, the VM gets a new standby.
     """
     settings = operations.pair_settings(interval, timeout)
 
@@ -74,7 +78,7 @@ def protect_vms(
 @vm_fault_tolerance.command("unprotect")
 @submits_tasks
 def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
-    """End the protection of VMs, which run on without a standby."""
+    """Turn off fault tolerance; the VMs keep running without a standby."""
     submit_timed("vm", names, operations.unprotect_vm, "has no standby any longer after", options)
 
 

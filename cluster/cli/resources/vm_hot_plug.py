@@ -24,32 +24,43 @@ def attach_devices(
     *,
     options: SubmitOptions,
     nic: Annotated[
-        str | None, typer.Option("--nic", metavar="NETWORK", help="Network of a new network card.")
+        str | None,
+        typer.Option("--nic", metavar="NETWORK", help="Add a network card on this network."),
     ] = None,
     port_group: Annotated[
-        str, typer.Option(metavar="NAME", help="Port group of the card, on a distributed switch.")
+        str,
+        typer.Option(metavar="GROUP", help="Port group of the new card, on a distributed switch."),
     ] = "",
     address: Annotated[
-        str, typer.Option(metavar="IP", help="Address of the card; default: a free one.")
+        str, typer.Option(metavar="IP", help="IP address of the new card; default: a free address.")
     ] = "",
-    kind: Annotated[VnicKind, typer.Option(help="Kind of the card.")] = VnicKind.VIRTIO,
+    kind: Annotated[VnicKind, typer.Option(help="Adapter type of the new card.")] = VnicKind.VIRTIO,
     gpu: Annotated[
-        str | None, typer.Option("--gpu", metavar="MODEL", help="GPU, at the next restart.")
+        str | None,
+        typer.Option(
+            "--gpu", metavar="MODEL", help="Add a GPU of this model, at the next restart."
+        ),
     ] = None,
-    shared: Annotated[bool, typer.Option("--shared", help="Share the GPU with other VMs.")] = False,
+    shared: Annotated[
+        bool,
+        typer.Option(
+            "--shared", help="Share the GPU with other VMs (vGPU) instead of passing it through."
+        ),
+    ] = False,
     gpu_load: Annotated[
         float,
         typer.Option(
             parser=percentage,
             metavar="P",
-            help="Part of a shared GPU that the guest uses under full load, in per cent.",
+            help="Percentage of a shared GPU that the guest uses under full load.",
         ),
     ] = 50.0,
     at_restart: AtRestart = False,
 ) -> None:
-    """Attach a network card or a GPU to VMs.
+    """Add a network card (NIC) or a GPU to VMs.
 
-    What a running guest does not accept is attached at its next restart, and the output says so.
+    If a running guest does not support hot-plug, the device is added at its next restart, and the
+    output says so.
     """
     vm_devices.check_one_device(nic is not None or bool(port_group), gpu is not None)
     if gpu is None:
@@ -75,13 +86,17 @@ def detach_devices(
     nic: Annotated[
         str | None,
         typer.Option(
-            "--nic", metavar="NAME", help="Port of the card, such as web.1, or its network."
+            "--nic",
+            metavar="NAME",
+            help="Network card to remove, given by its port, such as web.1, or by its network.",
         ),
     ] = None,
-    gpu: Annotated[bool, typer.Option("--gpu", help="The GPU, at the next restart.")] = False,
+    gpu: Annotated[
+        bool, typer.Option("--gpu", help="Remove the GPU, at the next restart.")
+    ] = False,
     at_restart: AtRestart = False,
 ) -> None:
-    """Detach a network card or the GPU from VMs."""
+    """Remove a network card (NIC) or the GPU from VMs."""
     vm_devices.check_one_device(nic is not None, gpu)
     if nic is None:
         submit_orders(names, vm_devices.detach_gpu, "changed", options)

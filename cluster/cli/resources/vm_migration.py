@@ -35,41 +35,46 @@ def migrate_vms(
     *,
     options: SubmitOptions,
     to: Annotated[
-        str, typer.Option("--to", metavar="HOST", help="Destination; default: the best host.")
+        str, typer.Option("--to", metavar="HOST", help="Destination host; default: the best host.")
     ] = "",
     compression: Annotated[
-        Compression | None, typer.Option(help="Compression of the memory that is sent.")
+        Compression | None, typer.Option(help="Compression of the transferred memory.")
     ] = None,
     threads: Annotated[
         int | None,
-        typer.Option(min=1, max=MAX_THREADS, metavar="N", help="Threads that compress."),
+        typer.Option(min=1, max=MAX_THREADS, metavar="N", help="Number of compression threads."),
     ] = None,
     downtime: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="Longest planned pause of the guest, such as 300ms."),
+        typer.Option(metavar="TIME", help="Maximum planned pause of the guest, such as 300ms."),
     ] = None,
     rounds: Annotated[
         int | None,
         typer.Option(
-            min=1, max=MAX_ROUNDS, metavar="N", help="Most rounds of copying; see --no-convergence."
+            min=1,
+            max=MAX_ROUNDS,
+            metavar="N",
+            help="Maximum number of pre-copy rounds; see --no-convergence.",
         ),
     ] = None,
     no_convergence: Annotated[
         NoConvergence | None,
         typer.Option(
-            help="If the guest writes faster than memory is sent: slow it down, pause it until "
-            "everything is copied, or cancel the migration."
+            help="Action if the guest changes memory faster than it can be sent: throttle the "
+            "guest, pause it until everything is copied, or cancel the migration."
         ),
     ] = None,
     dry_run: Annotated[
         bool,
-        typer.Option("--dry-run", help="Show the checks and the forecast; migrate nothing."),
+        typer.Option(
+            "--dry-run", help="Only show the checks and the predicted duration and downtime."
+        ),
     ] = False,
 ) -> None:
-    """Migrate running VMs to other hosts while their guests continue to run.
+    """Live-migrate running VMs to other hosts (vMotion).
 
-    Options that are left out are taken from the settings of the cluster. The result shows the
-    forecast of each figure in brackets.
+    Options that you leave out default to the settings of the cluster. The result shows the
+    predicted value of each figure in brackets.
 
     Examples:
 

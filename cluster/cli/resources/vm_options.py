@@ -19,7 +19,7 @@ CpuScheduling = Annotated[
     SchedulingClass | None,
     typer.Option(
         case_sensitive=False,
-        help="realtime: its vCPUs interrupt those of other VMs when they wake.",
+        help="CPU scheduling class; realtime vCPUs preempt those of other VMs when they wake.",
     ),
 ]
 CpuShares = Annotated[
@@ -28,52 +28,61 @@ CpuShares = Annotated[
         min=1,
         max=MAX_SHARES,
         metavar="N",
-        help=f"CPU weight; {SHARES_PER_VCPU} per vCPU is standard.",
+        help=f"CPU shares, the weight under contention; {SHARES_PER_VCPU} per vCPU is standard.",
     ),
 ]
 CpuLimit = Annotated[
-    str | None, typer.Option(metavar="MHZ", help="Upper limit, such as 3000, 3GHz or none.")
+    str | None,
+    typer.Option(metavar="MHZ", help="CPU limit in MHz, such as 3000 or 3GHz; 'none' removes it."),
 ]
 CpuReservation = Annotated[
-    str | None, typer.Option(metavar="MHZ", help="Guaranteed CPU, such as 500 or 0.5GHz.")
+    str | None, typer.Option(metavar="MHZ", help="Guaranteed CPU in MHz, such as 500 or 0.5GHz.")
 ]
 
 
 OnGuestFault = Annotated[
     GuestFaultResponse | None,
-    typer.Option(help="Response of its host if the guest hangs or crashes."),
+    typer.Option(help="Action of the host when the guest hangs or crashes (VM monitoring)."),
 ]
 
 Disk = Annotated[
     str | None,
-    typer.Option(metavar="LOAD", help=f"Disk load: {', '.join(DISK_LOADS)}."),
+    typer.Option(metavar="LOAD", help=f"Disk I/O profile: {', '.join(DISK_LOADS)}."),
 ]
 Device = Annotated[
     DiskDevice | None,
-    typer.Option(case_sensitive=False, help="Controller of the disks, which costs Dom0 time."),
+    typer.Option(
+        case_sensitive=False,
+        help="Type of the disk controller, which determines the CPU cost of I/O in Dom0.",
+    ),
 ]
 
 NewVcpus = Annotated[
     int | None, typer.Option(min=1, max=MAX_VCPUS, metavar="N", help="Number of vCPUs.")
 ]
-NewMemory = Annotated[str | None, typer.Option(metavar="SIZE", help="Memory size.")]
+NewMemory = Annotated[str | None, typer.Option(metavar="SIZE", help="Memory size, such as 4GiB.")]
 GuestName = Annotated[
     str | None,
     typer.Option(
         "--guest",
         metavar="SYSTEM",
-        help="linux, windows or other: the guest determines what can change while it runs.",
+        help="Guest OS: linux, windows or other. It determines what can be hot-plugged.",
     ),
 ]
 AutoScale = Annotated[
     str | None,
     typer.Option(
         metavar="BOUNDS",
-        help="Numbers of vCPUs between which they follow the load, such as 2..8; or none.",
+        help="Scale the number of vCPUs with the load, within a range such as 2..8; 'none' "
+        "turns this off.",
     ),
 ]
 AtRestart = Annotated[
-    bool, typer.Option("--at-restart", help="Change vCPUs and memory at the next restart only.")
+    bool,
+    typer.Option(
+        "--at-restart",
+        help="Apply the hardware change at the next restart, instead of hot-plugging it.",
+    ),
 ]
 
 
@@ -81,8 +90,8 @@ MemoryReservation = Annotated[
     str | None,
     typer.Option(
         metavar="SIZE",
-        help="Memory that its host never takes from it, such as 3GiB or 100%; 0 for none. At least "
-        "70 % of its memory is reserved.",
+        help="Memory that the host never reclaims from the VM, such as 3GiB or 100%; 0 for no "
+        "reservation. Smaller values are raised to 70 % of the VM's memory.",
     ),
 ]
 
@@ -90,7 +99,9 @@ MemoryReservation = Annotated[
 NumaNodes = Annotated[
     str | None,
     typer.Option(
-        "--numa", metavar="NODES", help="NUMA nodes of its host, such as 0 or 0,1; or auto."
+        "--numa",
+        metavar="NODES",
+        help="Pin the VM to these NUMA nodes of its host, such as 0 or 0,1; or 'auto'.",
     ),
 ]
 PinCpus = Annotated[
@@ -98,14 +109,16 @@ PinCpus = Annotated[
     typer.Option(
         "--pin-cpus",
         metavar="CPUS",
-        help="Physical processors of its host for its vCPUs, such as 0-3,8; or auto.",
+        help="Pin the vCPUs to these physical CPUs of the host, such as 0-3,8; or 'auto'.",
     ),
 ]
 #: Named like Docker's number of processors, for which it is often taken.
 Cpus = Annotated[
     str | None,
     typer.Option(
-        "--cpus", metavar="CPUS", help="The same as --pin-cpus; the number of vCPUs is --vcpus."
+        "--cpus",
+        metavar="CPUS",
+        help="Same as --pin-cpus. To set the number of vCPUs, use --vcpus.",
     ),
 ]
 VirtualNodes = Annotated[
@@ -113,12 +126,12 @@ VirtualNodes = Annotated[
     typer.Option(
         "--virtual-nodes",
         metavar="N",
-        help="NUMA nodes that its guest sees, from its next start; or auto.",
+        help="Number of NUMA nodes that the guest sees (vNUMA), from its next start; or 'auto'.",
     ),
 ]
 
 
-_TIMES = "such as 20:00 or 'mon-fri 7:30'; repeat it for several, or write none."
+_TIMES = "such as 20:00 or 'mon-fri 7:30'; can be repeated. 'none' removes all."
 
 HibernateAt = Annotated[
     list[str] | None,
@@ -129,18 +142,24 @@ WakeAt = Annotated[
 ]
 Idle = Annotated[
     str | None,
-    typer.Option(metavar="TIME", help="Idle time after which the VM hibernates, or none."),
+    typer.Option(
+        metavar="TIME",
+        help="Hibernate the VM after it has been idle for this long, such as 45m; or 'none'.",
+    ),
 ]
 IdleLoad = Annotated[
     float | None,
     typer.Option(
-        parser=percentage, metavar="P", help="CPU load below which the VM is idle, in per cent."
+        parser=percentage,
+        metavar="P",
+        help="CPU load in per cent below which the VM counts as idle.",
     ),
 ]
 OnRequest = Annotated[
     WakeOnRequest | None,
     typer.Option(
-        help="Wake at the first request of a client; 'always' also after 'fusion vm hibernate'."
+        help="Wake the VM at the first request of a client. 'always' also wakes it after "
+        "'fusion vm hibernate'."
     ),
 ]
 

@@ -26,9 +26,11 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError
 from fusion.units import format_count, format_duration, format_size
 
-snapshots = typer.Typer(help="Snapshots of VMs.", no_args_is_help=True)
+snapshots = typer.Typer(
+    help="Create, restore, list and delete snapshots of a VM.", no_args_is_help=True
+)
 
-Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or id.")]
+Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")]
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.")]
 
 #: Before the name of a snapshot in the list, for each one above it.
@@ -42,10 +44,13 @@ def create_snapshot(
     name: Name,
     options: SubmitOptions,
     memory: Annotated[
-        bool, typer.Option("--memory", help="With the memory of the VM, which has to run.")
+        bool, typer.Option("--memory", help="Include the memory of the VM, which must be running.")
     ] = False,
     consistent: Annotated[
-        bool, typer.Option("--consistent", help="Let the guest write unwritten data first.")
+        bool,
+        typer.Option(
+            "--consistent", help="Quiesce the guest: flush its unwritten data to disk first."
+        ),
     ] = False,
 ) -> None:
     """Take a snapshot of a running or stopped VM."""
@@ -72,12 +77,16 @@ def restore_snapshot(
     name: Name,
     options: SubmitOptions,
     without_memory: Annotated[
-        bool, typer.Option("--without-memory", help="Leave the memory; the next start boots.")
+        bool,
+        typer.Option(
+            "--without-memory", help="Restore only the disks; the guest boots at its next start."
+        ),
     ] = False,
 ) -> None:
-    """Return a VM to a snapshot; what it has written since is undone.
+    """Revert a VM to a snapshot; everything written since then is lost.
 
-    With memory the VM runs on from that instant. Otherwise it has to be stopped.
+    If the snapshot includes memory, the VM continues from that moment. Otherwise, the VM must be
+    stopped first.
     """
     order = partial(operations.restore_snapshot, name=name, without_memory=without_memory)
     submit_timed("vm", [vm], order, f"returned to snapshot {name} in", options)
@@ -86,14 +95,14 @@ def restore_snapshot(
 @snapshots.command("delete")
 @submits_tasks
 def delete_snapshot(vm: Vm, name: Name, options: SubmitOptions) -> None:
-    """Delete a snapshot; the VM and its other snapshots stay as they are."""
+    """Delete a snapshot; the VM and its other snapshots are not affected."""
     order = partial(operations.delete_snapshot, name=name)
     submit_timed("vm", [vm], order, f"snapshot {name} deleted in", options)
 
 
 @snapshots.command("list")
 def list_snapshots(vm: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the snapshots of a VM, each below the one that it came from."""
+    """List the snapshots of a VM as a tree."""
     found = ask(datacenter, lambda client: operations.list_snapshots(client, vm))
     if json:
         output.document({"snapshots": found})

@@ -61,20 +61,22 @@ from cluster.cli.terminal.vm_facts import changes_at_restart, vm_facts
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError
 
-vms = typer.Typer(help="Virtual machines.", no_args_is_help=True)
+vms = typer.Typer(
+    help="List, create, start, stop, migrate, clone and change VMs.", no_args_is_help=True
+)
 vms.add_typer(snapshots, name="snapshot")
 
-Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or id.")]
-Vms = Annotated[list[str], typer.Argument(metavar="VM...", help="Names or ids.")]
+Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")]
+Vms = Annotated[list[str], typer.Argument(metavar="VM...", help="Names or IDs of the VMs.")]
 Mode = Annotated[
-    StopMode, typer.Option(help="safe shuts the guest down first; force stops it at once.")
+    StopMode, typer.Option(help="safe: shut down the guest OS first. force: power off at once.")
 ]
 
 
 @vms.command("list")
 def list_vms(
     cluster: InCluster = "",
-    host: Annotated[str, typer.Option(metavar="NAME", help="Only those on this host.")] = "",
+    host: Annotated[str, typer.Option(metavar="HOST", help="Only the VMs on this host.")] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
@@ -111,14 +113,21 @@ def create_vm(
     cluster: Annotated[
         str,
         typer.Option(
-            "--cluster", "-c", metavar="NAME", help="Cluster; needed if there are several."
+            "--cluster",
+            "-c",
+            metavar="CLUSTER",
+            help="Cluster for the VM; needed only if there are several.",
         ),
     ] = "",
     vcpus: Annotated[
         int, typer.Option(min=1, max=MAX_VCPUS, metavar="N", help="Number of vCPUs.")
     ] = 1,
-    mhz: Annotated[str, typer.Option(metavar="MHZ", help="Frequency of each vCPU.")] = "2000",
-    memory: Annotated[str, typer.Option(metavar="SIZE", help="Memory size.")] = "2GiB",
+    mhz: Annotated[
+        str, typer.Option(metavar="MHZ", help="Clock speed of each vCPU, in MHz.")
+    ] = "2000",
+    memory: Annotated[
+        str, typer.Option(metavar="SIZE", help="Memory size, such as 4GiB.")
+    ] = "2GiB",
     percent: Annotated[
         float,
         typer.Option(
@@ -145,9 +154,12 @@ def create_vm(
     guest: GuestName = None,
     auto_scale: AutoScale = None,
     disk_device: Device = None,
-    start: Annotated[bool, typer.Option("--start", help="Start the VM as well.")] = False,
+    start: Annotated[bool, typer.Option("--start", help="Also start the VM.")] = False,
 ) -> None:
-    """Create a VM with a constant load; the datacenter file offers other loads."""
+    """Create a VM with a constant CPU load.
+
+    For loads that vary over time, define the VM in the datacenter file.
+    """
     spec = new_vm(
         name,
         cluster=cluster,
@@ -184,17 +196,22 @@ def start_vms(
     names: Vms,
     options: SubmitOptions,
     host: Annotated[
-        str, typer.Option("--host", metavar="HOST", help="Start them on this host or not at all.")
+        str,
+        typer.Option(
+            "--host",
+            metavar="HOST",
+            help="Start the VMs on this host, or fail if that is not possible.",
+        ),
     ] = "",
 ) -> None:
-    """Start VMs, each on the host that the placement policy prefers."""
+    """Power on VMs; the placement policy chooses their hosts."""
     submit_orders(names, partial(operations.start_vm, host=host), "started", options)
 
 
 @vms.command("stop")
 @submits_tasks
 def stop_vms(names: Vms, options: SubmitOptions, mode: Mode = StopMode.SAFE) -> None:
-    """Stop VMs."""
+    """Shut down or power off VMs."""
     submit_orders(names, partial(operations.stop_vm, mode=mode), "stopped", options)
 
 
@@ -222,14 +239,14 @@ def resume_vms(names: Vms, options: SubmitOptions) -> None:
 @vms.command("hibernate")
 @submits_tasks
 def hibernate_vms(names: Vms, options: SubmitOptions) -> None:
-    """Hibernate running VMs: their memory is stored, and they leave their hosts."""
+    """Hibernate (suspend to disk) running VMs, which frees their hosts."""
     submit_orders(names, operations.hibernate_vm, "hibernated", options)
 
 
 @vms.command("wake")
 @submits_tasks
 def wake_vms(names: Vms, options: SubmitOptions) -> None:
-    """Wake hibernated VMs on any host with room; they go on where they were."""
+    """Wake hibernated VMs on any host with capacity; they continue where they were."""
     submit_orders(names, operations.wake_vm, "awake", options)
 
 
@@ -239,12 +256,12 @@ def delete_vms(
     names: Vms,
     options: SubmitOptions,
     yes: Annotated[
-        bool, typer.Option("--yes", "-y", help="Do not ask whether snapshots may be lost.")
+        bool, typer.Option("--yes", "-y", help="Do not ask before deleting snapshots.")
     ] = False,
 ) -> None:
     """Delete stopped VMs with their volumes and snapshots.
 
-    In a terminal it asks first if there are snapshots.
+    In a terminal, the command asks for confirmation if a VM has snapshots.
     """
     if not yes and sys.stdin.isatty():
         confirm_loss_of_snapshots(names, options.datacenter)
@@ -280,10 +297,10 @@ def set_vms(
     at_restart: AtRestart = False,
     disk_device: Device = None,
 ) -> None:
-    """Change settings of VMs, with effect from the next tick.
+    """Change the vCPUs, memory, limits and other settings of VMs.
 
-    What a running guest does not accept changes at its next restart, and the output says so. The
-    disk load and its device can only be changed while a VM is stopped.
+    Changes take effect at the next tick. If a running guest does not support a change, it is
+    applied at the next restart, and the output says so. --disk and --disk-device need a stopped VM.
     """
     change = vm_change(
         vcpus=vcpus,

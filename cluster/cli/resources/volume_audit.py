@@ -17,9 +17,9 @@ _NAMED = 5
 
 
 def audit_volumes(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Compare attachments, sizes, limits and swap files at the VRM, arrays and hosts.
+    """Check that the VRM, arrays and hosts agree on attachments, sizes, limits and swap files.
 
-    The exit code is 1 if they differ, or if a party does not answer.
+    The exit code is 1 if they differ, or if one of them does not answer.
     """
     audit = ask(datacenter, operations.audit_volumes)
     if json:

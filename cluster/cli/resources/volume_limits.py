@@ -17,8 +17,6 @@ from cluster.rpc.v1 import volumes_pb2 as pb
 from fusion.storage.load_spec import DISK_PROFILES
 from fusion.storage.volume_audit import limits_text
 
-_RATE = "For example 20MiB/s."
-
 
 @submits_tasks
 def limit_volume(
@@ -26,18 +24,41 @@ def limit_volume(
     options: SubmitOptions,
     *,
     read_iops: Annotated[
-        float | None, typer.Option("--read-iops", metavar="N", min=1, help="Reads a second.")
+        float | None,
+        typer.Option("--read-iops", metavar="N", min=1, help="Maximum read operations per second."),
     ] = None,
     write_iops: Annotated[
-        float | None, typer.Option("--write-iops", metavar="N", min=1, help="Writes a second.")
+        float | None,
+        typer.Option(
+            "--write-iops", metavar="N", min=1, help="Maximum write operations per second."
+        ),
     ] = None,
     total_iops: Annotated[
-        float | None, typer.Option("--total-iops", metavar="N", min=1, help="Both together.")
+        float | None,
+        typer.Option(
+            "--total-iops",
+            metavar="N",
+            min=1,
+            help="Maximum read and write operations per second, together.",
+        ),
     ] = None,
-    read_rate: Annotated[str, typer.Option("--read-rate", metavar="RATE", help=_RATE)] = "",
-    write_rate: Annotated[str, typer.Option("--write-rate", metavar="RATE", help=_RATE)] = "",
+    read_rate: Annotated[
+        str,
+        typer.Option(
+            "--read-rate", metavar="RATE", help="Maximum read throughput, such as 20MiB/s."
+        ),
+    ] = "",
+    write_rate: Annotated[
+        str,
+        typer.Option(
+            "--write-rate", metavar="RATE", help="Maximum write throughput, such as 20MiB/s."
+        ),
+    ] = "",
     total_rate: Annotated[
-        str, typer.Option("--total-rate", metavar="RATE", help="Both together.")
+        str,
+        typer.Option(
+            "--total-rate", metavar="RATE", help="Maximum read and write throughput, together."
+        ),
     ] = "",
     weight: Annotated[
         float | None,
@@ -46,11 +67,15 @@ def limit_volume(
             metavar="N",
             min=LEAST_WEIGHT,
             max=MOST_WEIGHT,
-            help="Its share where the array is overloaded. Default: as it is.",
+            help="I/O shares: the weight of the volume when the array is overloaded. Default: "
+            "unchanged.",
         ),
     ] = None,
 ) -> None:
-    """Replace the load limits of a volume, also while its VM runs; without options, it has none."""
+    """Set the IOPS and throughput limits (QoS) of a volume, even while its VM runs.
+
+    The new limits replace all earlier ones. Without options, all limits are removed.
+    """
     limits = operations.volume_limits(
         read_iops=read_iops,
         write_iops=write_iops,
@@ -71,24 +96,40 @@ def load_volume(
     *,
     iops: Annotated[
         float | None,
-        typer.Option("--iops", metavar="N", min=0, max=MOST_IOPS, help="Operations a second."),
+        typer.Option(
+            "--iops", metavar="N", min=0, max=MOST_IOPS, help="I/O operations per second."
+        ),
     ] = None,
     rate: Annotated[
-        str, typer.Option("--rate", metavar="RATE", help="Default: 4 KiB for each operation.")
+        str,
+        typer.Option(
+            "--rate",
+            metavar="RATE",
+            help="Throughput, such as 20MiB/s; default: 4 KiB per operation.",
+        ),
     ] = "",
     reads: Annotated[
         float | None,
         typer.Option(
-            "--reads", metavar="PERCENT", min=0, max=100, help="Share of reads. Default: 50."
+            "--reads",
+            metavar="PERCENT",
+            min=0,
+            max=100,
+            help="Percentage of operations that are reads; default: 50.",
         ),
     ] = None,
     profile: Annotated[
-        str, typer.Option("--profile", help=f"In place of these: {', '.join(DISK_PROFILES)}.")
+        str,
+        typer.Option(
+            "--profile",
+            help=f"Use a predefined load instead: {', '.join(DISK_PROFILES)}.",
+            metavar="PROFILE",
+        ),
     ] = "",
 ) -> None:
-    """Replace the disk load that guests put on a volume; without options, it has none.
+    """Set the I/O load that guests put on a volume; without options, the load is removed.
 
-    On a first volume it takes the place of the load of the VM.
+    On the first volume of a VM, this load replaces the VM's own disk load.
     """
     load = operations.volume_load(iops=iops, rate=rate or None, reads=reads, profile=profile)
     order = partial(operations.load_volume, load=load)

@@ -10,7 +10,7 @@ from cluster.api.operations.tasks import Order
 from cluster.cli.terminal.submission import SubmitOptions
 from cluster.cli.terminal.task_lines import submit_timed
 
-Volume = Annotated[str, typer.Argument(metavar="VOLUME", help="Name or id.")]
+Volume = Annotated[str, typer.Argument(metavar="VOLUME", help="Name or ID of the volume.")]
 
 
 def submit_order(volume: str, order: Order, done: str, options: SubmitOptions) -> None:

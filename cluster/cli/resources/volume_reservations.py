@@ -23,17 +23,22 @@ def show_reservation(
     volume: Volume,
     action: Annotated[
         Action | None,
-        typer.Argument(metavar="[COMMAND]", help=f"For the guest to send: {', '.join(Action)}."),
+        typer.Argument(
+            metavar="[COMMAND]", help=f"SCSI-3 command for the guest to send: {', '.join(Action)}."
+        ),
     ] = None,
-    vm: Annotated[str, typer.Argument(metavar="[VM]", help="Running VM that sends it.")] = "",
+    vm: Annotated[
+        str, typer.Argument(metavar="[VM]", help="Running VM that sends the command.")
+    ] = "",
     *,
     key: Annotated[
         str,
         typer.Option(
             "--key",
             metavar="KEY",
-            help="Key to register or to preempt, for example 0x2a. Default: the number of the VM, "
-            "or the key of the holder. 0 preempts all others, where all are holders.",
+            help="Key to register or to preempt, such as 0x2a; default: the number of the VM, or "
+            "the key of the holder. If all registered VMs are holders, 0 preempts all the "
+            "others.",
         ),
     ] = "",
     kind: Annotated[
@@ -41,17 +46,18 @@ def show_reservation(
         typer.Option(
             "--type",
             metavar="TYPE",
-            help=f"To reserve, preempt or release: {', '.join(ReservationType)}. Default: the "
-            "first, or that of the holder.",
+            help=f"Type to reserve, preempt or release: {', '.join(ReservationType)}. "
+            "Default: the first of these, or the type that the holder has.",
         ),
     ] = None,
     victim: Annotated[
-        str, typer.Option("--victim", metavar="VM", help="VM to preempt, in place of its key.")
+        str,
+        typer.Option("--victim", metavar="VM", help="VM to preempt, instead of giving its key."),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the keys and the reservation of a shared volume, or have a guest change them."""
+    """Show the SCSI-3 persistent reservation of a shared volume, or have a guest change it."""
     operations.check_options(action, key, kind, victim)
     if action is None:
         row = ask(datacenter, lambda client: operations.read_reservation(client, volume))

@@ -16,7 +16,9 @@ from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from fusion.units import format_duration, format_size
 
-snapshots = typer.Typer(help="Snapshots of single volumes.", no_args_is_help=True)
+snapshots = typer.Typer(
+    help="Create, list and delete snapshots of single volumes.", no_args_is_help=True
+)
 
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.")]
 
@@ -24,7 +26,7 @@ Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.
 @snapshots.command("create")
 @submits_tasks
 def create_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
-    """Take a snapshot of a volume, whether a VM uses it or not."""
+    """Take a snapshot of a volume, attached or not."""
     order = partial(operations.create_volume_snapshot, name=name)
     done = f"snapshot {name} taken"
     submit_order(volume, order, done, options)
@@ -33,7 +35,7 @@ def create_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
 @snapshots.command("delete")
 @submits_tasks
 def delete_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
-    """Delete a snapshot; the volume and its other snapshots stay as they are."""
+    """Delete a snapshot; the volume and its other snapshots are not affected."""
     order = partial(operations.delete_volume_snapshot, name=name)
     done = f"snapshot {name} deleted"
     submit_order(volume, order, done, options)
@@ -42,12 +44,13 @@ def delete_snapshot(volume: Volume, name: Name, options: SubmitOptions) -> None:
 @snapshots.command("list")
 def list_snapshots(
     volume: Annotated[
-        str, typer.Argument(metavar="[VOLUME]", help="Name or id. Default: all volumes.")
+        str,
+        typer.Argument(metavar="[VOLUME]", help="Name or ID of the volume; default: all volumes."),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List snapshots of single volumes, the oldest first."""
+    """List the snapshots of single volumes, oldest first."""
     rows = ask(datacenter, lambda client: operations.list_volume_snapshots(client, volume))
     if json:
         output.document({"snapshots": rows})

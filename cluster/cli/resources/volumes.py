@@ -24,18 +24,22 @@ from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_size
 
-volumes = typer.Typer(help="Volumes, which can move between VMs.", no_args_is_help=True)
+volumes = typer.Typer(
+    help="Manage virtual disks: create, attach, resize, migrate, limit.", no_args_is_help=True
+)
 volumes.add_typer(snapshots, name="snapshot")
 volumes.command("reservation")(show_reservation)
 
 
 @volumes.command("list")
 def list_volumes(
-    vm: Annotated[str, typer.Option("--vm", help="Only those of this VM.")] = "",
+    vm: Annotated[
+        str, typer.Option("--vm", help="Only the volumes of this VM.", metavar="VM")
+    ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List volumes with their VMs, the space in use, their loads and limits."""
+    """List the volumes with their VMs, used space, I/O loads and limits."""
     found = ask(datacenter, lambda client: operations.list_volumes(client, vm))
     rows = [operations.volume_row(volume) for volume in found]
     if json:
@@ -63,8 +67,8 @@ def create_volume(
         list[str] | None,
         typer.Argument(
             metavar="[NAME] [SIZE]",
-            help="Size, for example 100GiB, after a name if it is to have one. With --from, the "
-            "size of the source is the default.",
+            help="Optional name, then the size, such as 100GiB. With --from, the default is the "
+            "size of the source.",
         ),
     ] = None,
     *,
@@ -73,20 +77,31 @@ def create_volume(
         typer.Option(
             "--from",
             metavar="SOURCE",
-            help="Content: VOLUME, VOLUME/SNAPSHOT, or VM or TEMPLATE for the first disk.",
+            help="Copy the data of VOLUME or VOLUME/SNAPSHOT, or of the first disk of a VM or "
+            "TEMPLATE.",
         ),
     ] = "",
     datastore: Annotated[
-        str, typer.Option("--datastore", help="Default: that of the source, or the first one.")
+        str,
+        typer.Option(
+            "--datastore",
+            help="Datastore for the volume; default: the datastore of the source, or else the "
+            "first one.",
+            metavar="DATASTORE",
+        ),
     ] = "",
     thick: Annotated[
-        bool, typer.Option("--thick", help="Reserve all space now, not as it is written.")
+        bool,
+        typer.Option("--thick", help="Thick provisioning: allocate all space now. Default: thin."),
     ] = False,
     shared: Annotated[
-        bool, typer.Option("--shared", help="Several VMs can have it at once.")
+        bool,
+        typer.Option(
+            "--shared", help="Allow several VMs to attach the volume at once (multi-writer)."
+        ),
     ] = False,
 ) -> None:
-    """Create a volume that is attached to no VM, empty or with the content of another one."""
+    """Create an unattached volume, either empty or as a copy."""
     name, size = operations.name_and_size(words or [], sized=not source)
     size_bytes = operations.new_size(size, source)
 
@@ -102,10 +117,10 @@ def create_volume(
 @submits_tasks
 def attach_volume(
     volume: Volume,
-    vm: Annotated[str, typer.Argument(metavar="VM", help="Name or id.")],
+    vm: Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")],
     options: SubmitOptions,
 ) -> None:
-    """Attach a volume to a running or stopped VM; a shared one also to further VMs."""
+    """Attach a volume to a running or stopped VM; a shared volume can have several VMs."""
     order = partial(operations.attach_volume, vm=vm)
     submit_order(volume, order, f"attached to {vm}", options)
 
@@ -116,18 +131,21 @@ def detach_volume(
     volume: Volume,
     options: SubmitOptions,
     vm: Annotated[
-        str, typer.Argument(metavar="[VM]", help="Needed for a volume that several VMs share.")
+        str,
+        typer.Argument(
+            metavar="[VM]", help="VM to detach from; needed only if several VMs share the volume."
+        ),
     ] = "",
     drop_snapshots: Annotated[
         bool,
         typer.Option(
             "--drop-snapshots",
-            help="Also if snapshots of the VM have the volume: it leaves them, and its earlier "
-            "states are lost.",
+            help="Detach even if snapshots of the VM include the volume. The volume is removed "
+            "from those snapshots, and its earlier states are lost.",
         ),
     ] = False,
 ) -> None:
-    """Detach a volume from its running or stopped VM; it keeps its data."""
+    """Detach a volume from a running or stopped VM; the volume keeps its data."""
     order = partial(operations.detach_volume, drop_snapshots=drop_snapshots, vm=vm)
     submit_order(volume, order, "detached", options)
 
@@ -136,10 +154,16 @@ def detach_volume(
 @submits_tasks
 def resize_volume(
     volume: Volume,
-    size: Annotated[str, typer.Argument(metavar="SIZE", help="More than it has now.")],
+    size: Annotated[
+        str,
+        typer.Argument(
+            metavar="SIZE",
+            help="New size, such as 200GiB; it must be larger than the current size.",
+        ),
+    ],
     options: SubmitOptions,
 ) -> None:
-    """Enlarge a volume; a running guest sees that at once."""
+    """Expand a volume; a running guest sees the new size at once."""
     order = partial(operations.resize_volume, size_bytes=values.size(size, "SIZE"))
     submit_order(volume, order, f"enlarged to {size}", options)
 
@@ -152,11 +176,17 @@ volumes.command("audit")(audit_volumes)
 @volumes.command("copy")
 @submits_tasks
 def copy_volume(
-    source: Annotated[str, typer.Argument(metavar="SOURCE", help="As for create --from.")],
+    source: Annotated[
+        str,
+        typer.Argument(
+            metavar="SOURCE",
+            help="VOLUME or VOLUME/SNAPSHOT to copy, or a VM or TEMPLATE for its first disk.",
+        ),
+    ],
     volume: Volume,
     options: SubmitOptions,
 ) -> None:
-    """Replace the content of a volume that no VM has by that of another one."""
+    """Overwrite an unattached volume with a copy of another volume."""
     order = partial(operations.copy_volume, source=source)
     submit_order(volume, order, f"has the content of {source}", options)
 
@@ -165,10 +195,10 @@ def copy_volume(
 @submits_tasks
 def migrate_volume(
     volume: Volume,
-    datastore: Annotated[str, typer.Argument(metavar="DATASTORE", help="Name.")],
+    datastore: Annotated[str, typer.Argument(metavar="DATASTORE", help="Destination datastore.")],
     options: SubmitOptions,
 ) -> None:
-    """Move a volume to another datastore, also on another array and while its VM runs."""
+    """Move a volume to another datastore or array, even while its VM runs (Storage vMotion)."""
     order = partial(operations.migrate_volume, datastore=datastore)
     submit_order(volume, order, f"moved to {datastore}", options)
 
@@ -176,7 +206,7 @@ def migrate_volume(
 @volumes.command("delete")
 @submits_tasks
 def delete_volume(volume: Volume, options: SubmitOptions) -> None:
-    """Delete a volume that is attached to no VM, with its data."""
+    """Delete an unattached volume and its data."""
     submit_order(volume, operations.delete_volume, "deleted", options)
 
 

@@ -10,16 +10,18 @@ from cluster.cli.terminal import pair_nodes
 from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.options import DatacenterName, Json
 
-vrm_nodes = typer.Typer(help="Active and standby VRM.", no_args_is_help=True)
+vrm_nodes = typer.Typer(
+    help="Show and switch over the management server (VRM) and its standby.", no_args_is_help=True
+)
 
 
 @vrm_nodes.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the active node, the standby with its lag, and the last switchover."""
+    """Show the active node, the standby with its replication lag, and the last switchover."""
     pair_nodes.show_state(ask_parties(find_living(datacenter), vrm_status), json=json)
 
 
 @vrm_nodes.command("switch")
 def switch(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Let the standby take over, and wait until it is active."""
+    """Switch over to the standby node, and wait until it is active."""
     pair_nodes.show_switchover(ask_parties(find_living(datacenter), switch_vrm), json=json)

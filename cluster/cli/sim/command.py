@@ -30,6 +30,9 @@ if TYPE_CHECKING:
     from cluster.simulated.runs.provenance import Provenance
     from cluster.simulated.runs.run import RunRequest
 
+#: Emulated duration without ``--for``.
+DURATION = "10m"
+
 
 def sim(
     source: Annotated[
@@ -38,34 +41,48 @@ def sim(
     ],
     *,
     duration: Annotated[
-        str, typer.Option("--for", metavar="TIME", help="Emulated duration, such as 10m or 24h.")
-    ],
+        str | None,
+        typer.Option(
+            "--for", metavar="TIME", help=f"Emulated duration, such as 24h; default: {DURATION}."
+        ),
+    ] = None,
     seed: Annotated[
         int | None,
-        typer.Option(min=0, metavar="N", help="Seed of all random choices; default: the file's."),
+        typer.Option(
+            min=0, metavar="N", help="Seed for all random choices; default: the seed in the file."
+        ),
     ] = None,
     seeds: Annotated[
         str | None,
-        typer.Option(metavar=SEEDS_METAVAR, help=f"One run per seed, on all cores; {SEEDS_HELP}"),
+        typer.Option(
+            metavar=SEEDS_METAVAR, help=f"Simulate one run for each seed, in parallel; {SEEDS_HELP}"
+        ),
     ] = None,
     faults: Annotated[
         str | None,
         typer.Option(
             metavar="random|aimed|none",
-            help="Random faults; those of the file, and others aimed at migrations and standbys; "
-            "or none. Default: those of the file.",
+            help="random: random faults. aimed: the faults in the file, plus faults timed to hit "
+            "migrations and standbys. none: no faults. Default: the faults in the file.",
         ),
     ] = None,
     orders: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="Mean time between random operations of an operator."),
+        typer.Option(
+            metavar="TIME",
+            help="Also perform random operations, such as starts and migrations, with this mean "
+            "interval, such as 5s. Default: none.",
+        ),
     ] = None,
     orders_for: Annotated[
         str | None,
         typer.Option(
-            metavar="images|loads|pairs",
-            help="With --orders: mostly hibernation, snapshots, clones, volumes and exports; "
-            "changes of disk loads; or standbys. 'everything': all kinds together, at both sites.",
+            metavar="MIX",
+            help="With --orders: the operations to focus on. images: hibernation, snapshots, "
+            "clones, volumes and exports. loads, limits: disk loads and their limits. "
+            "sharing, storage: shared volumes, and also datastores. pairs: fault tolerance. "
+            "memory: resizing VMs. hosts: adding and removing hosts. everything: all kinds, "
+            "at both sites. Default: a general mix.",
         ),
     ] = None,
     skip_quiet: SkipQuiet = False,
@@ -75,7 +92,9 @@ def sim(
     out: Annotated[
         Path | None,
         typer.Option(
-            metavar="DIR", help="Folder for manifest and tables; with --seeds, one folder per run."
+            metavar="DIR",
+            help="Record the run in this folder, as a manifest and tables; with --seeds, in one "
+            "subfolder for each run.",
         ),
     ] = None,
     balancing: Balancing = None,
@@ -84,9 +103,11 @@ def sim(
     datasets: Datasets = None,
     json: Json = False,
 ) -> int:
-    """Simulate a datacenter in virtual time, with the same agents and VRM as a live one.
+    """Simulate a datacenter in virtual time, with faults and failovers.
 
-    Exits 1 if an invariant is violated or a run fails, and prints the command that repeats it.
+    The simulation runs the same host agents and VRM as a live datacenter, and the same seed gives
+    the same run. If an invariant is violated or a run fails, the command exits 1 and prints how to
+    repeat that run.
     """
     from cluster.cli.sim import many_runs, single_run
     from cluster.cli.terminal.automations import read_automations
@@ -106,11 +127,21 @@ def sim(
         raise InvalidInput("--log: only for a single run; give --seed N instead of --seeds")
     automations = read_automations(balancing, power_management)
     arguments = RunArguments(
-        source, duration, faults, orders, orders_for, automations, policy, datasets, skip_quiet
+        source,
+        DURATION if duration is None else duration,
+        faults,
+        orders,
+        orders_for,
+        automations,
+        policy,
+        datasets,
+        skip_quiet,
     )
     request = arguments.request(seed)
     if out is not None:
         new_folder(out)
+    if duration is None:
+        output.note(f"simulating {DURATION}; --for sets another duration")
     if many is not None:
         with ray_nodes(ray_address, jobs) as nodes:
             return many_runs.run_many(

@@ -19,52 +19,58 @@ def replay(
         str,
         typer.Argument(
             metavar="NAME|DIR",
-            help="Folder written by fusion sim --out, or a live datacenter, which may have been "
-            "shut down; ./DIR is always a folder.",
+            help="Folder written by 'fusion sim --out', or the name of a live datacenter, running "
+            "or shut down; ./DIR always means a folder.",
         ),
     ],
     *,
     until: Annotated[
         str | None,
         typer.Option(
-            metavar="TIME", help="Instant of the branches, such as 55s; they differ from then on."
+            metavar="TIME",
+            help="Emulated time at which the branches leave the recorded run, such as 55s.",
         ),
     ] = None,
     then: Annotated[
         list[str] | None,
         typer.Option(
             metavar="CHANGES",
-            help="A branch with these changes, such as 'migrate db-01; host_crash cna-03 for 60s'. "
-            "Can be repeated: each is a branch of its own.",
+            help="Add a branch with these changes, such as 'migrate db-01; host_crash cna-03 for "
+            "60s'. Repeat it for several independent branches.",
         ),
     ] = None,
     without: Annotated[
         list[str] | None,
         typer.Option(
             metavar="FAULT",
-            help="Leave out a fault of the run in all branches, such as 'host_crash cna-03'; "
-            "without --until, they begin just before it.",
+            help="Leave this fault out of all branches, such as 'host_crash cna-03'; can be "
+            "repeated. Without --until, the branches start just before the fault.",
         ),
     ] = None,
     out: Annotated[
         Path | None,
         typer.Option(
             metavar="DIR",
-            help="Folder for the records of the branches, or of a repeated live datacenter.",
+            help="Record the branches, or the repeated run of a live datacenter, in this folder.",
         ),
     ] = None,
     jobs: Annotated[
         int | None,
-        typer.Option(min=1, metavar="N", help="Branches at once; default: one per core."),
+        typer.Option(
+            min=1, metavar="N", help="Number of branches to run in parallel; default: one per core."
+        ),
     ] = None,
     json: Json = False,
 ) -> int:
-    """Repeat a recorded simulated run, and compare the digests; exits 1 if they differ.
+    """Repeat a recorded run, or try what-if changes to it.
 
-    With --then or --without, it is repeated up to an instant, and goes on differently. Each such
-    branch is compared with the recorded course.
+    Without changes, the command checks that the run is identical (has the same digest), and exits 1
+    if it is not.
 
-    A live datacenter is repeated in the simulated world, and compared by the hosts of its VMs.
+    With --then or --without, the run is repeated up to a point in time, and continues from there as
+    a branch with your changes. Each branch is compared with the recorded run.
+
+    The run of a live datacenter is repeated as a simulation, and the hosts of its VMs are compared.
     """
     from cluster.cli.sim.branch import BranchArguments, run_branches
     from cluster.cli.sim.live_replay import repeat_live

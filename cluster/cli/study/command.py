@@ -45,9 +45,10 @@ def study(
     datasets: Datasets = None,
     json: Json = False,
 ) -> int:
-    """Study how hosts carry a load under a policy, without agents and messages.
+    """Plan capacity, and compare placement policies and energy use.
 
-    A day of a thousand hosts takes a second. For failures and their consequences, use 'fusion sim'.
+    A study computes only loads and placement, so a day of a thousand hosts takes about a second.
+    For failures and their consequences, use 'fusion sim'.
     """
     if faults is not None:
         raise InvalidInput(

@@ -21,8 +21,8 @@ Duration = Annotated[
     typer.Option(
         "--for",
         metavar="TIME",
-        help="Emulated duration, such as 24h or 7d; default: the length of the measured loads, and "
-        "at least a day.",
+        help="Emulated duration, such as 24h or 7d; default: the length of the measured "
+        "loads, but at least a day.",
     ),
 ]
 Policies = Annotated[
@@ -37,19 +37,23 @@ Vary = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME=A..B",
-        help="Values of a parameter of the policies, such as threshold=0.6..0.9; each is compared.",
+        help="Range of values to compare for a parameter of the policies, such as "
+        "threshold=0.6..0.9.",
     ),
 ]
 Rules = Annotated[
     str | None,
-    typer.Option(metavar="cloudsim", help="Rules of another simulator, to repeat its results."),
+    typer.Option(
+        metavar="cloudsim", help="Follow the rules of another simulator, to reproduce its results."
+    ),
 ]
 PowerManagement = Annotated[
     str | None,
     typer.Option(
         metavar="on|off",
-        help="Whether all policies may switch hosts off, to compare energy; default: "
-        "consolidation policies, and others where the clusters have power_management.",
+        help="Allow or forbid all policies to power off hosts, to compare their energy use. "
+        "Default: allowed for consolidation policies, and in clusters with "
+        "power_management.",
     ),
 ]
 Repeats = Annotated[
@@ -58,8 +62,8 @@ Repeats = Annotated[
         min=0,
         max=MOST_REPEATS,
         metavar="N",
-        help="Runs with other VMs like these, for confidence intervals; default: "
-        f"{REPEATS} for comparisons.",
+        help=f"Number of runs with similar VMs, for confidence intervals; default: {REPEATS} "
+        "for comparisons.",
     ),
 ]
 
@@ -71,15 +75,16 @@ Pue = Annotated[
         min=1,
         max=10,
         metavar="N",
-        help="Energy of the building per energy of its hosts; default: as in the file, or 1.",
+        help="Power usage effectiveness (PUE): energy of the building divided by energy of "
+        "the hosts; default: the value in the file, or 1.",
     ),
 ]
 Tariffs = Annotated[
     list[Path] | None,
     typer.Option(
         metavar="FILE",
-        help="Table with prices or carbon intensities of energy by time, such as exports of "
-        "ENTSO-E and Electricity Maps; repeatable.",
+        help="Table of energy prices or carbon intensities over time, such as an export of "
+        "ENTSO-E or Electricity Maps; can be repeated.",
     ),
 ]
 
@@ -89,40 +94,49 @@ Losses = Annotated[
     list[str] | None,
     typer.Option(
         metavar="KIND:NAME",
-        help="What no longer fits without a host, rack, cluster, array or datastore; host:any "
-        "is each of them, and host:any+rack:r1 both at once.",
+        help="Check whether the VMs still fit after losing a host, rack, cluster, array or "
+        "datastore (N+1). host:any tries each host in turn; host:any+rack:r1 loses both "
+        "at once.",
     ),
 ]
 Questions = Annotated[
     list[str] | None,
     typer.Option(
-        metavar="fewest-hosts|headroom|oversized|full-when",
-        help="How few hosts are enough; how many more VMs fit; which VMs are too large; in "
-        "how many months clusters are full.",
+        metavar="QUESTION",
+        help="fewest-hosts: how many hosts are enough? headroom: how many more VMs fit? "
+        "oversized: which VMs are too large (right-sizing)? full-when: in how many "
+        "months are the clusters full?",
     ),
 ]
 Limits = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME=N",
-        help="Limit that questions observe, also after the loss of a host: memory=80%, "
-        "processors=80%, storage=80%, vcpus-per-core=4.",
+        help="Usage limit that the answers must respect, even after the loss of a host: "
+        "memory=80%, processors=80%, storage=80%, vcpus-per-core=4.",
     ),
 ]
 ToleratedHosts = Annotated[
     int | None,
-    typer.Option(metavar="N", help="Hosts of each cluster that may fail while all VMs still fit."),
+    typer.Option(
+        metavar="N",
+        help="Number of host failures that each cluster must tolerate with all VMs still "
+        "fitting; 1 means N+1.",
+    ),
 ]
 Grow = Annotated[
     str | None,
-    typer.Option(metavar="N%/month", help="Growth of the number of VMs, for --question full-when."),
+    typer.Option(
+        metavar="N%/month",
+        help="Growth in the number of VMs, such as 3%/month, for --question full-when.",
+    ),
 ]
 Buy = Annotated[
     str | None,
     typer.Option(
-        metavar="HOST",
-        help="Kind of new hosts: '{sockets: 2, cores: 32, mhz: 2600, memory: 1TiB}'. They "
-        "replace the present ones, or join them if there is a count.",
+        metavar="HARDWARE",
+        help="Hardware of new hosts, such as '{sockets: 2, cores: 32, mhz: 2600, memory: "
+        "1TiB}'. They replace the current hosts; with a count, they are added to them.",
     ),
 ]
 
@@ -132,7 +146,7 @@ Into = Annotated[
     str | None,
     typer.Option(
         metavar="FILE",
-        help="Datacenter file of another platform: does everything fit there?",
+        help="Check whether all VMs fit on the platform in this datacenter file.",
     ),
 ]
 ClusterMap = Annotated[
@@ -140,15 +154,15 @@ ClusterMap = Annotated[
     typer.Option(
         "--map",
         metavar="OLD=NEW",
-        help="Cluster there for one of the present clusters; default: that of the same name, "
-        "or the only one.",
+        help="With --into: map a current cluster to a target cluster; default: the cluster "
+        "with the same name, or the only one.",
     ),
 ]
 Waves = Annotated[
     str | None,
     typer.Option(
         metavar="N|TABLE",
-        help="Steps of the move: their number, or a table with the columns VM and wave.",
+        help="With --into: the number of migration waves, or a table with the columns VM and wave.",
     ),
 ]
 
@@ -156,7 +170,9 @@ Waves = Annotated[
 
 Report = Annotated[
     Path | None,
-    typer.Option(metavar="DIR", help="Folder for a page with charts, and tables as CSV."),
+    typer.Option(
+        metavar="DIR", help="Write an HTML report with charts, and tables as CSV, to this folder."
+    ),
 ]
 
 #: Accepted only to name the command that has it.

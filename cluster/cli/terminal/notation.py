@@ -10,13 +10,14 @@ DecimalMark = Annotated[
     str | None,
     typer.Option(
         metavar="point|comma",
-        help="Decimal mark of a table that does not show whether 1.857 is 1857.",
+        help="Decimal mark, for a table in which 1.857 could also mean 1857.",
     ),
 ]
 DateOrder = Annotated[
     str | None,
     typer.Option(
         metavar="ORDER",
-        help="day-first or month-first, for a table that does not show what 03/06/2024 is.",
+        help="day-first or month-first, for a table in which a date such as 03/06/2024 is "
+        "ambiguous.",
     ),
 ]

@@ -19,49 +19,67 @@ Json = Annotated[
 DatacenterName = Annotated[
     str | None,
     typer.Option(
-        "--datacenter", "-d", metavar="NAME", help="Datacenter; needed if several are running."
+        "--datacenter",
+        "-d",
+        metavar="NAME",
+        help="Name of the datacenter; needed only if several are running.",
     ),
 ]
 NoWait = Annotated[
-    bool, typer.Option("--no-wait", help="Return at once, while the task continues.")
+    bool, typer.Option("--no-wait", help="Return at once, without waiting for the task to finish.")
+]
+Follow = Annotated[
+    bool,
+    typer.Option(
+        "--follow", "-f", help="Keep printing new entries; with --json, one document per line."
+    ),
+]
+Last = Annotated[
+    int, typer.Option("--last", min=0, metavar="N", help="Number of past entries; 0 shows all.")
 ]
 InCluster = Annotated[
-    str, typer.Option("--cluster", "-c", metavar="NAME", help="Only those in this cluster.")
+    str,
+    typer.Option("--cluster", "-c", metavar="CLUSTER", help="Limit the command to this cluster."),
 ]
 Datasets = Annotated[
     Path | None,
     typer.Option(
         envvar="FUSION_DATASETS",
         metavar="DIR",
-        help="Folder of the traces that the datacenter file names.",
+        help="Folder with the load traces that the datacenter file refers to.",
     ),
 ]
 Jobs = Annotated[
-    int | None, typer.Option(min=1, metavar="N", help="Processes; default: one per core.")
+    int | None,
+    typer.Option(min=1, metavar="N", help="Number of parallel processes; default: one per core."),
 ]
 SeedJobs = Annotated[
     int | None,
-    typer.Option(min=1, metavar="N", help="Processes for --seeds; default: one per core."),
+    typer.Option(
+        min=1, metavar="N", help="Number of parallel processes for --seeds; default: one per core."
+    ),
 ]
 RayAddress = Annotated[
     str | None,
     typer.Option(
         metavar="HOST:PORT",
-        help="Spread the runs over the nodes of this Ray cluster; 'auto': the one that runs here. "
-        "--jobs is then for each node.",
+        help="Distribute the runs over the nodes of this Ray cluster; 'auto' is the cluster "
+        "running on this machine. --jobs then applies to each node.",
     ),
 ]
 Speed = Annotated[
     float | None,
-    typer.Option(metavar="N", help="Emulated seconds per second; default: as in the file."),
+    typer.Option(
+        metavar="N", help="Emulated seconds per real second; default: the speed in the file."
+    ),
 ]
 
 Netns = Annotated[
     bool,
     typer.Option(
         "--netns",
-        help="Give each host process a network namespace of its own, whose link faults take down "
-        "(Linux, as root).",
+        help="Run each host process in its own network namespace, so that faults take real "
+        "links down. Needs Linux and root.",
     ),
 ]
 
@@ -69,7 +87,8 @@ Policy = Annotated[
     str | None,
     typer.Option(
         metavar="PATH.py:NAME",
-        help="Policy or agent for all clusters, in place of their own.",
+        help="Your own placement policy or agent, used for all clusters instead of their "
+        "configured policy.",
     ),
 ]
 
@@ -79,16 +98,17 @@ Balancing = Annotated[
     str | None,
     typer.Option(
         BALANCING,
-        metavar="WORD",
-        help="Balancing of all clusters: off, manual or automatic; default: as in the file.",
+        metavar="MODE",
+        help="DRS for all clusters: off, manual or automatic; default: as in the file.",
     ),
 ]
 PowerManagement = Annotated[
     str | None,
     typer.Option(
         POWER_MANAGEMENT,
-        metavar="WORD",
-        help="Power management of all clusters: off, manual or automatic; default: as in the file.",
+        metavar="MODE",
+        help="Power management (DPM) for all clusters: off, manual or automatic; default: as "
+        "in the file.",
     ),
 ]
 
@@ -107,7 +127,7 @@ def percentage(written: str | float) -> float:
 SkipQuiet = Annotated[
     bool,
     typer.Option(
-        "--skip-quiet", help="Skip time in which nothing happens; see 'fusion docs quiet-time'."
+        "--skip-quiet", help="Skip periods in which nothing happens; see 'fusion docs quiet-time'."
     ),
 ]
 
@@ -115,6 +135,6 @@ RunPrograms = Annotated[
     bool,
     typer.Option(
         "--run-programs",
-        help="Run the real programs that the file names, with your rights, in their VMs.",
+        help="Run the real programs that the file assigns to VMs. They run with your permissions.",
     ),
 ]

@@ -17,13 +17,17 @@ class Vlans:
     """VLANs of a port group."""
 
     vlan: Annotated[
-        str | None, typer.Option(metavar="N", help="One VLAN, without tags (0: none).")
+        str | None,
+        typer.Option(
+            metavar="N",
+            help="VLAN ID of an access port group, whose frames are untagged; 0 for no VLAN.",
+        ),
     ] = None
     trunk: Annotated[
-        str | None, typer.Option(metavar="LIST", help="Several VLANs, such as 1-5,9.")
+        str | None, typer.Option(metavar="LIST", help="VLAN IDs of a trunk, such as 1-5,9.")
     ] = None
     native: Annotated[
-        int | None, typer.Option(metavar="N", help="VLAN of untagged frames of a trunk.")
+        int | None, typer.Option(metavar="N", help="Native VLAN of a trunk, for untagged frames.")
     ] = None
 
 
@@ -33,34 +37,47 @@ class PortSettings:
 
     binding: Annotated[
         str | None,
-        typer.Option(metavar="WORD", help="static, or dynamic: ports exist while VMs are on."),
+        typer.Option(
+            metavar="MODE",
+            help="Port binding: static, or dynamic (a port exists only while its VM is on).",
+        ),
     ] = None
-    sent: Annotated[str | None, _rate("Average of what a VM sends")] = None
-    sent_peak: Annotated[str | None, _rate("Highest rate in bursts")] = None
+    sent: Annotated[str | None, _rate("Average bandwidth that a VM may send")] = None
+    sent_peak: Annotated[str | None, _rate("Peak bandwidth for sending")] = None
     sent_burst: Annotated[
-        str | None, typer.Option(metavar="SIZE", help="Burst, such as 50Mbit.")
+        str | None, typer.Option(metavar="SIZE", help="Burst size for sending, such as 50Mbit.")
     ] = None
-    received: Annotated[str | None, _rate("Average of what a VM receives")] = None
-    received_peak: Annotated[str | None, _rate("Highest rate in bursts")] = None
+    received: Annotated[str | None, _rate("Average bandwidth that a VM may receive")] = None
+    received_peak: Annotated[str | None, _rate("Peak bandwidth for receiving")] = None
     received_burst: Annotated[
-        str | None, typer.Option(metavar="SIZE", help="Burst, such as 50Mbit.")
+        str | None, typer.Option(metavar="SIZE", help="Burst size for receiving, such as 50Mbit.")
     ] = None
     priority: Annotated[
         int | None,
-        typer.Option(metavar="N", help="On congested uplinks: 2 is served first, 7 last."),
+        typer.Option(
+            metavar="N", help="Priority on congested uplinks, from 2 (highest) to 7 (lowest)."
+        ),
     ] = None
     weight: Annotated[
-        int | None, typer.Option(metavar="N", help="Share among ports of one priority, 1 to 100.")
+        int | None,
+        typer.Option(
+            metavar="N", help="Bandwidth shares among ports of the same priority, 1 to 100."
+        ),
     ] = None
     dhcp_isolation: Annotated[
         bool | None,
-        typer.Option("--dhcp-isolation/--no-dhcp-isolation", help="Let no VM serve DHCP."),
+        typer.Option("--dhcp-isolation/--no-dhcp-isolation", help="Block DHCP servers in the VMs."),
     ] = None
     ip_mac_binding: Annotated[
         bool | None,
         typer.Option(
-            "--ip-mac-binding/--no-ip-mac-binding", help="Let VMs use only their own addresses."
+            "--ip-mac-binding/--no-ip-mac-binding",
+            help="Allow VMs to use only their own IP and MAC addresses (anti-spoofing).",
         ),
     ] = None
-    arp_suppression: Annotated[str | None, _rate("Limit of its ARP broadcasts", "2kbit/s")] = None
-    ip_suppression: Annotated[str | None, _rate("Limit of other broadcasts", "10kbit/s")] = None
+    arp_suppression: Annotated[str | None, _rate("Limit for a VM's ARP broadcasts", "2kbit/s")] = (
+        None
+    )
+    ip_suppression: Annotated[
+        str | None, _rate("Limit for a VM's other broadcasts", "10kbit/s")
+    ] = None

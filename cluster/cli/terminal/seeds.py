@@ -11,7 +11,7 @@ MAX_SEEDS = 1_000_000
 
 SEEDS_METAVAR = "N|A..B|A,B"
 #: Last part of the help of every such option.
-SEEDS_HELP = "3 means 1..3."
+SEEDS_HELP = "3 means seeds 1..3."
 
 _RANGE = re.compile(r"([0-9]{1,18})(?:\s*(?:\.\.\.?|-|–|…)\s*([0-9]{1,18}))?")
 
