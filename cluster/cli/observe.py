@@ -36,9 +36,11 @@ _SHOW = "show"
 class _ShowsByDefault(TyperGroup):
     """Runs ``show`` unless the first argument is another subcommand, or asks for help."""
 
+    default_command = _SHOW
+
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         named = args[:1] and args[0] in (*self.commands, *ctx.help_option_names)
-        return super().parse_args(ctx, args if named else [_SHOW, *args])
+        return super().parse_args(ctx, args if named else [self.default_command, *args])
 
 
 observe = typer.Typer(

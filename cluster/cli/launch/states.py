@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import signal
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -14,11 +15,12 @@ from cluster.api.worlds.keeping import check_savable, save_state, state_row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.live.resume import places
 from cluster.live.run.run_state import RunState, find, running
 from fusion.base.names import suggestion
-from fusion.errors import NotFound, Refused
-from fusion.units import format_duration, format_size
+from fusion.errors import InvalidInput, NotFound, Refused
+from fusion.units import format_count, format_duration, format_size
 
 states = typer.Typer(
     help="Save the state of a datacenter, to resume or simulate it later.", no_args_is_help=True
@@ -80,6 +82,43 @@ def delete(name: StateName, datacenter: DatacenterName = None, json: Json = Fals
         output.document(row)
     else:
         print(f"state {name} of {row['datacenter']} is deleted")
+
+
+@states.command("export")
+def export(
+    file: Annotated[Path, typer.Argument(metavar="FILE", help="File to write, such as now.json.")],
+    force: Annotated[bool, typer.Option("--force", help="Overwrite FILE if it exists.")] = False,
+    datacenter: DatacenterName = None,
+    json: Json = False,
+) -> None:
+    """Write the current hosts, VMs and settings of a running datacenter as a datacenter file.
+
+    'fusion up', 'sim', 'study' and 'chaos' accept the file, and start with each VM on its current
+    host. The file is generated JSON, not meant for editing. It has no disk contents or snapshots;
+    'fusion state save' keeps those.
+    """
+    from cluster.api.worlds.silence import find_living
+    from cluster.files.datacenter.resolved import resolved_text
+    from cluster.tools.fault_forecast.launchable import launchable
+    from cluster.tools.fault_forecast.running import read_running
+
+    if json and str(file) == STANDARD_OUTPUT:
+        raise InvalidInput("--json: the file goes to standard output; name a file, or omit --json")
+    run = find_living(datacenter)
+    with whole_file(file, force=force) as stream:
+        now = asyncio.run(read_running(run))
+        found, moved = launchable(now.settled)
+        stream.write(resolved_text(found).encode())
+    notes = [*now.left_out, *moved]
+    if now.faults:
+        notes.append("active faults are not exported; failed hosts start powered off")
+    for note in notes:
+        output.note(f"note: {note}")
+    if json:
+        output.document({"datacenter": run.datacenter, "file": str(file), "notes": notes})
+    elif str(file) != STANDARD_OUTPUT:
+        counts = f"{format_count(len(found.hosts), 'host')}, {format_count(len(found.vms), 'VM')}"
+        print(f"{run.datacenter}: exported to {title_of(file)} ({counts})")
 
 
 def keep(run: RunState, folder: Path, *, stay_paused: bool = False) -> None:

@@ -120,7 +120,8 @@ def power_off(
 ) -> None:
     """Power off hosts.
 
-    If a host has running VMs, you must give --migrate, --shut-down or --force.
+    If a host has running VMs, you must give --migrate, --shut-down or --force. The command also
+    interrupts a boot, and keeps power management from waking a host on standby.
     """
     _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=False)
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from fusion.base.names import closest
+from fusion.errors import FusionError
 
 #: Commands in place of words that there are not. The first one counts whose group has it.
 MEANT: Mapping[str, Sequence[str]] = {
@@ -45,7 +46,35 @@ MEANT: Mapping[str, Sequence[str]] = {
     "init": ("example",),
     "storage": ("datastore",),
     "snapshot": ("vm snapshot",),
+    **dict.fromkeys(("vmotion", "relocate"), ("migrate", "vm migrate")),
+    **dict.fromkeys(("revert", "rollback"), ("restore",)),
+    **dict.fromkeys(("affinity", "anti-affinity"), ("rule", "drs rule")),
+    **dict.fromkeys(("dashboard", "dashboards", "grafana", "prometheus"), ("observe",)),
+    **dict.fromkeys(("completion", "completions"), ("--install-completion",)),
+    **dict.fromkeys(("node", "nodes"), ("host",)),
+    **dict.fromkeys(("disk", "disks"), ("volume",)),
+    "maintenance": ("host maintenance",),
+    "ha": ("failover",),
+    "dr": ("site",),
+    "dump": ("state export",),
+    "export": ("state export",),
+    "save": ("state save",),
     **dict.fromkeys(("console", "connect", "ssh", "vnc"), ("show",)),
+}
+
+_CHANGED_FILE = "edit the datacenter file, then run 'fusion down' and 'fusion up FILE'"
+
+#: Ways to do what other tools have a command for, by the command that does not exist.
+WAYS: Mapping[str, str] = {
+    **dict.fromkeys(
+        (f"fusion {word}" for word in ("apply", "deploy", "reload", "sync", "update", "edit")),
+        "a datacenter reads its file only at 'fusion up FILE'. Change a running datacenter with "
+        f"'fusion host add', 'fusion vm create' or 'fusion vm set'; or {_CHANGED_FILE}",
+    ),
+    **dict.fromkeys(
+        (f"fusion {group} {word}" for group in ("cluster", "array") for word in ("add", "create")),
+        f"clusters and arrays cannot be added to a running datacenter; {_CHANGED_FILE}",
+    ),
 }
 
 #: Commands of a group that take names, for a name that follows the group itself.
@@ -87,6 +116,8 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
     if context is None:
         return None
     if unknown := _NO_COMMAND.match(sentence):
+        if way := _way(f"{context.command_path} {unknown[1].lower()}"):
+            return f"No such command '{unknown[1]}'; {way}"
         close = (unknown[2] or "").replace("'", "").split(", ")[0]
         meant = _meant(unknown[1], context.command) or close
         if meant:
@@ -113,12 +144,29 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
         hint = f"see '{context.command_path} --help'"
         if "--datacenter" in options and any(run.datacenter == extra[1] for run in running()):
             hint = f"did you mean '-d {extra[1]}'?"
-        return f"'{extra[1]}' is more than '{context.command_path}' takes; {hint}"
+        return f"unexpected argument '{extra[1]}' for '{context.command_path}'; {hint}"
     return None
+
+
+def _way(command: str) -> str | None:
+    if command not in ("fusion log", "fusion logs", "fusion host log", "fusion host logs"):
+        return WAYS.get(command)
+    from cluster.live.run.run_state import find, home
+
+    try:
+        folder = f"{find().folder}/logs"
+    except FusionError:
+        folder = f"{home()}/DATACENTER/run-*/logs"
+    return (
+        "'fusion events' shows the event log, and 'fusion vm logs VM' the output of a VM's "
+        f"program. The log files of the VRM and the hosts are in {folder}"
+    )
 
 
 def _meant(word: str, group: Any) -> str | None:
     commands = {*getattr(group, "commands", ()), "--version"}
+    if group.name == "fusion":
+        commands.add("--install-completion")
     candidates = (word.lower(), *MEANT.get(word.lower(), ()))
     found = next((each for each in candidates if each.split()[0] in commands), None)
     if found is None and group.name in OF_NAMES:

@@ -44,6 +44,9 @@ def running(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("snapshot create web-01", "'fusion vm snapshot'"),
         ("vm snapshot web-01", "'fusion vm snapshot create web-01 NAME'"),
         ("vm console web-01", "'fusion vm show'"),
+        ("vmotion web-01", "'fusion vm migrate'"),
+        ("vm snapshot revert web-01 a", "'fusion vm snapshot restore'"),
+        ("completion bash", "'fusion --install-completion'"),
         ("down --if-runing", "--if-running"),
         ("vm hibernate web-01 --wait", "--no-wait"),
     ],
@@ -73,6 +76,8 @@ def test_without_an_idea_the_help_is_named(fusion: Fusion, typed: str) -> None:
         ("sim demo --for 1m --seed one", "'one' is not a whole number"),
         ("sim demo --for 1m --seed -1", "-1 is too small; write at least 0"),
         ("up demo --speed 10x", "'10x' is not a number"),
+        ("apply shop.yaml", "'fusion host add', 'fusion vm create' or 'fusion vm set'; or edit"),
+        ("cluster add test", "edit the datacenter file, then run 'fusion down'"),
         ("traces out --count 0", "0 is not possible; write 1 to 100000"),
     ],
 )
@@ -85,3 +90,13 @@ def test_what_is_wrong_is_said_in_plain_words(fusion: Fusion, typed: str, senten
 def test_help_is_a_command_too(fusion: Fusion) -> None:
     assert fusion("help", "vm", "list").out == fusion("vm", "list", "--help").out
     assert "Usage: fusion [OPTIONS]" in fusion("help").out
+
+
+def test_all_three_kinds_of_logs_are_named(fusion: Fusion, tmp_path: Path) -> None:
+    said = fusion("logs")
+    assert said.code == 2
+    assert "'fusion events'" in said.err
+    assert "'fusion vm logs VM'" in said.err
+    assert said.err.endswith(f" are in {tmp_path}/run-1/logs\n")
+    a_run("other", 1, tmp_path / "run-2")
+    assert fusion("logs").err.endswith(f" are in {tmp_path}/DATACENTER/run-*/logs\n")

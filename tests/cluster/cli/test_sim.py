@@ -48,6 +48,12 @@ def test_a_run_is_summed_up(file: str, fusion: Fusion) -> None:
     assert "SLATAH" not in said.out
 
 
+def test_a_run_without_a_duration_takes_ten_minutes(file: str, fusion: Fusion) -> None:
+    said = fusion("sim", file, "--json")
+    assert (said.code, said.err) == (0, "simulating 10m; --for sets another duration\n")
+    assert said.document["simulated_s"] == 600.0
+
+
 def test_json_is_one_document(file: str, fusion: Fusion) -> None:
     said = fusion("sim", file, "--for", "20s", "--seed", "3", "--json")
     assert (said.code, said.err) == (0, "")
@@ -71,7 +77,6 @@ def test_the_log_has_every_event_and_keeps_out_of_the_document(file: str, fusion
     [
         (("--for", "0s"), "--for: 0s is too short; write for example 10m or 24h"),
         (("--for", "soon"), "--for: 'soon' is not a duration"),
-        ((), "Missing option '--for'"),
         (("--for", "1s", "--seeds", "5..1"), "--seeds: 5..1 ends before it begins; write 1..5"),
         (("--for", "1s", "--seeds", "1..x"), "--seeds: '1..x' is not a range"),
         (("--for", "1s", "--seeds", "7x"), "--seeds: '7x' is not a range"),

@@ -1,0 +1,48 @@
+"""The help of all commands, and its groups."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from cluster.cli.help_groups import COMMAND_GROUPS, OPTION_GROUPS
+from cluster.cli.main import _command
+from tests.support.cli_output import Fusion
+
+
+def _all(command: Any, path: str = "fusion") -> Iterator[tuple[str, Any]]:
+    yield path, command
+    for name, each in getattr(command, "commands", {}).items():
+        yield from _all(each, f"{path} {name}")
+
+
+@pytest.fixture(scope="module")
+def commands() -> dict[str, Any]:
+    return dict(_all(_command("")))
+
+
+def test_every_command_and_parameter_has_a_help_text(commands: dict[str, Any]) -> None:
+    for path, command in commands.items():
+        assert command.help, path
+        assert [each.name for each in command.params if not (each.help or each.hidden)] == [], path
+
+
+def test_groups_have_exactly_the_commands_that_exist(commands: dict[str, Any]) -> None:
+    for path, groups in COMMAND_GROUPS.items():
+        assert sorted(" ".join(groups.values()).split()) == sorted(commands[path].commands), path
+
+
+def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
+    for path, groups in OPTION_GROUPS.items():
+        sharing = [commands[other] for other in OPTION_GROUPS if OPTION_GROUPS[other] is groups]
+        known = {each.opts[0] for command in sharing for each in command.params}
+        assert set(" ".join(groups.values()).split()) <= known, path
+
+
+def test_the_commonest_commands_come_first(fusion: Fusion) -> None:
+    text = fusion("--help").out
+    assert re.findall(r"─ (Commands [\w ]+) ─", text) == list(COMMAND_GROUPS["fusion"])
+    assert re.findall(r"│ ([a-z]+)  ", text)[:3] == ["up", "status", "console"]
