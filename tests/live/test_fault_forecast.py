@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
+from cluster.files.datacenter import load
 from tests.support.live_launch import Launched, brought_up, eventually
 
 pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
@@ -90,3 +91,14 @@ def test_a_running_datacenter_is_surveyed(
     assert (tmp_path / "survey.json").exists()
     again = up.fusion("validate", str(tmp_path / "forecast-now.json"))
     assert "4 hosts" in again.stdout, again.stderr
+
+
+def test_the_present_state_is_exported(
+    up: Launched, outages: list[Outages], tmp_path: Path
+) -> None:
+    file = tmp_path / "now.json"
+    up.told("state", "export", str(file))
+    exported = load(str(file))
+    running = {vm["name"]: vm["host"] for vm in up.told("vm", "list")["vms"]}
+    assert {vm.spec.name: vm.initial_host for vm in exported.vms} == running
+    assert up.fusion("state", "export", str(file)).returncode == 2, "it exists"

@@ -93,7 +93,7 @@ def export(
 ) -> None:
     """Write the current hosts, VMs and settings of a running datacenter as a datacenter file.
 
-    'fusion up', 'sim', 'study' and 'chaos' accept the file, and start with each VM on its current
+    'fusion up', 'sim' and 'chaos' accept the file, and start with each VM on its current
     host. The file is generated JSON, not meant for editing. It has no disk contents or snapshots;
     'fusion state save' keeps those.
     """

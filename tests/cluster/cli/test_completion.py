@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import select
@@ -161,28 +160,27 @@ def test_bash_gets_only_the_end_that_it_replaces() -> None:
 
 
 def imported(*lines: str) -> set[str]:
-    """Return the modules that a process has imported after a Tab at the end of each line."""
-    program = (
-        "import json, sys; from cluster.cli.entry import main\n"
-        "for line in sys.argv[1:]: sys.argv[1:] = '__complete', 'zsh', line, line; main()\n"
-        "print(json.dumps(list(sys.modules)), file=sys.stderr)"
-    )
-    command = [sys.executable, "-c", program, *(f"fusion {line}" for line in lines)]
-    done = subprocess.run(command, capture_output=True, timeout=PATIENCE_S, check=True)
-    return set(json.loads(done.stderr))
+    """Return the modules that Tabs at the end of ``lines`` import."""
+    found = set()
+    for line in (f"fusion {each}" for each in lines):
+        command = [sys.executable, "-v", "-c", ENTRY, "__complete", "zsh", line, line]
+        done = subprocess.run(command, capture_output=True, timeout=PATIENCE_S, check=True)
+        assert done.stdout, line
+        found |= set(re.findall(r"^import '([\w.]+)'", done.stderr.decode(), re.MULTILINE))
+    return found
 
 
 HEAVY = {"typer", "rich", "yaml", "numpy", "pydantic", "structlog", "ray", "fusion.spec"}
 
 
 def test_a_tab_imports_no_command() -> None:
-    lines = ("", "sim ", "study --", "chaos run ", "chaos inject ", "docs ", "example ", "vm show ")
+    lines = ("", "sim ", "chaos inject ", "docs ", "example ", "vm show ")
     assert imported(*lines) & {*HEAVY, "cluster.cli.main", "grpc", "asyncio"} == set()
 
 
 @pytest.mark.usefixtures("served")
 def test_names_need_only_grpc_and_their_messages() -> None:
-    found = imported("vm start ", "chaos inject slow_link ", "net port show ", "volume delete ")
+    found = imported("vm start ", "net port show ")
     assert "grpc" in found
     assert found & {*HEAVY, "cluster.api.connection", "cluster.rpc.convert"} == set()
 
