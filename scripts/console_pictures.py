@@ -54,7 +54,7 @@ def main(folder: Path) -> None:
         take("map", "map")
         live.wait(30)
         take("failures", "failures")
-        take("menu", "map?host=cna-02&menu=host:cna-02&form=fault", "That hits")
+        take("menu", "map?host=cna-02&menu=host:cna-02&form=fault", "This affects")
         take("balance", "balance?at=90")
         page.leave()
 

@@ -81,7 +81,9 @@ class Connection:
     def deployment(self) -> Deployment:
         """Description, files and clocks of the datacenter. Raises ``Refused``."""
         if self._deployment is None:
-            raise Refused(f"this request needs the files of {self.name}, which are not at hand")
+            raise Refused(
+                f"this request needs the files of {self.name}, which are not on this machine"
+            )
         return self._deployment
 
     @property

@@ -53,7 +53,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     # An iterator would be empty for the second test of a class or module with this marker.
     if not hasattr(given, "__len__") or isinstance(given, str) or not len(given):
-        raise _misuse(f"seeds: {given!r} is no list of seeds; write, for example, range(20)")
+        raise _misuse(f"seeds: {given!r} is not a list of seeds; write, for example, range(20)")
     only = metafunc.config.getoption("datacenter_seed")
     seeds = list(given) if only is None else [only]
     metafunc.parametrize("datacenter", seeds, indirect=True, ids=lambda seed: f"seed={seed}")

@@ -103,7 +103,9 @@ def _ports(publish: object) -> tuple[str, ...]:
 
 def _path_or_name(source: object) -> str:
     if not isinstance(source, str | os.PathLike):
-        raise InvalidInput(f"source: {source!r} is no path, name of a scenario or dictionary")
+        raise InvalidInput(
+            f"source: {source!r} is not a path, the name of a scenario or a dictionary"
+        )
     if isinstance(source, str) and "\n" in source:
         raise InvalidInput("source: give the path of the file, or its keys as a dictionary")
     path = values.path(source, "source")
@@ -127,6 +129,6 @@ def _keys(source: Mapping[str, object]) -> dict[str, object]:
         keys: dict[str, object] = json.loads(json.dumps(source, default=plain))
     except (TypeError, ValueError, RecursionError) as error:
         raise InvalidInput(
-            f"source: write texts, numbers, lists and dictionaries; {error}"
+            f"source: write strings, numbers, lists and dictionaries; {error}"
         ) from None
     return keys

@@ -54,7 +54,7 @@ def byte_rate(value: float | str, place: str) -> float:
 def text(value: object, place: str) -> str:
     """Return a text that is not empty."""
     if not isinstance(value, str) or not value:
-        raise InvalidInput(f"{place}: {value!r} is not a name; write a text")
+        raise InvalidInput(f"{place}: {value!r} is not a name; write a string")
     if value.encode(errors="replace").decode() != value:
         raise InvalidInput(f"{place}: {value!r} is not valid Unicode")
     return value

@@ -98,7 +98,7 @@ def test_a_viewer_can_look_and_change_nothing(page: Page, live: LiveDatacenter) 
     page.open(live.url.partition("?")[0], "map?host=cna-01")
     page.shows("VMs 17/17", "header")
     page.shows("cna-01", "aside")
-    page.shows("You can look at everything and change nothing.", ".note")
+    page.shows("You have read-only access.", ".note")
     page.settle()
     assert "faults…" not in page.text()
     assert page.driver.execute_async_script(SEND, "orders", STOP, "cors") == 403

@@ -77,7 +77,7 @@ LIVES = {
     "reboot": ["Reboot"],
     "reset": ["Reset…/Reset"],
     "delete": ["Power off…/Power off", "Delete…/Delete"],
-    "snapshot": ["Take a snapshot…/Take it", "Shut down", "Restore/Restore", "Delete"],
+    "snapshot": ["Take a snapshot…/Take snapshot", "Shut down", "Restore/Restore", "Delete"],
     "protect": [
         "Protect…/Protect",
         "Switch over",
@@ -111,7 +111,7 @@ def test_a_host_is_added_and_removed(operator: Operator) -> None:
     page.click("Add a host…", ".menu button, .menu button b")
     page.click_on(".menu input")
     page.press("spare")
-    page.click("Add it", ".menu button")
+    page.click("Add host", ".menu button")
     for _ in range(PATIENCE_S):
         operator.passes(1)
         if page.text(".order:last-child").endswith("Done"):
@@ -135,8 +135,8 @@ def test_proposed_moves_are_made(page: Page, live: LiveDatacenter) -> None:
     page.show("balance")
     page.click("Plan now")
     operator.passes(4)
-    page.shows("wait for your consent", "main")
-    page.click("Do all of them")
+    page.shows("wait for your approval", "main")
+    page.click("Apply all")
     page.shows("proposals for production", ".orders")
     operator.passes(30)
     page.shows("No host is overloaded any longer.", "main")

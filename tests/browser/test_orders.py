@@ -43,7 +43,7 @@ def test_a_vm_is_deleted_after_a_question(page: Page, live: LiveDatacenter) -> N
     page.show("map")
     page.show("map?menu=vm:web-03")
     choose(page, "Delete…")
-    page.shows("Nobody can bring them back", ".menu")
+    page.shows("This cannot be undone", ".menu")
     page.click("Delete")
     live.wait(2)
     page.expected.append("/orders")

@@ -51,7 +51,7 @@ def test_a_run_is_compared_with_another_of_its_folder(page: Page, served: Server
     page.shows("Neither run has had an outage.")
     page.shows("Both have the same settings and the same seed.")
     page.shows(f"{NAME} ended at", "main")  # it is shorter
-    page.click("Change sides")
+    page.click("Swap sides")
     page.shows(f"{NAME} healthy", "main")
 
 

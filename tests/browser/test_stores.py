@@ -19,7 +19,7 @@ def test_proposals_are_carried_out_with_consent(page: Page, live: LiveDatacenter
     page.click("Plan now")
     page.shows("Done", ".orders")
     live.wait(4)
-    page.shows("for your consent", ".say")
+    page.shows("for your approval", ".say")
     page.shows("cna-01 is overloaded", "aside")
     page.run("[...document.querySelectorAll('aside .button.main')][0].click()")
     live.wait(60)

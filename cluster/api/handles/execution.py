@@ -49,10 +49,10 @@ def execute(
     words, timeout_s = _words(command), values.duration(timeout, "timeout")
     values.switch(check, "check")
     if not isinstance(given, str | bytes):
-        raise InvalidInput(f"input: {given!r} is neither a text nor bytes")
+        raise InvalidInput(f"input: {given!r} is neither a string nor bytes")
     folder = "" if cwd is None else values.path(cwd, "cwd").absolute()
     if isinstance(folder, Path) and not folder.is_dir():
-        raise InvalidInput(f"cwd: {folder} is no folder")
+        raise InvalidInput(f"cwd: {folder} is not a folder")
     wanted = Command(words, vm, _variables({} if env is None else env), str(folder))
     client = SupervisorClient(programs_folder(driver))
     try:
@@ -80,7 +80,7 @@ def _words(command: object) -> list[str]:
     words = [os.fspath(it) if isinstance(it, os.PathLike) else it for it in command]
     for word in words:
         if not _is_text(word):
-            raise InvalidInput(f"command: {word!r} is no text that a program can receive")
+            raise InvalidInput(f"command: {word!r} is not a string that a program can receive")
     return words
 
 
@@ -89,7 +89,7 @@ def _variables(env: object) -> dict[str, str]:
         raise InvalidInput(f"env: write a dictionary such as {{'LANG': 'C'}}, not {env!r}")
     for name, value in env.items():
         if not (_is_text(name) and _is_text(value)) or not name or "=" in name:
-            raise InvalidInput(f"env: {name!r} needs a name without '=', and a text as its value")
+            raise InvalidInput(f"env: {name!r} needs a name without '=', and a string as its value")
     return dict(env)
 
 

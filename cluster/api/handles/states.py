@@ -102,7 +102,9 @@ def _folder_of(datacenter: str, name: str | PathLike[str]) -> Path:
     folder = values.path(name, "name").absolute()
     is_free = not folder.exists() or (folder.is_dir() and not any(folder.iterdir()))
     if not (is_free or _is_state(folder)):
-        raise Refused(f"{folder}: this is no saved state, and is not replaced; name another folder")
+        raise Refused(
+            f"{folder}: this is not a saved state, and is not replaced; name another folder"
+        )
     return folder
 
 

@@ -18,7 +18,7 @@ MOST_32, MOST_64 = 2**32 - 1, 2**63 - 1
 def any_text(value: object, place: str) -> str:
     """Return a text, which may be empty."""
     if not isinstance(value, str):
-        raise InvalidInput(f"{place}: {value!r} is not a text")
+        raise InvalidInput(f"{place}: {value!r} is not a string")
     return value
 
 

@@ -96,7 +96,7 @@ async def configure(
 ) -> Row:
     """Change the given settings of a cluster for balancing and power management."""
     if isinstance(least_hosts, int) and least_hosts < 1:
-        raise InvalidInput("--least-hosts: at least 1 host stays on")
+        raise InvalidInput("--least-hosts: at least 1 host must stay on")
     request = pb.ConfigureBalancingRequest(cluster=cluster)
     settings, switching, changed = request.balancing, request.power, request.mask.paths
     if automation is not None:
@@ -136,7 +136,7 @@ def _levels(written: Levels, option: str) -> tuple[int, ...]:
     for each in map(str, several(written)):
         hours, _, level = each.rpartition("=")
         if not level.strip().isdecimal():
-            raise InvalidInput(f"{option}: {each!r} is no level; write one such as 5, or 8-18=1")
+            raise InvalidInput(f"{option}: {each!r} is not a level; write one such as 5, or 8-18=1")
         if hours:
             by_hours.append((hours, int(level)))
         else:

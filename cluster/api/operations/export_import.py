@@ -166,7 +166,7 @@ def opened_export(file: Path) -> Iterator[ExportFile]:
     with stream:
         if not stream.seekable():
             raise InvalidInput(
-                f"{title} is no ordinary file; save it first, since it is checked as a whole "
+                f"{title} is not a regular file; save it first, since it is checked as a whole "
                 "before anything is created"
             )
         yield ExportFile(stream, title)

@@ -65,7 +65,7 @@ def _port_groups(given: Texts | Mapping[str, str]) -> Iterator[pb.PortGroupPair]
     for each in words(given, "--port-group"):
         here, _, there = each.partition("=")
         if not (here and there):
-            raise InvalidInput(f"--port-group: {each!r} is no pair of names; write HERE=THERE")
+            raise InvalidInput(f"--port-group: {each!r} is not a pair of names; write HERE=THERE")
         yield pb.PortGroupPair(here=here, there=there)
 
 

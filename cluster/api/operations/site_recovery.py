@@ -99,7 +99,7 @@ async def fail_back(
     if not (target.site.answers or force):
         raise Unreachable(
             f"{target.site.other} does not answer {target.name}. If it no longer serves group "
-            f"{group}, give --force: what {target.name} lacks is lost then"
+            f"{group}, give --force; the changes that {target.name} has no copy of are then lost"
         )
     if target.site.answers and target.group.seat.role == SiteRole.OVERTAKEN:
         note(f"the changes of {group} that only {target.name} has are discarded")

@@ -105,11 +105,11 @@ async def pair(
         raise InvalidInput(f"{first} cannot be its own other site; name two datacenters")
     bandwidth_bps = values.parsed(parse_rate, bandwidth, "--bandwidth")
     if bandwidth_bps <= 0:
-        raise InvalidInput("--bandwidth: nothing can be copied without any")
+        raise InvalidInput("--bandwidth: must be above 0")
     if any_text(address, "--address"):
         found = _ADDRESS.fullmatch(address)
         if found is None or not 0 < int(found[1]) < 1 << 16:
-            raise InvalidInput(f"--address: {address!r} is no address; write HOST:PORT")
+            raise InvalidInput(f"--address: {address!r} is not an address; write HOST:PORT")
         directory.check_pair(first, second, address)
         request = pb.PairSiteRequest(site=second, address=address, bandwidth_bps=bandwidth_bps)
         await sites_call(directory, first, "PairSite", request)

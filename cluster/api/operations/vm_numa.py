@@ -29,7 +29,7 @@ def binding(
     """
     seen = _numbers(virtual_nodes, "--virtual-nodes", MOST_NODES + 1)
     if len(seen) > 1 or seen == (0,):
-        raise InvalidInput(f"--virtual-nodes: {virtual_nodes!r} is no number of nodes; write 2")
+        raise InvalidInput(f"--virtual-nodes: {virtual_nodes!r} is not a number of nodes; write 2")
     if None not in (pin_cpus, cpus):
         raise InvalidInput("--pin-cpus, --cpus: both mean the same; give only --pin-cpus")
     option, pinned = ("--pin-cpus", pin_cpus) if cpus is None else ("--cpus", cpus)

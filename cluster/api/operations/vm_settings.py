@@ -235,7 +235,7 @@ def _set_cpu(
     if limit is not None:
         cpu.limit_mhz = 0.0 if is_none(limit) else values.frequency(limit, "--cpu-limit")
         if not (cpu.limit_mhz or is_none(limit)):
-            raise InvalidInput("--cpu-limit: a limit is above 0 MHz; 'none' takes it away")
+            raise InvalidInput("--cpu-limit: a limit must be above 0 MHz; 'none' removes it")
         fields.append("cpu.limit_mhz")
     if reservation is not None:
         cpu.reservation_mhz = values.frequency(reservation, "--cpu-reservation")

@@ -59,7 +59,9 @@ def volume_load(
     sized = iops is not None or rate is not None
     if profile:
         if sized or reads is not None:
-            raise InvalidInput("--profile: a profile has its own figures; give either")
+            raise InvalidInput(
+                "--profile: a profile has its own figures; give either a profile or figures"
+            )
         if profile not in DISK_PROFILES:
             hint = suggestion(profile, DISK_PROFILES, f"there are {', '.join(DISK_PROFILES)}")
             raise InvalidInput(f"--profile: {profile!r} is not a disk load; {hint}")

@@ -17,6 +17,6 @@ def write_record(request: RunRequest, folder: Path, digest: str | None) -> None:
         raise FusionError(outcome.unwritten)
     if digest not in (None, outcome.digest):
         raise FusionError(
-            f"{folder} has another run than this one, although both have the same seed and calls; "
-            "does a policy use the clock, or random numbers of its own?"
+            f"{folder} has a different run than this one, although both have the same seed and "
+            "calls; does a policy use the clock, or random numbers of its own?"
         )

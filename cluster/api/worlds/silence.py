@@ -18,7 +18,7 @@ def why_time_waits(run: RunState) -> str:
     if status.paused and not status.waits_for_disk:
         if status.waits_for:
             return "time is paused while the command of an experiment is stopped"
-        return f"time is paused; 'fusion time resume -d {run.datacenter}' lets it go on"
+        return f"time is paused; 'fusion time resume -d {run.datacenter}' resumes it"
     return status.hindrance
 
 

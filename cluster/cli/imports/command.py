@@ -81,8 +81,8 @@ def import_estate(
         raise InvalidInput("--json: standard output has the datacenter file; name a file instead")
     if file.exists() and not source.exists() and not source.suffix:
         raise InvalidInput(
-            f"{source} is no file; what exported {file} is recognised: "
-            f"write 'fusion import {file} estate.yaml'"
+            f"{source} is not a file; the format of {file} is detected automatically, so write "
+            f"'fusion import {file} estate.yaml'"
         )
     if loads and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--loads: traces are written beside the datacenter file; name a file")

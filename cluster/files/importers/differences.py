@@ -29,7 +29,7 @@ def differences(inventory: Inventory) -> Iterator[str]:
         found = [*_of_count(own, there), *_of_load(own, there), *_of_memory(own, there)]
         if cluster.stated_hosts not in (0, len(own)):
             stated = format_count(cluster.stated_hosts, "host")
-            found.insert(0, f"it has {stated} according to the export, which lists {len(own):,}")
+            found.insert(0, f"the export reports {stated} for it, but lists {len(own):,}")
         yield from (f"cluster {cluster.name}: {sentence}" for sentence in found)
 
 
@@ -41,7 +41,7 @@ def _of_count(hosts: Sequence[Host], vms: Sequence[Vm]) -> Iterator[str]:
     stated, least, most = sum(counts.values()), sum(vm.start for vm in certain), len(possible)
     if counts and not least * (1 - _OF_COUNT) <= stated <= most * (1 + _OF_COUNT):
         yield (
-            f"its hosts count {format_count(stated, 'VM')}, and the export lists "
+            f"its hosts report {format_count(stated, 'VM')}, but the export lists "
             f"{most if stated > most else least:,}; export all rows again"
         )
 
@@ -55,8 +55,8 @@ def _of_load(hosts: Sequence[Host], vms: Sequence[Vm]) -> Iterator[str]:
     least, most = (sum(vm.used_mhz for vm in each) / capacity for each in _on(list(used), vms))
     if not least - _OF_CAPACITY <= stated <= most + _OF_CAPACITY:
         yield (
-            f"its hosts use {100 * stated:.0f} % of their processors, and the VMs of the export "
-            f"{100 * (most if stated > most else least):.0f} %, which is what studies count"
+            f"its hosts report {100 * stated:.0f} % CPU utilisation, but its VMs add up to "
+            f"{100 * (most if stated > most else least):.0f} %; studies use the loads of the VMs"
         )
 
 
@@ -70,8 +70,8 @@ def _of_memory(hosts: Sequence[Host], vms: Sequence[Vm]) -> Iterator[str]:
     most = sum(vm.memory_bytes for vm in _on(list(used), vms)[1] if vm.start) / capacity
     if stated > most + _OF_CAPACITY:
         yield (
-            f"its hosts use {100 * stated:.0f} % of their memory, and the VMs of the export have "
-            f"{100 * most:.0f} %, which is what studies count"
+            f"its hosts report {100 * stated:.0f} % memory utilisation, but its VMs add up to "
+            f"{100 * most:.0f} %; studies use the sizes of the VMs"
         )
 
 

@@ -29,14 +29,14 @@ def fit(inventory: Inventory) -> None:
     for vm in inventory.vms:
         if vm.host is not None and any(_is_local(volume) for volume in vm.volumes):
             vm.is_pinned = True
-            vm.remarks.append("pinned, as a disk is local there")
+            vm.remarks.append("pinned, since a disk is on local storage")
             _shrink(vm, vm.host)
         elif not any(
             vm.vcpus <= cores and vm.memory_bytes <= memory for cores, memory in rooms[vm.cluster]
         ):
             _shrink(vm, largest[vm.cluster])
         if vm.memory_bytes < _LEAST_MEMORY_BYTES:
-            vm.remarks.append(f"{format_size(vm.memory_bytes)} of memory there")
+            vm.remarks.append(f"{format_size(vm.memory_bytes)} of memory in the export")
             vm.memory_bytes = _LEAST_MEMORY_BYTES
         _fit_cpu(vm)
         _fit_volumes(vm)
@@ -46,7 +46,7 @@ def fit(inventory: Inventory) -> None:
     unknown = sum(vm.start and vm.percent is None for vm in inventory.vms)
     if unknown:
         inventory.assume(
-            "vms", f"running VMs without a workload have the usual load of 10 % ({unknown:,})"
+            "vms", f"running VMs without a workload get the default load of 10 % ({unknown:,})"
         )
 
 
@@ -56,18 +56,18 @@ def _is_local(volume: Volume) -> bool:
 
 def _assume_places(inventory: Inventory) -> None:
     """State what a table of racks and arrays would add."""
-    inventory.assume("hosts", "hosts keep nothing for a management domain (dom0)")
+    inventory.assume("hosts", "hosts reserve nothing for a management domain (dom0)")
     if not all(host.rack for host in inventory.hosts):
         inventory.assume(
             "hosts",
-            "hosts without a rack are in one rack, so that they fail together with it; --table "
-            "can name racks",
+            "hosts without a rack are in one rack, so they all fail with it; --table can name "
+            "racks",
         )
     if not all(datastore.array for datastore in inventory.datastores):
         inventory.assume(
             "storage",
-            "datastores without an array are on one array, so that they fail together with it; "
-            "--table can name arrays",
+            "datastores without an array are on one array, so they all fail with it; --table can "
+            "name arrays",
         )
 
 
@@ -75,7 +75,7 @@ def _shrink(vm: Vm, host: Host) -> None:
     """Reduce a VM to the size of ``host``; more than that it could not use at a time."""
     which = "its" if vm.is_pinned else "any"
     if vm.vcpus > host.all_cores:
-        vm.remarks.append(f"{vm.vcpus} vCPUs there, more than {which} host has cores")
+        vm.remarks.append(f"{vm.vcpus} vCPUs in the export, more than {which} host has cores")
         larger = vm.vcpus / host.all_cores
         if vm.percent is not None:
             vm.percent = min(vm.percent * larger, 100.0)
@@ -85,7 +85,7 @@ def _shrink(vm: Vm, host: Host) -> None:
         vm.vcpus = host.all_cores
     if vm.memory_bytes > host.memory_bytes:
         size = format_size(vm.memory_bytes)
-        vm.remarks.append(f"{size} of memory there, more than {which} host has")
+        vm.remarks.append(f"{size} of memory in the export, more than {which} host has")
         vm.memory_bytes = host.memory_bytes
 
 
@@ -104,7 +104,7 @@ def _overcommit(inventory: Inventory) -> None:
         host.cluster.memory_ratio = max(host.cluster.memory_ratio, ratio)
     for cluster in inventory.clusters:
         if cluster.memory_ratio > 1:
-            cluster.remarks.append("running VMs have more memory than a host there")
+            cluster.remarks.append("memory is overcommitted on a host in the export")
 
 
 def _fit_cpu(vm: Vm) -> None:
@@ -119,12 +119,14 @@ def _fit_cpu(vm: Vm) -> None:
 
 def _fit_volumes(vm: Vm) -> None:
     if not vm.volumes:
-        vm.remarks.append("no disk there")
+        vm.remarks.append("no disk in the export")
         vm.volumes = (Volume(_LEAST_VOLUME_BYTES),)
     if len(vm.volumes) > _MOST_VOLUMES:
         *kept, last = vm.volumes[:_MOST_VOLUMES]
         rest = sum(volume.size_bytes for volume in vm.volumes[_MOST_VOLUMES - 1 :])
-        vm.remarks.append(f"{len(vm.volumes)} disks there; the last volume stands for the others")
+        vm.remarks.append(
+            f"{len(vm.volumes)} disks in the export; the last volume stands for the others"
+        )
         vm.volumes = (*kept, Volume(rest, last.datastore, last.thin))
 
 

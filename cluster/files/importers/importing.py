@@ -112,7 +112,7 @@ def _inventory(source: Path, encoding: str | None) -> Inventory:
     first = next((line.strip() for line in text.splitlines() if line.strip()), "")
     begins = f"it begins with {first[:60]!r}" if first else "it is empty"
     raise InvalidInput(
-        f"{source} is no export that can be imported, and no trace of a known form: {begins}; "
-        f"{TABLE_OF_LOADS}, and inventories are workbooks or folders of RVTools, workbooks of "
-        f"Live Optics, or the output of: {COMMAND}"
+        f"{source} is neither an export that can be imported nor a trace in a known format: "
+        f"{begins}; {TABLE_OF_LOADS}, and inventories are workbooks or folders of RVTools, "
+        f"workbooks of Live Optics, or the output of: {COMMAND}"
     )

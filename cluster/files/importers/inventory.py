@@ -191,8 +191,8 @@ class Inventory:
         if known:
             self.assume(
                 "hosts",
-                f"the power of {known:,} of {format_count(len(self.hosts), 'host')} is that of "
-                "servers with such processors; write the watts of yours if you have measured them",
+                f"the power curve of {known:,} of {format_count(len(self.hosts), 'host')} is "
+                "assumed from their CPU type; write their watts if you have measured them",
             )
 
     def state_missing_hosts(self, remedy: str) -> None:
@@ -203,6 +203,7 @@ class Inventory:
             more = f" and {len(names) - _MOST_NAMES} more" if len(names) > _MOST_NAMES else ""
             self.assume(
                 "vms",
-                f"{len(without):,} of {format_count(len(self.vms), 'VM')} have no first host, as "
-                f"theirs are not in the export ({', '.join(names[:_MOST_NAMES])}{more}); {remedy}",
+                f"{len(without):,} of {format_count(len(self.vms), 'VM')} have no initial host, "
+                "since their hosts are not in the export "
+                f"({', '.join(names[:_MOST_NAMES])}{more}); {remedy}",
             )

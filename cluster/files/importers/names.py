@@ -120,6 +120,6 @@ def _renamed(
         name = names.of(entry.name, entry, entry.group)
         if name != entry.name:
             found[entry.name] = name
-            entry.remarks.insert(0, f"{entry.name!r} there")
+            entry.remarks.insert(0, f"{entry.name!r} in the export")
             entry.name = name
     return found

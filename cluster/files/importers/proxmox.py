@@ -81,7 +81,8 @@ def _checked(resources: Sequence[Resource], source: str) -> Sequence[Resource]:
         name = cells.text(resource.get("id")) or f"{resource['type']} {number}"
         if found.setdefault(name, resource) != resource:
             raise InvalidInput(
-                f"{source}: {name} is there twice, with other values; import one cluster at a time"
+                f"{source}: {name} occurs twice, with different values; import one cluster at a "
+                "time"
             )
         for key in _NUMBERS:
             value = resource.get(key)
@@ -118,7 +119,7 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
             host.stated.used_mhz = _number(node, "cpu") * host.cores * host.mhz
         if known and "mem" in node:
             host.stated.used_bytes = _number(node, "mem")
-        host.remarks += [] if host.start else ["offline there"]
+        host.remarks += [] if host.start else ["offline in the export"]
         host.remarks += [] if known else ["assumed size"]
         hosts.append(host)
     return hosts
@@ -177,7 +178,7 @@ def _vm(
         ha=resource.get("hastate") not in (None, "", "ignored", "disabled"),
         group=str(vmid),
         identity=str(vmid),
-        remarks=["a container there"] if resource["type"] == "lxc" else [],
+        remarks=["a container in the export"] if resource["type"] == "lxc" else [],
     )
 
 

@@ -119,7 +119,10 @@ def _lines(path: Path, target: Path, form: Format, found: TraceSet, peak: Peak) 
     yield ""
     yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs for each core and some free memory."
     watts = assumed_watts(POWER_CLASS, SOCKETS * cores, memory_gib * GIB)
-    yield f"# They draw {watts[0]:.0f} to {watts[-1]:.0f} W, as servers with such processors do."
+    yield (
+        f"# They draw {watts[0]:.0f} to {watts[-1]:.0f} W, as is typical of servers with this CPU "
+        "type."
+    )
     yield "hosts:"
     yield "  - " + mapping(
         (

@@ -36,7 +36,7 @@ READING_COLUMNS = 5
 LARGEST = {">24": 30.0, ">64": 70.0}
 
 LARGEST_VMS = "VMs of more than 24 cores or 64 GB count as 30 cores or 70 GB"
-REPEATED_VMS = "VMs that are there twice count once"
+REPEATED_VMS = "VMs that occur twice count once"
 WITHOUT_READINGS = "VMs without readings have their average load"
 
 

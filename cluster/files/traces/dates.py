@@ -126,7 +126,7 @@ def _date(year: str, month: str, day: str, *clock: str | None) -> float:
     hour, minute, second = (int(each or 0) for each in clock[:3])
     half = clock[3]
     if half and not 1 <= hour <= _HALF_DAY:
-        raise ValueError(f"is not a time of half a day; {_FORM}")
+        raise ValueError(f"is not a time of the 12-hour clock; {_FORM}")
     if half:
         hour = hour % _HALF_DAY + (_HALF_DAY if half == "P" else 0)
     try:

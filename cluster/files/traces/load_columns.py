@@ -112,8 +112,8 @@ class Columns:
         if self.vm is not None or self._sizes:
             column = next(iter(self._sizes.values())) if self.vm is None else self.vm
             raise InvalidInput(
-                f"{self._place(column)}: there is no column cpu beside it; name the column with "
-                "the loads so"
+                f"{self._place(column)}: there is no column cpu beside it; give that name to the "
+                "column with the loads"
             )
         found: dict[str, LoadColumn] = {}
         for column, written in enumerate(self._header.written):
@@ -151,7 +151,7 @@ class Columns:
                 vcpus = tables.cell_number(row, column, self._source, line, self._header)
                 if not 0 <= vcpus == round(vcpus) <= _MOST_VCPUS:
                     raise InvalidInput(
-                        f"{self._place(column, line)}: {cell!r} is no number of vCPUs; write a "
+                        f"{self._place(column, line)}: {cell!r} is not a number of vCPUs; write a "
                         f"whole number up to {_MOST_VCPUS}"
                     )
                 found[key] = vcpus

@@ -39,7 +39,7 @@ DEFAULT_INTERVAL_S = 300.0
 #: Least time between readings.
 LEAST_INTERVAL_S = 0.5
 
-REPEATED = "several readings of a VM at one instant count with their mean"
+REPEATED = "several readings of a VM at the same time are averaged"
 DATED = "times are day numbers of a spreadsheet"
 SHARES = "VMs have no load above 1 %; if the table has shares, write per cent"
 

@@ -17,7 +17,7 @@ Samples: TypeAlias = NDArray[np.float32]
 
 #: Corrections that several formats need.
 CLIPPED = "loads over 100 % count as 100 %"
-FILLED = "missing samples have the load of the one before"
+FILLED = "missing samples get the load of the previous sample"
 
 #: Loads keep this many digits after the point. The published ones have no better precision.
 DIGITS = 3

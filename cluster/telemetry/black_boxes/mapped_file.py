@@ -74,7 +74,7 @@ def read_journal(file: Path) -> tuple[bytes, bool]:
     halves = content[: len(content) // 2], content[len(content) // 2 :]
     complete = [found for half in halves if (found := _checked(half)) is not None]
     if not complete:
-        raise InvalidInput("it is damaged, or is no black box")
+        raise InvalidInput("it is damaged, or is not a black box")
     return max(complete)[1], len(complete) < sum(any(half[:_HEAD_BYTES]) for half in halves)
 
 

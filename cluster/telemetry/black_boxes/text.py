@@ -34,7 +34,7 @@ def _lines(box: Document) -> Iterator[str]:
     for row, line in zip(rows, lines, strict=True):
         yield line
         yield from _event_lines(row["events"])
-    yield "Columns of parties have the age of their last answer."
+    yield "The column of each party shows the time since its last answer."
     if vms := rows[-1]["vms"]:
         yield ""
         yield from _aligned([["VM", "NAME", "STATE", "EPOCH", "LEASES END"], *map(_vm_cells, vms)])

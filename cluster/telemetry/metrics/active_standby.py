@@ -29,7 +29,7 @@ class NodeView:
 
 
 _FIGURES: tuple[tuple[str, str, Callable[[NodeView], float]], ...] = (
-    ("fusion_node_term", "Term of the pair, as the node has it", lambda it: it.term),
+    ("fusion_node_term", "Term of the pair, as stored by the node", lambda it: it.term),
     (
         "fusion_node_lag_records",
         "Transactions that the standby of the node has yet to store",

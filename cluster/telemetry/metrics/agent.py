@@ -182,7 +182,7 @@ class AgentMetrics(Collector):
         )
         yield self._by_outcome(
             "downtime_seconds",
-            "Pause of guests for their hand-over (emulated seconds)",
+            "Downtime of guests during the hand-over of a migration (emulated seconds)",
             migrations.downtime,
         )
         rounds = CounterMetricFamily(
@@ -201,7 +201,7 @@ class AgentMetrics(Collector):
             family.add_sample(f"{name}_total", self._labels, value)
             yield family
         under_way = GaugeMetricFamily(
-            "fusion_migrations_under_way", "Migrations under way, by direction"
+            "fusion_migrations_under_way", "Migrations in progress, by direction"
         )
         for direction, count in migrations.under_way.items():
             labels = {**self._labels, "direction": direction}

@@ -44,7 +44,7 @@ class FaultMetrics(Collector):
         )
         began = GaugeMetricFamily(
             "fusion_fault_began_seconds",
-            "Begin of an injected fault (emulated seconds since the launch)",
+            "Start of an injected fault (emulated seconds since the launch)",
             labels=_LABELS,
         )
         for labels, span in shown.items():

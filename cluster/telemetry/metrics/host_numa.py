@@ -20,10 +20,10 @@ def host_numa(use: NumaUse, labels: Sequence[LabelSet]) -> Iterator[Metric]:
     ]
     demand_mhz, used_bytes = use.demand_at(), use.memory_at()
     for name, documentation, values in (
-        ("fusion_host_numa_cpu_mhz", "Processor capacity of the NUMA node for VMs", use.node_mhz),
-        ("fusion_host_numa_cpu_demand_mhz", "Capacity that VMs demand there", demand_mhz),
+        ("fusion_host_numa_cpu_mhz", "CPU capacity of the NUMA node for VMs", use.node_mhz),
+        ("fusion_host_numa_cpu_demand_mhz", "CPU demand of the VMs on the NUMA node", demand_mhz),
         ("fusion_host_numa_memory_bytes", "Memory of the NUMA node for VMs", use.node_bytes),
-        ("fusion_host_numa_memory_used_bytes", "Memory that VMs hold there", used_bytes),
+        ("fusion_host_numa_memory_used_bytes", "Memory that VMs hold on the NUMA node", used_bytes),
     ):
         family = Metric(name, documentation, "gauge")
         family.samples = [
@@ -45,7 +45,7 @@ def vm_numa(
         ),
         (
             "fusion_vm_numa_lost_ratio",
-            "Share of its processor time that the guest waits for distant or busy memory",
+            "Share of its CPU time that the guest waits for remote or contended memory",
             use.stalls / (1.0 + use.stalls),
         ),
     )

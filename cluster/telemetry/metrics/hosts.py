@@ -58,27 +58,27 @@ class Series(Generic[Columns]):
 HOST_SERIES: tuple[Series[HostColumns], ...] = (
     Series(
         "fusion_host_cpu_capacity_mhz",
-        "Processor capacity for VMs: cores times MHz, less Dom0's share",
+        "CPU capacity for VMs: cores times MHz, less Dom0's share",
         lambda hosts: hosts.cpu_capacity_mhz,
     ),
     Series(
         "fusion_host_cpu_demand_mhz",
-        "Processor capacity that the host's guests demand, before limits",
+        "CPU capacity that the host's guests demand, before limits",
         lambda hosts: hosts.cpu_demand_mhz,
     ),
     Series(
         "fusion_host_cpu_used_mhz",
-        "Processor capacity that the host's VMs get",
+        "CPU capacity that the host's VMs get",
         lambda hosts: hosts.cpu_used_mhz,
     ),
     Series(
         "fusion_host_cpu_used_mhz_seconds_total",
-        "Processor work done by VMs since the host came on, in MHz times emulated seconds",
+        "CPU work done by VMs since the host came on, in MHz times emulated seconds",
         lambda hosts: hosts.cpu_used_mhz_s,
     ),
     Series(
         "fusion_host_cpu_short_of_reservations",
-        "1 where the host cannot give its VMs the processor capacity they reserved, else 0",
+        "1 where the host cannot give its VMs the CPU capacity they reserved, else 0",
         lambda hosts: hosts.short_of_reservations.astype(np.int64),
     ),
     Series(
@@ -100,43 +100,43 @@ HOST_SERIES: tuple[Series[HostColumns], ...] = (
 
 #: Metrics of VMs on a host.
 VM_SERIES: tuple[Series[VmColumns], ...] = (
-    Series("fusion_vm_vcpus", "Virtual processors of the VM", lambda vms: vms.vcpus),
+    Series("fusion_vm_vcpus", "vCPUs of the VM", lambda vms: vms.vcpus),
     Series("fusion_vm_memory_bytes", "Memory of the VM", lambda vms: vms.memory_bytes),
     Series(
         "fusion_vm_cpu_demand_mhz",
-        "Processor capacity that the guest demands, before limits",
+        "CPU capacity that the guest demands, before limits",
         lambda vms: vms.cpu_demand_mhz,
     ),
     Series(
         "fusion_vm_cpu_used_mhz",
-        "Processor capacity that the VM gets",
+        "CPU capacity that the VM gets",
         lambda vms: vms.cpu_used_mhz,
     ),
     Series(
         "fusion_vm_cpu_used_mhz_seconds_total",
-        "Processor work done by the VM on this host, in MHz times emulated seconds",
+        "CPU work done by the VM on this host, in MHz times emulated seconds",
         lambda vms: vms.cpu_used_mhz_s,
     ),
     Series(
         "fusion_vm_cpu_ready_seconds_total",
-        "Emulated seconds that the VM's vCPUs waited for processor capacity on this host",
+        "Emulated seconds that the VM's vCPUs waited for CPU capacity on this host",
         lambda vms: vms.cpu_ready_s,
     ),
     Series(
         "fusion_vm_cpu_shares",
-        "Weight of the VM when processor capacity is short",
+        "Weight of the VM when CPU capacity is short",
         lambda vms: vms.cpu_shares,
     ),
     Series(
         "fusion_vm_cpu_reservation_mhz",
-        "Processor capacity that is reserved for the VM",
+        "CPU capacity that is reserved for the VM",
         lambda vms: vms.cpu_reservation_mhz,
     ),
 )
 
 CPU_LIMIT: Series[VmColumns] = Series(
     "fusion_vm_cpu_limit_mhz",
-    "Processor capacity that the VM never exceeds; absent where it has no limit",
+    "CPU capacity that the VM never exceeds; absent where it has no limit",
     lambda vms: vms.cpu_limit_mhz,
 )
 
@@ -268,8 +268,8 @@ class _LabelledVms:
         vms = () if use is None else zip(use.host_row.tolist(), use.vm_number.tolist(), strict=True)
         rows = [self.rows.get(vm, -1) for vm in vms]
         for name, documentation in (
-            ("wanted", "Operations per second that the guest wants of its disks"),
-            ("served", "Operations per second that the guest gets of its disks"),
+            ("wanted", "IOPS that the guest demands of its disks"),
+            ("served", "IOPS that the disks of the guest serve"),
         ):
             family = Metric(f"fusion_vm_disk_{name}_iops", documentation, "gauge")
             totals = defaultdict[int, float](float)
@@ -281,7 +281,7 @@ class _LabelledVms:
                 if row >= 0
             ]
             yield family
-        text = "Operations per second that the guest gets of a volume, by its index in the VM"
+        text = "IOPS that a volume of the guest serves, by its index in the VM"
         family = Metric("fusion_vm_volume_served_iops", text, "gauge")
         if use is not None:
             family.samples = [

@@ -94,7 +94,7 @@ class NetworkMetrics(Collector):
         view = self._view()
         for name, documentation, revision in (
             ("revision", "Revision of the configuration that the host applies", view.revision),
-            ("latest_revision", "Highest revision that the host has heard of", view.latest),
+            ("latest_revision", "Highest revision that the host has been notified of", view.latest),
         ):
             samples = [(labels, float(revision)) for labels in self._hosts.values()]
             yield _metric(f"fusion_host_network_{name}", documentation, samples)

@@ -18,7 +18,7 @@ _OF_GROUPS: tuple[tuple[str, str, Callable[[pb.SiteGroup], float]], ...] = (
     ),
     (
         "fusion_site_copy_interval_seconds",
-        "Greatest age that the last copy of a group is to have (emulated seconds)",
+        "Maximum allowed age of the last copy of a group, its RPO (emulated seconds)",
         lambda group: group.interval_s,
     ),
     (

@@ -187,8 +187,8 @@ class ArrayMetrics(Collector):
 
     def _guests(self, guests: GuestView) -> Iterator[Metric]:
         for name, documentation, loads in (
-            ("wanted", "Operations per second that guests want of the datastore", guests.wanted),
-            ("served", "Operations per second that guests get of the datastore", guests.served),
+            ("wanted", "IOPS that guests demand of the datastore", guests.wanted),
+            ("served", "IOPS that the datastore serves to guests", guests.served),
         ):
             family = GaugeMetricFamily(
                 f"fusion_datastore_guest_{name}_iops",

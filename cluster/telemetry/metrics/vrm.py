@@ -153,7 +153,7 @@ class VrmView:
         "Live migrations that wait for a slot of a host or of their cluster",
     )
     migrations_under_way: int = _gauge(
-        "fusion_vrm_migrations_under_way", "Live migrations under way"
+        "fusion_vrm_migrations_under_way", "Live migrations in progress"
     )
     generation: int = _gauge("fusion_vrm_generation", "Number of starts of the VRM")
     started_s: float = _gauge(

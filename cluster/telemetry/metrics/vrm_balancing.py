@@ -118,13 +118,13 @@ _METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[PlannedCluster], Coun
     ),
     (
         "fusion_vrm_balancing_gain_seconds_total",
-        "Processor time that VMs gain by these moves, as forecast (emulated seconds)",
+        "CPU time that VMs gain by these moves, as forecast (emulated seconds)",
         (),
         lambda each: _one(each.gain_s),
     ),
     (
         "fusion_vrm_balancing_cost_seconds_total",
-        "Processor time that VMs lose by these moves, as forecast (emulated seconds)",
+        "CPU time that VMs lose by these moves, as forecast (emulated seconds)",
         (),
         lambda each: _one(each.cost_s),
     ),

@@ -26,7 +26,7 @@ class ProtectedVm:
 _FIGURES: tuple[tuple[str, str, Callable[[ProtectedVm], float]], ...] = (
     (
         "fusion_vrm_vm_protected",
-        "1 if the VM has a complete standby, 0 if it is to have one",
+        "1 if the VM has a complete standby, 0 if it is protected but has none",
         lambda each: each.protected,
     ),
     (

@@ -30,7 +30,7 @@ def gpus_in_use(datacenter: str, gpus: Sequence[GpusInUse]) -> Iterator[Metric]:
     """Yield the metrics of ``gpus``; nothing without any."""
     for name, text, column in (
         ("fusion_vrm_host_gpus", "GPUs of the host", "there"),
-        ("fusion_vrm_host_gpus_wanted", "GPUs that the VMs of the host want now", "wanted"),
+        ("fusion_vrm_host_gpus_wanted", "GPUs that the VMs of the host demand now", "wanted"),
         ("fusion_vrm_host_gpus_used", "GPUs that the VMs of the host use now", "used"),
     ):
         if gpus:

@@ -55,8 +55,8 @@ def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
             AlertSeverity.CRITICAL,
             f'fusion_service_up{{datacenter="{datacenter}"}} < 1',
             "Service {{ $labels.service }} is down",
-            "{{ $value | humanizePercentage }} of its users have answers. 'fusion status' names "
-            "the VMs that are silent, and their hosts.",
+            "{{ $value | humanizePercentage }} of its users get answers. 'fusion status' names "
+            "the VMs that do not answer, and their hosts.",
             times.settled,
         ),
         *_of_storage(f'datacenter="{datacenter}"', times),
@@ -100,9 +100,9 @@ def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             # An age at which time has stood still, or crawled, outweighs all others.
             f" unless on (datacenter) min_over_time({speed}) <= 0.1 * max_over_time({speed})",
             "Heartbeats of {{ $labels.host }} are late",
-            "The last one is {{ $value | humanizeDuration }} old on average, with an interval of "
-            f"{times.heartbeat} s: the host or its management network is overloaded. After "
-            f"{times.misses} missed ones it counts as disconnected.",
+            "The last heartbeat is {{ $value | humanizeDuration }} old on average, with an "
+            f"interval of {times.heartbeat} s: the host or its management network is overloaded. "
+            f"After {times.misses} missed heartbeats, the host counts as disconnected.",
             times.settled,
         ),
         Alert(
@@ -110,17 +110,18 @@ def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f'fusion_host_memory_reclaimed_bytes{{{of},mechanism="swapping"}} > 0',
             "Host {{ $labels.host }} swaps memory of its VMs out",
-            "They need more than it has, and wait for pages that are read back: see 'fusion host "
-            "memory {{ $labels.host }}'. Move some away, or lower the ratio of the cluster.",
+            "The VMs need more memory than the host has, and wait for pages to be swapped in: see "
+            "'fusion host memory {{ $labels.host }}'. Migrate some VMs, or lower the overcommit "
+            "ratio of the cluster.",
             times.settled,
         ),
         Alert(
             "FusionRealtimeVmsWait",
             AlertSeverity.WARNING,
             f"fusion_host_realtime_wake_seconds{{{of}}} > {LEAST_RUN_S:g}",
-            "Realtime VMs wait for processors on {{ $labels.host }}",
-            "A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM wants more than "
-            "its share, or the host has fewer processors than realtime vCPUs. Move some away.",
+            "Realtime VMs wait for a CPU on {{ $labels.host }}",
+            "A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more "
+            "than its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.",
             times.settled,
         ),
     )
@@ -173,8 +174,8 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f'max by (datacenter, pair) (fusion_node_state{{{of},state="paired"}}) == 0',
             "{{ $labels.pair }} has no standby",
-            "Only one node has its records, and must not be lost. The other one is down, cut off "
-            "or too slow; it joins by itself once that is over.",
+            "Only the active node has the current data, so it must not be lost. The other node is "
+            "down, cut off or too slow; it rejoins automatically when it recovers.",
             times.settled,
         ),
         Alert(
@@ -182,8 +183,8 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_witness_away{{{of}}}) == 1",
             "{{ $labels.pair }} does not reach the witness",
-            "Roles cannot change: the standby cannot take over, and without it the active node "
-            "stands still. Check the arbiter, and the management network.",
+            "Roles cannot change: the standby cannot take over, and the active node stops if it "
+            "loses the standby. Check the arbiter, and the management network.",
             times.settled,
         ),
         Alert(
@@ -191,8 +192,8 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_lag_seconds{{{of}}}) > {times.late}",
             "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
-            "Answers wait for it. The active node goes on alone after half a lease, unless it "
-            "cannot reach the witness either.",
+            "Answers wait for the standby. The active node continues alone after half a lease, "
+            "unless it cannot reach the witness either.",
             times.settled,
         ),
         Alert(
@@ -201,7 +202,8 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"max by (datacenter) (fusion_vrm_clock_seconds{{{of}}}) - on (datacenter)"
             f" group_right () max by (datacenter, pair) ({taken}) < {_recently(of, times)}",
             "The standby of {{ $labels.pair }} has taken over",
-            "The node that was active fell silent. Nothing that it had acknowledged is lost.",
+            "The previously active node stopped responding. Nothing that it had acknowledged is "
+            "lost.",
         ),
         Alert(
             "FusionNodeDiskFailed",
@@ -209,7 +211,7 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"max by (datacenter, pair, node) (fusion_node_disk_failed{{{of}}}) == 1",
             "{{ $labels.node }} cannot write to its disk",
             "It can be neither active nor the standby. Free space on its machine; the node then "
-            "joins by itself.",
+            "rejoins automatically.",
             times.settled,
         ),
     )
@@ -223,7 +225,7 @@ def _of_sites(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"fusion_site_copy_late{{{of}}} == 1",
             "The last copy of group {{ $labels.group }} is older than its interval",
             "The loss of its site would cost more data than the interval promises. The other site "
-            "is silent, or the link is too slow for what the VMs write.",
+            "does not respond, or the link is too slow for what the VMs write.",
             times.settled,
         ),
         Alert(
@@ -240,8 +242,8 @@ def _of_sites(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f'fusion_site_group_role{{{of},state="overtaken"}} == 1',
             "The other site has taken group {{ $labels.group }} over",
-            "It did so while this site was silent, and lacks what the VMs wrote here after their "
-            "last copy.",
+            "It took over while this site did not respond, and lacks the data that the VMs wrote "
+            "here after their last copy.",
             times.settled,
         ),
     )
@@ -264,8 +266,8 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vm_guest_fault{{{of}}} == 1",
             "The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})",
-            "{{ $labels.host }} leaves it as it is. Reboot the VM, or change its response: 'fusion "
-            "vm set {{ $labels.vm_name }} --on-guest-fault restart'.",
+            "{{ $labels.host }} does not restart it. Reboot the VM, or change its response: "
+            "'fusion vm set {{ $labels.vm_name }} --on-guest-fault restart'.",
             times.settled,
         ),
         Alert(
@@ -284,8 +286,8 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_vm_protected{{{of}}} == 0",
             "{{ $labels.vm_name }} has no standby",
-            "It would lose its memory with its host. No suitable host has room, or the copy is not "
-            "complete; 'fusion ft list' has the reason.",
+            "If its host fails, the VM loses its memory state. No suitable host has room, or the "
+            "copy is not complete; 'fusion ft list' has the reason.",
             times.ignored,
         ),
         Alert(
@@ -293,7 +295,7 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_pair_interval_seconds{{{of}}}"
             f" > {_LATE_CHECKPOINTS} * fusion_vrm_pair_wanted_interval_seconds{{{of}}}",
-            "Checkpoints of {{ $labels.vm_name }} are taken less often than wanted",
+            "Checkpoints of {{ $labels.vm_name }} are taken less often than configured",
             "One every {{ $value | humanizeDuration }}: its guest writes memory faster than the "
             "migration network carries, so its answers are late. Allow a longer interval, or "
             "end its protection.",
@@ -303,7 +305,7 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionHibernationPlanLate",
             AlertSeverity.WARNING,
             f"fusion_vrm_vms_due{{{of}}} > 0",
-            "VMs that are to {{ $labels.action }} by their plans have not yet",
+            "VMs are overdue to {{ $labels.action }} by their plans",
             "Their hosts or arrays do not respond, or no host has room. The events "
             "'vm.hibernation-plan' name a VM and its reason.",
             times.ignored,
@@ -336,8 +338,8 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"array:fusion_guest_service:ratio{{{of}}} < {OVERLOADED}",
             "Array {{ $labels.array }} is overloaded",
-            "Guests get {{ $value | humanizePercentage }} of the operations that they want, and "
-            "boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use "
+            "Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot "
+            "and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use "
             "another array.",
             times.settled,
         ),
@@ -355,7 +357,7 @@ def _of_storage(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionGuestClusterNoWrites",
             AlertSeverity.CRITICAL,
             f"max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{{{of}}}) == 1",
-            "Guest cluster {{ $labels.guest_cluster }} takes no entries",
+            "Guest cluster {{ $labels.guest_cluster }} accepts no writes",
             "Its volume or its datastore is full, or its array does not answer. 'fusion alarm "
             "list' has the reason.",
             times.settled,
@@ -395,7 +397,7 @@ def _of_the_network(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"fusion_uplink_up{{{of}}} == 0",
             "Uplink {{ $labels.nic }} of {{ $labels.host }} is down",
             "Its ports use the other uplinks of the host. Without any, its VMs reach only each "
-            "other. 'fusion net trace client VM --port N' shows who is affected.",
+            "other. 'fusion net trace client VM --port N' shows which VMs are affected.",
             times.settled,
         ),
         Alert(

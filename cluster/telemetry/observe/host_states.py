@@ -45,7 +45,7 @@ def host_states(width: int, height: int = 8) -> States:
     """Return the panel with the states of all hosts over time."""
     return States(
         "States of hosts",
-        "State of hosts in the VRM's records, also while they are silent; the worst counts as "
+        "State of hosts in the VRM's records, also while they do not respond; the worst counts as "
         "highest.",
         (_WorstHosts(state_numbers(HERE), "{{host}}"),),
         Unit.STATE,
@@ -69,7 +69,7 @@ HOSTS_NOW = Table(
                 FULLNESS,
                 bar=True,
             )
-            for name, title in (("cpu", "processors"), ("memory", "memory"), ("dom0", "Dom0"))
+            for name, title in (("cpu", "CPU"), ("memory", "memory"), ("dom0", "Dom0"))
         ),
         Column(f"fusion_host_power_watts{{{HERE}}}", "power", Unit.WATTS, decimals=0),
     ),

@@ -45,10 +45,15 @@ SECTIONS = {
         "a dead host again.",
         HeartbeatLate="The last heartbeat of a host in use is, on average, one and a half "
         "intervals old. Look for loss or delay on its management network.",
-        HostSwapping="The VMs of an overcommitted host need more memory than it has. `fusion host "
-        "memory` shows which ones wait. Migrate some, or lower the ratio of the cluster.",
-        RealtimeVmsWait="vCPUs of the class `realtime` wait for longer than 1 ms. Migrate VMs "
-        "until the host has a processor for each realtime vCPU.",
+        HostSwapping=(
+            "The VMs of an overcommitted host need more memory than it has. `fusion host memory` "
+            "shows which ones wait. Migrate some VMs, or lower the overcommit ratio of the "
+            "cluster."
+        ),
+        RealtimeVmsWait=(
+            "vCPUs of the class `realtime` wait for longer than 1 ms. Migrate VMs until the host "
+            "has a CPU for each realtime vCPU."
+        ),
     ),
     **_on(
         "vm",
@@ -56,8 +61,10 @@ SECTIONS = {
         "the cause, and `fusion client list` the effect on clients.",
         GuestFaulty="A guest hangs or has crashed, and is not booted again. Reboot the VM, or "
         "change its response with `fusion vm set --on-guest-fault restart`.",
-        VmUnprotected="A VM that is to be protected has had no standby for three intervals of "
-        "balancing. `fusion ft list` has the reason; usually no suitable host has room.",
+        VmUnprotected=(
+            "A VM with fault tolerance has had no standby for three intervals of balancing. "
+            "`fusion ft list` has the reason; usually no suitable host has room."
+        ),
         CheckpointsLate="A protected guest writes memory faster than checkpoints can be sent. "
         "Allow a longer interval, or end its protection.",
         RequestsBlocked="Security rules refuse requests to a VM. If they should pass, `fusion net "
@@ -65,8 +72,10 @@ SECTIONS = {
     ),
     **_on(
         "availability",
-        ServiceDown="Users of a service have no answers. `fusion status` names the VMs that are "
-        "silent, and their hosts.",
+        ServiceDown=(
+            "Users of a service get no answers. `fusion status` names the VMs that do not answer, "
+            "and their hosts."
+        ),
         VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
         "migrated or restarted until it is back. A standby that reaches the witness has a minute "
         "to take over before this alert fires.",
@@ -75,28 +84,42 @@ SECTIONS = {
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
         "Prometheus. `fusion chaos status` shows whether a fault keeps it down. Hosts that the "
         "VRM has switched off do not count.",
-        NoStandby="A VRM or an array that is to have a standby has none, so its active node must "
-        "not be lost. The other node joins by itself once it runs and is reached.",
+        NoStandby=(
+            "A VRM or an array that is configured with a standby has lost it, so its active node "
+            "must not be lost. The other node rejoins automatically once it runs and is reachable."
+        ),
         WitnessAway="A node of a VRM or of an array does not reach the witness, so roles cannot "
         "change. Check the arbiter and the management network.",
         StandbyLags="A transaction has waited for a standby for one and a half heartbeats, and "
         "answers wait with it. Check the link between the nodes.",
-        Takeover="A standby has recently taken over from a node that fell silent. Nothing that was "
-        "acknowledged is lost. Find out why that node failed.",
-        NodeDiskFailed="A node cannot write to its disk. Free space on its machine; the node then "
-        "joins by itself.",
-        SiteCopyLate="The last copy of a group is older than its interval. The other site is "
-        "silent, or the link is too slow for what the VMs write.",
+        Takeover=(
+            "A standby has recently taken over from a node that stopped responding. Nothing that "
+            "was acknowledged is lost. Find out why that node failed."
+        ),
+        NodeDiskFailed=(
+            "A node cannot write to its disk. Free space on its machine; the node then rejoins "
+            "automatically."
+        ),
+        SiteCopyLate=(
+            "The last copy of a group is older than its interval. The other site does not "
+            "respond, or the link is too slow for what the VMs write."
+        ),
         SiteSilent="The other site does not answer: it is lost, or the link is cut. No group fails "
         "over until an operator requests that.",
-        SiteOvertaken="The other site has taken a group over while this one was silent. It lacks "
-        "what the VMs wrote here after their last copy.",
+        SiteOvertaken=(
+            "The other site has taken a group over while this site did not respond. It lacks the "
+            "data that the VMs wrote here after their last copy."
+        ),
         GuestClusterDown="No member of a guest cluster is active, and its first start is over. "
         "`fusion guest-cluster list` has the roles of its members.",
-        GuestClusterNoWrites="A guest cluster takes no entries: its volume or datastore is full, "
-        "or its array does not answer. `fusion alarm list` has the reason.",
-        ExperimentRunning="A chaos experiment runs, or a fault by hand. Expect alerts about its "
-        "effects. `fusion chaos status` lists the faults.",
+        GuestClusterNoWrites=(
+            "A guest cluster accepts no writes: its volume or datastore is full, or its array "
+            "does not answer. `fusion alarm list` has the reason."
+        ),
+        ExperimentRunning=(
+            "A chaos experiment is running, or a fault was injected manually. Expect alerts about "
+            "its effects. `fusion chaos status` lists the faults."
+        ),
     ),
     **_on(
         "migrations",
@@ -109,8 +132,10 @@ SECTIONS = {
         "volumes.",
         DatastoreFull="More than 95 % of a datastore is used. VMs whose thin volumes cannot grow "
         "are frozen. Expand it, or move or delete volumes.",
-        ArrayOverloaded="Guests get less than 95 % of the operations that they want. Start fewer "
-        "VMs at once, limit the busiest volumes, or use another array.",
+        ArrayOverloaded=(
+            "Guests get less than 95 % of the IOPS that they demand. Start fewer VMs at once, "
+            "limit the busiest volumes, or use another array."
+        ),
     ),
     **_on(
         "balancing",

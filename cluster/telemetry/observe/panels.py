@@ -165,7 +165,7 @@ class Panel:
     def _note_on_limit(self) -> str:
         if not self._limit() or all(query.is_bounded for query in self.queries):
             return ""
-        return f" Of many, the {self._limit()} {'lowest' if self.lowest else 'highest'} are shown."
+        return f" Only the {self._limit()} {'lowest' if self.lowest else 'highest'} are shown."
 
     def _links(self) -> list[dict[str, str]]:
         linked = [label for label in self.queries[0].labels if label in DETAILS]

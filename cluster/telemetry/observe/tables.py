@@ -144,7 +144,7 @@ class Bars(Panel):
     def document(self, number: int, x: int, y: int) -> dict[str, Any]:
         (query,), title = self.queries, _VALUES.get(self.unit, "rate")
         highest = f"topk({_RANKED}, {query.by_legend})"
-        note = "" if query.is_bounded else f" Of many, the {_RANKED} highest are shown."
+        note = "" if query.is_bounded else f" Only the {_RANKED} highest are shown."
         table = Table(
             self.title,
             self.description + note,

@@ -60,7 +60,7 @@ def restarted_vms(selector: str) -> Table:
         "Restarts by high availability",
         "Last restart after a loss, with the new host, the cause, and the time since (emulated).",
         (Column(f"{NOW} - fusion_vrm_vm_restarted_seconds{{{selector}}}", "ago", Unit.DURATION),),
-        absent="No restart, or the VRM is silent",
+        absent="No restart, or the VRM does not respond",
         labels=("vm_name", "host", "cause"),
         order=("ago",),
     )

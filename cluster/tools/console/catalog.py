@@ -48,8 +48,11 @@ def _as_recorded(folder: Path) -> Recording:
     if has_tables(folder):
         return TableRun(folder)
     if (folder / FRAMES).exists():
-        raise InvalidInput(f"{folder}: this run goes on, or was cut off; its page opens at its end")
-    raise InvalidInput(f"{folder}: no recorded run; {_ADVICE}")
+        raise InvalidInput(
+            f"{folder}: this run is still going, or was cut off; its page opens when the run has "
+            "ended"
+        )
+    raise InvalidInput(f"{folder}: not a recorded run; {_ADVICE}")
 
 
 def is_run(folder: Path) -> bool:

@@ -60,11 +60,11 @@ class PageConnection(Connection):
                     error = error_of(failure)
                     raise type(error)(_COMMAND.sub("", str(error))) from failure
                 if not self._repeatable:
-                    remedy = "see whether it was done before you try again"
+                    remedy = "check whether the request was carried out before you try again"
                     raise Away(f"{self._title} gave no answer; {remedy}") from failure
                 if self.clock.now() + PAUSE_S >= until_s:
                     raise self.unreachable() from failure
             await self.clock.sleep(PAUSE_S)
 
     def unreachable(self) -> FusionError:
-        return Away(f"{self._title} does not answer; nothing is done twice if you try again")
+        return Away(f"{self._title} does not answer; it is safe to try again")

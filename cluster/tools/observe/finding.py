@@ -59,5 +59,8 @@ def _why_no_record(folder: Path) -> str:
             "('fusion chaos run FILE --report DIR'), and a live one is watched with --observe"
         )
     if (folder / FRAMES).exists():
-        return "this run goes on, or was cut off; it can be shown once 'fusion sim' has ended it"
+        return (
+            "this run is still going, or was cut off; it can be shown once 'fusion sim' has ended "
+            "it"
+        )
     return f"no record of a simulated run (studies have no metrics); {remedy}"

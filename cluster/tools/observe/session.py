@@ -149,7 +149,7 @@ def observe_running(run: RunState, terminal: Terminal) -> None:
             if PROMETHEUS not in present:
                 send(session.observers[PROMETHEUS].process, signal.SIGHUP)
                 if not sites.runs:
-                    terminal.note(f"{run.datacenter} has ended; its past is shown until Ctrl-C")
+                    terminal.note(f"{run.datacenter} has ended; its history is shown until Ctrl-C")
 
         session.keep(follow)
 

@@ -33,7 +33,7 @@ class CodeVersion:
         if not found and other.files != self.files:
             found = ["some of its files differ"]
         if found:
-            return f"it has another version of the emulator: {', '.join(found)}"
+            return f"it has a different version of the emulator: {', '.join(found)}"
         return "its processor rounds differently" if other.rounding != self.rounding else ""
 
 

@@ -73,12 +73,12 @@ def test_the_digest_depends_on_the_seed_alone():
 @pytest.mark.parametrize(
     ("source", "options", "sentence"),
     [
-        (7, {}, "source: 7 is no path"),
+        (7, {}, "source: 7 is not a path"),
         ("", {}, "source: '' is not a path"),
         ("hosts:\n  - name: a", {}, "source: give the path of the file"),
         ("dmeo", {}, "did you mean demo"),
         (Path("demo"), {}, "cannot be read"),
-        ({"hosts": {1, 2}}, {}, "source: write texts, numbers, lists and dictionaries"),
+        ({"hosts": {1, 2}}, {}, "source: write strings, numbers, lists and dictionaries"),
         ({**FILE, "host": []}, {}, "did you mean hosts"),
         (FILE, {"seed": -1}, "seed: -1 is not a whole number"),
         (FILE, {"seed": True}, "seed: True is not a whole number"),

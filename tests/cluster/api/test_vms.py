@@ -293,7 +293,7 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "nothing to change": lambda dc, vm: vm.set(),
     "--vcpus: True is not": lambda dc, vm: vm.set(vcpus=True),
     "--memory: '4G' is not a size": lambda dc, vm: vm.set(memory="4G"),
-    "--cpu-limit: a limit is above 0": lambda dc, vm: vm.set(cpu_limit=0),
+    "--cpu-limit: a limit must be above 0": lambda dc, vm: vm.set(cpu_limit=0),
     "--cpu-reservation: nan": lambda dc, vm: vm.set(cpu_reservation=nan),
     "--numa, --pin-cpus: give only one": lambda dc, vm: vm.set(numa=0, pin_cpus=[1]),
     "--pin-cpus: -1 is not": lambda dc, vm: vm.set(pin_cpus=[-1]),

@@ -296,7 +296,7 @@ def test_a_size_is_changed_now_or_at_the_next_restart(served: ServedVrm, fusion:
         (("vm", "set", "web-01", "--guest", "beos"), "--guest: 'beos' is not one of linux"),
         (("vm", "attach", "web-01"), "give either --nic or --gpu"),
         (("vm", "attach", "web-01", "--nic", "a", "--gpu", "b"), "give either --nic or --gpu"),
-        (("vm", "set", "web-01", "--cpu-limit", "0"), "--cpu-limit: a limit is above 0 MHz"),
+        (("vm", "set", "web-01", "--cpu-limit", "0"), "--cpu-limit: a limit must be above 0 MHz"),
         (("vm", "set", "web-01", "--cpu-shares", "0"), "'--cpu-shares'"),
         (("vm", "stop", "web-01", "--mode", "gently"), "'--mode': 'gently' is not one of"),
         (("vm", "start"), "Missing argument"),

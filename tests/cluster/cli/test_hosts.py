@@ -249,7 +249,7 @@ def test_cpus_is_told_apart_from_a_number_of_vcpus(
         (["--numa", "left"], "--numa: 'left' is not a list of numbers; write for example 0-3,8"),
         (["--numa", "99"], "--numa: 99 is too large; numbers begin at 0 and end at 63"),
         (["--numa", "0", "--cpus", "1"], "--numa, --cpus: give only one"),
-        (["--virtual-nodes", "0"], "--virtual-nodes: '0' is no number of nodes; write 2"),
+        (["--virtual-nodes", "0"], "--virtual-nodes: '0' is not a number of nodes; write 2"),
         (["--cpus", ""], "--cpus: '' is not a list of numbers"),
     ],
 )

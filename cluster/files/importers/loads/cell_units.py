@@ -50,8 +50,8 @@ class LoadCells:
         if own.kind is not unit.kind:
             place = tables.place_of(self._source, line, self._header, column)
             raise InvalidInput(
-                f"{place}: {cell.strip()[:40]!r} has another unit than its column or the cells "
-                "above; write all loads in one"
+                f"{place}: {cell.strip()[:40]!r} has a different unit than its column or the "
+                "cells above; write all loads in one unit"
             )
         return Load(amount * own.factor / unit.factor, unit)
 

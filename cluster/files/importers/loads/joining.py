@@ -30,7 +30,10 @@ _FEW_APART = 0.05
 _LONGEST_S = 3600.0
 
 #: Reason for which VMs get no load, with its remedy.
-_SEVERAL = "several different loads at one time, so export Instance, or name VMs apart"
+_SEVERAL = (
+    "several different loads at one time, so export the column Instance, or give the VMs "
+    "different names"
+)
 
 _UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
 
@@ -38,7 +41,7 @@ _UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
 _HALF_HOUR_S, _HALF_HOURS = 1800.0, 48
 _MOST_DAYS = 7
 
-_SPREAD = "peaks are taken to coincide as far as the peak of their host allows"
+_SPREAD = "peaks are assumed to coincide as far as the peak of their host allows"
 _ABOVE_PEAK = "hosts whose VMs need more than the peak that the export has for them"
 _HIGHER_MEAN = "VMs whose peak raises their mean"
 
@@ -148,7 +151,7 @@ def _check_sizes(means: Sequence[float]) -> None:
 def _set(vm: Vm, timeline: Timeline, at_s: Floats, loads: Floats, joined: Joined) -> None:
     samples, missing = timeline.samples(at_s, loads)
     if samples is None:
-        joined.leave_out("readings on other days than the rest only", vm.name)
+        joined.leave_out("readings only on days that the other VMs do not cover", vm.name)
         return
     joined.count(FILLED, missing)
     joined.count(CLIPPED, int((samples > 100.0005).sum()))
@@ -218,8 +221,8 @@ def _state_peaks(vms: Sequence[Vm], timeline: Timeline, joined: Joined) -> None:
     counts = Counter(vm.assumed_peak for vm in vms if vm.assumed_peak)
     lasting = format_duration(timeline.interval_s)
     for kind, count in counts.items():
-        how = "all peaks are taken to coincide" if kind == "together" else _SPREAD
-        which = f"{format_count(count, 'VM')} with a mean and a peak, and no times"
+        how = "all peaks are assumed to coincide" if kind == "together" else _SPREAD
+        which = f"{format_count(count, 'VM')} with a mean and a peak, but no timestamps"
         joined.notes.append(f"{which}: {how}, for {lasting}")
     if not counts:
         joined.notes.append("loads without times and peaks are constant")
@@ -252,6 +255,6 @@ def _state(inventory: Inventory, timeline: Timeline, joined: Joined) -> None:
         vms = "1 running VM" if one else f"{len(joined.without):,} running VMs"
         inventory.assume(
             "vms",
-            f"{vms} without a measured load keep{'s' * one} that of the inventory "
+            f"{vms} without a measured load keep{'s' * one} the load from the inventory "
             f"({shortened(joined.without)})",
         )

@@ -39,7 +39,8 @@ def read_json(path: Path, source: str) -> Measured:
         raise InvalidInput(f"{source} is not complete JSON: {error}; export it again") from None
     if isinstance(document, dict) and document.get("status") == "error":
         raise InvalidInput(
-            f"{source} has an error of Prometheus and no loads: {str(document.get('error'))[:200]}"
+            f"{source} contains a Prometheus error instead of loads: "
+            f"{str(document.get('error'))[:200]}"
         )
     found = document.get("data", document) if isinstance(document, dict) else document
     found = found.get("result", found) if isinstance(found, dict) else found
@@ -59,7 +60,7 @@ def _of_prometheus(entries: Sequence[Mapping[str, Any]], source: str) -> Measure
     for entry in entries:
         labels, values = entry.get("metric"), entry.get("values")
         if not isinstance(labels, dict) or not isinstance(values, list):
-            raise InvalidInput(f"{source} has no readings by time; ask Prometheus with query_range")
+            raise InvalidInput(f"{source} has no time series; ask Prometheus with query_range")
         written = str(labels.get("__name__", ""))
         metric = _metric(written, source)
         if metric is None:
@@ -77,9 +78,7 @@ def _of_prometheus(entries: Sequence[Mapping[str, Any]], source: str) -> Measure
             _add(readings, at_s, load)
         series.append(readings)
     if not series:
-        raise InvalidInput(
-            f"{source} has no loads of processors, but {', '.join(sorted(others)[:3])}"
-        )
+        raise InvalidInput(f"{source} has no CPU loads, only {', '.join(sorted(others)[:3])}")
     return Measured(series)
 
 

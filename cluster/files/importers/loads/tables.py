@@ -45,14 +45,13 @@ def read_table(path: Path, source: str, hints: Hints) -> Measured:
     if not form.loads:
         names = ", ".join(repr(each.strip()[:40]) for each in form.header.written[:6])
         raise InvalidInput(
-            f"{source} has no column with loads of processors, but {names}; name it cpu [MHz] or "
-            "cpu [%]"
+            f"{source} has no column with CPU loads, only {names}; name it cpu [MHz] or cpu [%]"
         )
     table = _Table(path, source, form, hints)
     for line, row in tables.rows(path, source, form.header):
         table.add(row, line)
     if not table.found:
-        raise InvalidInput(f"{source} has no loads of processors below its header")
+        raise InvalidInput(f"{source} has no CPU loads below its header")
     series = list(table.found.values())
     if convert_day_numbers(series):
         for each in series:

@@ -29,10 +29,10 @@ def units_of(
     for source, ends in amounts.items():
         if unit is None and max(ends) < _LEAST_MHZ:
             raise InvalidInput(
-                f"{source}: nothing tells the unit of its loads, which are {min(ends):g} to "
-                f"{max(ends):g}; add --load-unit mhz, percent, share or cores"
+                f"{source}: the unit of its loads is unknown, and they range from {min(ends):g} "
+                f"to {max(ends):g}; add --load-unit mhz, percent, share or cores"
             )
         found[source] = unit or Unit(MHZ)
         if unit is None:
-            notes.append(f"loads in {source} are taken for MHz, by their size")
+            notes.append(f"loads in {source} are read as MHz, judging by their size")
     return found

@@ -59,7 +59,7 @@ def _apply(row: Row, cluster: Cluster) -> None:
     if row.yes("admission"):
         level = row.whole("failover")
         hosts = f", for {format_count(level, 'host')}" if level else ""
-        cluster.remarks.append(f"admission control is on there{hosts}")
+        cluster.remarks.append(f"admission control is on in the export{hosts}")
 
 
 def _automation(row: Row, switch: str, behaviour: str) -> str:

@@ -47,7 +47,7 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
         name, memory, mhz = row.text("host"), row.mib("memory"), _mhz(row)
         sockets, cores = _cores(row)
         if name.casefold() in TOTALS or not row.has_any(*_DETAILS):
-            inventory.skip("rows that are no hosts, such as totals", table.sheet.title, row.number)
+            inventory.skip("rows that are not hosts, such as totals", table.sheet.title, row.number)
             continue
         if not (name and memory and cores):
             inventory.skip(
@@ -77,7 +77,7 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
         if not mhz:
             host.remarks.append("assumed speed")
         if not host.start:
-            host.remarks.append("in maintenance mode there")
+            host.remarks.append("in maintenance mode in the export")
         host.stated = _stated(row, host)
         found[row.text("server").casefold(), name.casefold()] = HostRow(row, host)
     table.check()
@@ -131,7 +131,7 @@ def _cluster(row: Row, clusters: dict[tuple[str, ...], Cluster], inventory: Inve
         group = row.text("server" if servers else "datacenter")
         clusters[key] = Cluster(name or row.text("host"), group, ha=bool(name))
         if not name:
-            clusters[key].remarks.append("a host without a cluster there")
+            clusters[key].remarks.append("a standalone host in the export")
     return clusters[key]
 
 

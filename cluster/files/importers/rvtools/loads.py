@@ -52,7 +52,8 @@ def discard_zeros(inventory: Inventory) -> None:
     if discarded:
         inventory.assume(
             ASSUMED_LOADS,
-            f"a load of 0 was not measured where most VMs of a busy host have it ({discarded:,})",
+            "a load of 0 counts as not measured if most VMs of a busy host have it "
+            f"({discarded:,})",
         )
 
 
@@ -78,14 +79,15 @@ def assume_loads(inventory: Inventory) -> None:
         _divide(max(host.stated.used_mhz - known_mhz[host], 0.0), vms)
         inventory.assume(
             ASSUMED_LOADS,
-            "VMs have equal shares of the load of their host, where the export has none for them",
+            "VMs have equal shares of the load of their host, where the export has no load for "
+            "them",
         )
     divided = sum(_assume_of_cluster(vms, inventory) for vms in elsewhere.values())
     if divided:
         inventory.assume(
             ASSUMED_LOADS,
-            "loads of running VMs without a first host follow from those of the hosts of their "
-            f"cluster ({divided:,})",
+            "loads of running VMs without an initial host are derived from the loads of the hosts "
+            f"in their cluster ({divided:,})",
         )
 
 

@@ -27,7 +27,7 @@ class Datastores:
             key = row.text("server").casefold(), row.text("name").casefold()
             is_total = key[1] in TOTALS and not key[0]
             if is_total or not key[1] or key in self._found or not row.has_any(*_DETAILS):
-                reason = "repeated datastores, and rows that are none"
+                reason = "repeated datastores, and rows that are not datastores"
                 if key in self._found and not _is_local(row):
                     self._found[key].is_local = False
                 inventory.skip(reason, row.table.sheet.title, row.number)
@@ -43,7 +43,8 @@ class Datastores:
         inventory.datastores += self._found.values()
         if table is None or table.columns.keys().isdisjoint(("host_count", "hosts")):
             inventory.assume(
-                "storage", "all hosts reach all datastores, as the export does not tell local ones"
+                "storage",
+                "all hosts reach all datastores, as the export does not mark local datastores",
             )
 
     def of_path(self, path: str, server: str) -> Datastore | None:

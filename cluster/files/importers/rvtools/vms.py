@@ -69,7 +69,7 @@ def _compare_total(info: Table, inventory: Inventory) -> None:
 def _reason_to_skip(row: Row, seen: set[tuple[str, ...]]) -> str:
     """Return the reason why ``row`` is left out, empty if it is a VM."""
     if not row.text("vm") or not row.has_any(*_DETAILS):
-        return "rows that are no VMs, such as totals"
+        return "rows that are not VMs, such as totals"
     if row.yes("template"):
         return "templates"
     if row.yes("placeholder"):
@@ -181,7 +181,7 @@ def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int) -> Vm:
         guest_name=row.text("guest_name"),
     )
     if orphaned or power == "suspended":
-        vm.remarks.append("orphaned there" if orphaned else "suspended there")
+        vm.remarks.append("orphaned in the export" if orphaned else "suspended in the export")
     return vm
 
 

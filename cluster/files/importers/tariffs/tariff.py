@@ -74,7 +74,7 @@ def _on_zones(found: Sequence[Readings]) -> Iterator[str]:
     sources = {each.zone: each.source for each in found if each.zone}
     if len(sources) > 1:
         zones = ", ".join(f"{source} in {zone}" for zone, source in sources.items())
-        yield f"{zones}: times count as they are written, so that one of them is some hours off"
+        yield f"{zones}: times are used as written, so one of them is off by some hours"
 
 
 def _joined(parts: Sequence[Readings]) -> Readings:
@@ -109,16 +109,16 @@ def _with_ends(readings: Readings) -> tuple[Floats, Floats, list[str]]:
     at_s, values, notes = readings.at_s, readings.values, []
     if (gap := readings.first_gap) is not None:
         if readings.daily:
-            notes.append(f"{gap.place} has no value; the last one of the day counts")
+            notes.append(f"{gap.place} has no value; the last value of the day is used")
         elif at_s[0] - gap.at_s <= _LONGEST_GAP_S:
             at_s, values = np.append(gap.at_s, at_s), np.append(values[0], values)
-            notes.append(f"{gap.place} has no value; the next one counts")
+            notes.append(f"{gap.place} has no value; the next value is used")
         else:
             notes.append(f"{gap.place} has no value; values begin at {_date(at_s[0])}")
     if (gap := readings.last_gap) is not None:
         if readings.daily or gap.at_s - at_s[-1] <= _LONGEST_GAP_S:
             at_s, values = np.append(at_s, gap.at_s), np.append(values, values[-1])
-            notes.append(f"{gap.place} has no value; the one before counts")
+            notes.append(f"{gap.place} has no value; the previous value is used")
         else:
             notes.append(f"{gap.place} has no value; values end at {_date(at_s[-1])}")
     return at_s, values, notes
@@ -138,7 +138,7 @@ def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, lis
     notes = [*on_ends]
     if readings.missing:
         missing = format_count(readings.missing, f"{readings.quantity} value")
-        notes.append(f"{source}: {missing} missing; the one before counts")
+        notes.append(f"{source}: {missing} missing; the previous value is used")
     found = matched(at_s, values, ends_s, start_s, until_s)
     if found is None:
         lasting = format_duration(ends_s - float(at_s[0]))
@@ -149,8 +149,8 @@ def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, lis
         )
     if found.match is not Match.SAME_TIME and not readings.daily:
         notes.append(
-            f"{source} has no {readings.quantity} for {_date(start_s)}; that of the "
-            f"{found.match.value} counts, from {_date(found.begins_s)} on"
+            f"{source} has no {readings.quantity} for {_date(start_s)}; the value of the "
+            f"{found.match.value} is used, from {_date(found.begins_s)} on"
         )
     return found.rate, notes
 

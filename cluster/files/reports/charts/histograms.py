@@ -106,7 +106,7 @@ def legend() -> Markup:
         element(
             "li",
             _sample(_mean("15%", "50%", "85%", y=7)),
-            "their mean, and where that of ever more seeds would lie, with 95 % confidence",
+            "their mean, with its 95 % confidence interval",
         ),
         class_="legend",
     )

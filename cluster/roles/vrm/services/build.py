@@ -23,9 +23,9 @@ def build(core: Core, datacenter: Datacenter) -> None:
     published.show(watch)
     if not services:
         return
-    text = "Share of the users of a service that have answers; missing while nobody knows it"
+    text = "Share of the users of a service that have answers; missing while it is unknown"
     published.gauge("fusion_service_up", text, watch.answered, "service")
-    text = "Time without answers, times the share of the users that had none (emulated seconds)"
+    text = "Downtime, weighted by the share of users affected (emulated seconds)"
     published.counter("fusion_service_lost_seconds", text, watch.lost_s, "service")
-    text = "Share of the time for which users of a service are to have answers"
+    text = "Availability objective of a service, as a share of the time"
     published.gauge("fusion_service_objective_ratio", text, watch.objectives, "service")

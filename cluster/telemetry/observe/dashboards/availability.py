@@ -45,7 +45,7 @@ _NUMBERS = PanelRow(
     (
         Stat(
             "Experiments running",
-            "Chaos experiments under way, which cause failures on purpose.",
+            "Chaos experiments in progress, which cause failures on purpose.",
             (Query(f"sum(fusion_experiment_running{{{HERE}}}) or vector(0)", "experiments"),),
             Unit.NUMBER,
             thresholds=(Threshold(1, Colour.BUSY),),
@@ -149,17 +149,16 @@ _SERVICES = PanelRow(
     (
         OBJECTIVES,
         Lines(
-            "Services with answers",
-            "Share of the users of each service that have answers. Gaps: nobody measures it.",
+            "Service availability",
+            "Share of the users of each service who get answers. In gaps, it is not measured.",
             (Query(f"fusion_service_up{{{HERE}}}", "{{service}}"),),
             Unit.RATIO,
             most=1.0,
             lowest=True,
         ),
         Lines(
-            "Time lost by services",
-            "Time without answers, times the share of the users that had none, since the launch "
-            "(emulated).",
+            "Service downtime",
+            "Downtime, weighted by the share of users affected, since the launch (emulated).",
             (Query(f"fusion_service_lost_seconds_total{{{HERE}}}", "{{service}}"),),
             Unit.DURATION,
         ),
@@ -197,7 +196,7 @@ _PLATFORM = PanelRow(
     (
         host_states(width=12),
         States(
-            "Silent processes",
+            "Unresponsive processes",
             "Times at which processes did not respond to scrapes.",
             (Query(f"1 - (up{{{SCRAPED}}} == 0)", "{{process}}"),),
             Unit.STATE,
@@ -238,7 +237,7 @@ _PLATFORM = PanelRow(
         Bars(
             "Phases of recovery",
             "Mean time that the VMs restarted in the selected time range spent in each phase "
-            "(emulated seconds). The sum is the time from the last sign of life until they ran.",
+            "(emulated seconds). The sum is the time from the last heartbeat until they ran.",
             (
                 Query(
                     "sum by (phase) (increase("
@@ -332,7 +331,7 @@ _PROTECTED = PanelRow(
     (
         States(
             "Protection",
-            "Whether each VM that is to be protected has a complete standby.",
+            "Whether each VM with fault tolerance has a complete standby.",
             (Query(f"1 - fusion_vrm_vm_protected{{{HERE}}}", "{{vm_name}}"),),
             Unit.STATE,
             states=(("protected", Colour.GOOD), ("unprotected", Colour.WARN)),
@@ -400,8 +399,7 @@ _SITES = PanelRow(
         ),
         Lines(
             "Age of copies",
-            "Time since the last complete copy of each group, and the most that it is to be "
-            "(emulated).",
+            "Time since the last complete copy of each group, and the maximum allowed (emulated).",
             (
                 Query(_at_both_sites("fusion_site_copy_age_seconds"), _GROUP),
                 Query(_at_both_sites("fusion_site_copy_interval_seconds"), "{{group}}: interval"),

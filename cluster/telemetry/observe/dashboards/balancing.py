@@ -36,7 +36,7 @@ _NUMBERS = PanelRow(
             thresholds=ANY_IS_WORTH_A_LOOK,
         ),
         Stat(
-            "Largest distance",
+            "Largest imbalance",
             "Largest difference between the load of a host and the mean of its cluster.",
             (Query(f"max(fusion_vrm_balancing_load_distance_ratio{{{HERE}}})", "distance"),),
             Unit.RATIO,
@@ -51,7 +51,7 @@ _NUMBERS = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "Under way",
+            "In progress",
             "Recommendations that are being carried out.",
             (
                 Query(
@@ -88,8 +88,8 @@ _LOADS = PanelRow(
     "Loads",
     (
         Heat(
-            "Processor load by host",
-            "Demand of its VMs as a share of each host's processors, from idle (green) to full "
+            "CPU demand by host",
+            "CPU demand of the VMs as a share of each host's capacity, from idle (green) to full "
             "(red). Balanced hosts have the same colour; a host that is off has gaps.",
             (
                 Query(
@@ -104,9 +104,9 @@ _LOADS = PanelRow(
             most=1.0,
         ),
         Lines(
-            "Waiting for processors",
-            "Time that vCPUs wait for capacity, as a share of the processor time that VMs demand, "
-            "by cluster. Balancing should lower it.",
+            "CPU ready",
+            "Time that vCPUs wait for capacity, as a share of the CPU time that VMs demand, by "
+            "cluster. Balancing should lower it.",
             (
                 Query(
                     "1 - sum by (cluster) (fusion_host_cpu_used_mhz"
@@ -117,7 +117,7 @@ _LOADS = PanelRow(
             Unit.RATIO,
         ),
         Bars(
-            "VMs that wait most",
+            "VMs with the most CPU ready time",
             "Emulated time for which vCPUs have waited for capacity in the selected time range.",
             (Query(f"sum by (vm_name) (increase({_READY}{{{HERE}}}[$__range]))", "{{vm_name}}"),),
             Unit.SECONDS,
@@ -152,8 +152,8 @@ _MOVES = PanelRow(
         ),
         Stat(
             "Gain and cost",
-            "Processor time that VMs gain by the moves of the selected time range until the next "
-            "plan, and lose by the migrations, as forecast (emulated seconds).",
+            "CPU time that VMs gain by the moves of the selected time range until the next plan, "
+            "and lose by the migrations, as forecast (emulated seconds).",
             tuple(
                 Query(counted(f"fusion_vrm_balancing_{name}_seconds_total{{{HERE}}}"), name)
                 for name in ("gain", "cost")
@@ -164,8 +164,8 @@ _MOVES = PanelRow(
         ),
         Bars(
             "Recommendations",
-            "Recommendations that have ended in the selected time range. Expired ones no longer "
-            "fitted, or a later plan did not have them.",
+            "Recommendations that have ended in the selected time range. Expired recommendations "
+            "were outdated, or were dropped by a later plan.",
             (
                 Query(
                     counted(f"fusion_vrm_recommendations_ended_total{{{HERE}}}", "outcome"),
@@ -244,8 +244,8 @@ _POWER = PanelRow(
         ),
         Lines(
             "Hibernation",
-            "Hibernated VMs, which need no host, and those that are to hibernate or to wake by "
-            "their plans and have not yet.",
+            "Hibernated VMs, which need no host, and VMs that are overdue to hibernate or to wake "
+            "by their plans.",
             (
                 Query(f'sum(fusion_vrm_vms{{{HERE}, state="hibernated"}})', "hibernated"),
                 Query(f"sum by (action) (fusion_vrm_vms_due{{{HERE}}})", "to {{action}}"),

@@ -54,7 +54,7 @@ _FLEET = PanelRow(
         ),
         Stat(
             "Hosts down",
-            "Hosts that are silent, cut off or dead.",
+            "Hosts that are disconnected, isolated or faulty.",
             (
                 Query(
                     f'sum(fusion_vrm_hosts{{{HERE}, state=~"disconnected|isolated|faulty"}})',
@@ -75,7 +75,7 @@ _FLEET = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "Processors",
+            "CPU",
             "Share of the capacity of all powered hosts that VMs use.",
             (
                 Query(
@@ -157,7 +157,7 @@ _CAPACITY = PanelRow(
     "Capacity",
     (
         Lines(
-            "Processor capacity",
+            "CPU capacity",
             "Capacity of hosts for VMs, demand of guests, and use. Demand above use means that "
             "hosts are short of capacity or VMs have limits.",
             (
@@ -178,10 +178,10 @@ _CAPACITY = PanelRow(
         ),
         Lines(
             "Utilisation by cluster",
-            "Share of each cluster's processors and memory in use. HA needs capacity for "
-            "restarts: keep free as much as the hosts that may fail together have.",
+            "CPU and memory utilisation of each cluster. HA needs capacity for restarts: keep as "
+            "much free as the hosts that may fail together provide.",
             (
-                Query(f"cluster:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{cluster}} processors"),
+                Query(f"cluster:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{cluster}} CPU"),
                 Query(f"cluster:fusion_memory_utilisation:ratio{{{HERE}}}", "{{cluster}} memory"),
             ),
             Unit.RATIO,
@@ -189,7 +189,7 @@ _CAPACITY = PanelRow(
         ),
         Bars(
             "Utilisation by rack",
-            "Share of each rack's processors in use now, over powered hosts.",
+            "Current CPU utilisation of each rack, over powered hosts.",
             (
                 Query(
                     f"sum by (rack) (fusion_host_cpu_used_mhz{{{HERE}}}"
@@ -210,7 +210,7 @@ _HEAT = PanelRow(
     "Utilisation by host",
     (
         Heat(
-            "Processors in use, by host",
+            "CPU utilisation by host",
             "A row per host, from idle (green) to full (red). A host that is off has gaps.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
@@ -218,7 +218,7 @@ _HEAT = PanelRow(
             most=1.0,
         ),
         Heat(
-            "Memory held, by host",
+            "Memory utilisation by host",
             "A row per host, from empty (green) to full (red). A host that is off has gaps.",
             (Query(f"host:fusion_memory_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
@@ -227,7 +227,7 @@ _HEAT = PanelRow(
         ),
         Bars(
             "Hottest hosts",
-            "Present processor utilisation of hosts.",
+            "Current CPU utilisation of hosts.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{HERE}}}", "{{host}}"),),
             Unit.RATIO,
             thresholds=FULLNESS,
@@ -330,8 +330,8 @@ _EMULATOR = PanelRow(
             stacked=True,
         ),
         Lines(
-            "Processor use of the emulator",
-            "Busy processors of the real machines, by role.",
+            "CPU usage of the emulator",
+            "Busy CPUs of the real machines, by role.",
             (
                 Query(
                     'sum by (role) (rate(process_cpu_seconds_total{job="fusion-$datacenter"}'

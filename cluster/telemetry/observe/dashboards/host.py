@@ -27,7 +27,7 @@ from cluster.telemetry.observe.vm_states import vms_now
 
 _ALL = PanelRow("All hosts", (HOSTS_NOW,))
 
-_OFF = "The host is off, or silent"
+_OFF = "The host is off, or does not respond"
 _NOT_HERE = "Not on this host"
 _NO_VM = "No VM has run on the host in this time"
 
@@ -36,7 +36,7 @@ _STATE = PanelRow(
     (
         States(
             "State",
-            "State of the host in the VRM's records, also while it is silent.",
+            "State of the host in the VRM's records, also while it does not respond.",
             (Query(state_numbers(OF_HOST), "{{host}}"),),
             Unit.STATE,
             height=4,
@@ -57,7 +57,7 @@ _STATE = PanelRow(
             absent=_OFF,
             labels=("cluster", "rack", "cores", "core_mhz", "cpu_generation"),
         ),
-        vms_now("VMs of the host", OF_HOST, "No VM is on the host, or it is silent"),
+        vms_now("VMs of the host", OF_HOST, "No VM is on the host, or the host does not respond"),
         Lines(
             "Age of the last heartbeat",
             "Time since the last heartbeat while it is in use (emulated seconds). It stays "
@@ -77,10 +77,10 @@ _STATE = PanelRow(
 )
 
 _PROCESSORS = PanelRow(
-    "Processors",
+    "CPU",
     (
         Lines(
-            "Processors in use",
+            "CPU utilisation",
             "Share of the host's capacity that its VMs use.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
@@ -98,8 +98,8 @@ _PROCESSORS = PanelRow(
             absent=_OFF,
         ),
         Heat(
-            "Processors in use, by VM",
-            "A row per VM of the host: its processor use, compared with the busiest VM.",
+            "CPU usage by VM",
+            "A row per VM of the host: its CPU usage, compared with the busiest VM.",
             (
                 Query(
                     f"max by (vm_name) (fusion_vm_cpu_used_mhz{{{OF_HOST}}}) * 1e6",
@@ -110,7 +110,7 @@ _PROCESSORS = PanelRow(
             absent=_NO_VM,
         ),
         Lines(
-            "Waiting for processors",
+            "CPU ready",
             "Share of time that the vCPUs of the host's VMs wait for capacity.",
             (
                 Query(
@@ -129,7 +129,7 @@ _MEMORY = PanelRow(
     "Memory",
     (
         Lines(
-            "Memory held",
+            "Memory utilisation",
             "Share of the host's memory that its VMs hold.",
             (Query(f"host:fusion_memory_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
@@ -153,7 +153,7 @@ _OVERCOMMIT = PanelRow(
     "Overcommitted memory",
     (
         Lines(
-            "Frames in use",
+            "Physical memory in use",
             "Share of the physical memory that the VMs of overcommitted hosts use.",
             (
                 Query(
@@ -200,7 +200,7 @@ _NUMA = PanelRow(
     (
         Lines(
             "Demand on NUMA nodes",
-            "Demanded share of the processors of each node, on hosts that have several.",
+            "CPU demand as a share of the capacity of each NUMA node, on hosts that have several.",
             (
                 Query(
                     f"fusion_host_numa_cpu_demand_mhz{{{OF_HOST}}}"
@@ -212,9 +212,9 @@ _NUMA = PanelRow(
             absent=_NOT_HERE,
         ),
         Lines(
-            "Time lost to distant memory",
-            "Share of its processor time for which the slowest VM of the host waits for memory of "
-            "other NUMA nodes, or memory that others use.",
+            "Time lost to remote memory",
+            "Share of its CPU time for which the slowest VM of the host waits for memory of other "
+            "NUMA nodes, or memory that others use.",
             (
                 Query(
                     f"max by (host) (fusion_vm_numa_lost_ratio{{{OF_HOST}}})",
@@ -233,9 +233,9 @@ _GPUS = PanelRow(
     (
         Lines(
             "GPUs",
-            "GPUs that VMs want, and get, by use: shared, or passed through to one VM each.",
+            "GPUs that VMs demand and get, by use: shared, or passed through to one VM each.",
             (
-                Query(f"fusion_vrm_host_gpus_wanted{{{OF_HOST}}}", "{{use}} wanted"),
+                Query(f"fusion_vrm_host_gpus_wanted{{{OF_HOST}}}", "{{use}} demanded"),
                 Query(f"fusion_vrm_host_gpus_used{{{OF_HOST}}}", "{{use}} used"),
             ),
             Unit.NUMBER,
@@ -249,7 +249,7 @@ _GPUS = PanelRow(
 HOST = Dashboard(
     "host",
     "Host",
-    "One host: state, VMs, processors and memory.",
+    "One host: state, VMs, CPU and memory.",
     (variables.DATACENTER, variables.HOST),
     (_ALL, _STATE, _PROCESSORS, _MEMORY, _OVERCOMMIT, _NUMA, _GPUS),
     (*FAULTS, migrations(f'{HERE}, source="$host"', f'{HERE}, destination="$host"')),

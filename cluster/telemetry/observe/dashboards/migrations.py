@@ -38,7 +38,7 @@ _NUMBERS = PanelRow(
     "Migrations",
     (
         Stat(
-            "Under way",
+            "In progress",
             "VMs that are migrating between hosts.",
             (Query(f"sum(fusion_vrm_migrations_under_way{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
@@ -74,7 +74,7 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Downtime",
-            "Pause of guests that migrated in the selected time range (emulated seconds).",
+            "Downtime of guests that migrated in the selected time range (emulated seconds).",
             _quantiles("fusion_migration_downtime_seconds"),
             Unit.SECONDS,
             absent="None moved",
@@ -86,7 +86,7 @@ _NONE = "No scrape has seen a migration in this time"
 _MOVING = "{{vm_name}} to {{destination}}"
 
 _UNDER_WAY = PanelRow(
-    "Under way",
+    "In progress",
     (
         Lines(
             "Left to send",
@@ -144,7 +144,7 @@ _TRAFFIC = PanelRow(
         ),
         Lines(
             "By agent",
-            "Migrations under way at the hosts of each process, by direction.",
+            "Migrations in progress at the hosts of each process, by direction.",
             (
                 Query(
                     f"sum by (agent, direction) (fusion_migrations_under_way{{{HERE}}})",
@@ -159,7 +159,7 @@ _TRAFFIC = PanelRow(
 MIGRATIONS = Dashboard(
     "migrations",
     "Migrations",
-    "Live migrations: those under way, duration and downtime of the others, and traffic.",
+    "Live migrations: those in progress, the duration and downtime of finished ones, and traffic.",
     (variables.DATACENTER,),
     (_NUMBERS, _UNDER_WAY, _TRAFFIC),
     (*FAULTS, migrations(HERE)),

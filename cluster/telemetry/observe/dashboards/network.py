@@ -80,7 +80,8 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Revision",
-            "Last revision of the network's configuration that the selected hosts have heard of.",
+            "Last revision of the network's configuration that the selected hosts have been "
+            "notified of.",
             (Query(f"max(fusion_host_network_latest_revision{{{ON_HOSTS}}})", "revision"),),
             Unit.NUMBER,
             width=6,
@@ -95,13 +96,14 @@ _UPLINKS = PanelRow(
     (
         States(
             "States of uplinks",
-            "Whether each uplink, and its physical switch, works; gaps where its host is silent.",
+            "Whether each uplink, and its physical switch, works; gaps where its host does not "
+            "respond.",
             (Query(f"1 - fusion_uplink_up{{{ON_HOSTS}}}", _UPLINK),),
             Unit.STATE,
             states=(("up", Colour.GOOD), ("down", Colour.BAD)),
         ),
         Bars(
-            "Use of uplinks",
+            "Uplink utilisation",
             "Present use of each uplink, in its busier direction.",
             (Query(f"uplink:fusion_utilisation:ratio{{{ON_HOSTS}}}", _UPLINK),),
             Unit.RATIO,
@@ -110,7 +112,7 @@ _UPLINKS = PanelRow(
         ),
         Lines(
             "Traffic of uplinks",
-            "What hosts send and receive over each uplink per emulated second.",
+            "Data that hosts send and receive over each uplink per emulated second.",
             tuple(
                 Query(
                     f"8 * fusion_uplink_{what}_bytes_per_second{{{ON_HOSTS}}}", f"{_UPLINK} {what}"
@@ -127,7 +129,7 @@ _UPLINKS = PanelRow(
             lowest=True,
         ),
         Lines(
-            "Use of Dom0",
+            "Dom0 utilisation",
             "Cores that switching, I/O and compression need, relative to those of Dom0. Above "
             "100 %, all of them slow down.",
             (Query(f"host:fusion_dom0_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
@@ -146,7 +148,7 @@ _PORTS = PanelRow(
         *(
             Bars(
                 f"Ports that {verb} most",
-                f"What the VMs of ports {verb} in the selected time range.",
+                f"Data that the VMs of ports {verb} in the selected time range.",
                 (
                     Query(
                         counted(f"fusion_port_{what}_bytes_total{{{ON_HOSTS}}}", "port"), "{{port}}"
@@ -159,7 +161,7 @@ _PORTS = PanelRow(
         ),
         Lines(
             "Traffic by port group",
-            "What the VMs of each port group send per emulated second.",
+            "Data that the VMs of each port group send per emulated second.",
             (
                 Query(
                     "8 * " + _rate("fusion_port_sent_bytes_total", "port_group"), "{{port_group}}"

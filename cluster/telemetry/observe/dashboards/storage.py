@@ -52,7 +52,7 @@ _SPACE = PanelRow(
     (
         Lines(
             "Utilisation over time",
-            "Share of each datastore that is in use; it has gaps while its array is silent.",
+            "Share of each datastore that is in use; it has gaps while its array does not respond.",
             (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
             Unit.RATIO,
             most=1.0,
@@ -92,9 +92,9 @@ _GUESTS = PanelRow(
     "Disk load of guests",
     (
         Lines(
-            "Operations wanted and served",
-            "Reads and writes per second that guests want of each array, and that it serves. Where "
-            "it serves less, boots take longer.",
+            "IOPS demanded and served",
+            "Reads and writes per second that guests demand of each array, and that it serves. "
+            "Where it serves less, boots take longer.",
             tuple(
                 Query(
                     f"sum by (array) (fusion_datastore_guest_{what}_iops{{{HERE}}})",
@@ -105,7 +105,7 @@ _GUESTS = PanelRow(
             Unit.PER_SECOND,
         ),
         Lines(
-            "Operations by datastore",
+            "IOPS by datastore",
             "Reads and writes that guests get. Linked clones read the datastore of their image.",
             (
                 Query(
@@ -161,7 +161,8 @@ _SERVICE = PanelRow(
         ),
         Lines(
             "Time per read or write",
-            "Mean time that they wait for a channel, and that they occupy it (emulated seconds).",
+            "Mean time that reads and writes wait for a channel, and that they occupy it "
+            "(emulated seconds).",
             tuple(
                 Query(
                     f"rate(fusion_array_{what}_seconds_sum{{{HERE}}}[$__rate_interval])"
@@ -239,7 +240,7 @@ _VOLUMES = PanelRow(
         ),
         Bars(
             "VMs that wait most for their disk",
-            "Share of the operations that a guest wants and does not get.",
+            "Share of the IOPS that a guest demands and does not get.",
             (
                 Query(
                     f"1 - fusion_vm_disk_served_iops{{{HERE}}}"
@@ -249,7 +250,7 @@ _VOLUMES = PanelRow(
             ),
             Unit.RATIO,
             thresholds=FULLNESS,
-            absent="No guest wants operations now",
+            absent="No guest has a disk load now",
         ),
     ),
     features.DISK_LOAD,

@@ -67,8 +67,8 @@ def _faults(found: str) -> str:
 
 FAULTS_NOW = Table(
     "Injected faults",
-    "Faults of experiments and operators: those that last, and the last ones that have ended, with "
-    "the time since their begin (emulated). A target leads to its dashboard.",
+    "Faults of experiments and operators: those that last, and the last ones that have ended, "
+    "with the time since they began (emulated). A target leads to its dashboard.",
     (
         Column(
             # A lost site comes before the crashes of all its parts.
@@ -189,7 +189,7 @@ ALARMS_NOW = Table(
         ),
         Column(_alarms(f"{NOW} - {_RAISED}{{{HERE}}}"), "ago", Unit.DURATION),
     ),
-    absent="No alarm is active, or the VRM is silent",
+    absent="No alarm is active, or the VRM does not respond",
     labels=("alarm", "object"),
     hidden=_WAY,
     order=("-level", "ago"),
@@ -205,8 +205,8 @@ _ALLOWED = f"(1 - {_OBJECTIVE}) * {NOW}"
 
 OBJECTIVES = Table(
     "Services and their objectives",
-    "Users without answers now, the time that each service has lost since the launch, and the time "
-    "that its objective allows until now (emulated).",
+    "Users without answers now, the downtime of each service since the launch, and the downtime "
+    "that its objective allows so far (emulated).",
     (
         Column(
             f"1 - fusion_service_up{{{HERE}}}",
@@ -228,7 +228,7 @@ OBJECTIVES = Table(
     ),
     width=24,
     height=4,
-    absent="The VRM is silent",
+    absent="The VRM does not respond",
     labels=("service",),
     order=("-users without answers",),
     links={"service": data_link("Show availability", "availability", "var-from=datacenter")},

@@ -45,10 +45,10 @@ _WHERE = PanelRow(
 )
 
 _PROCESSORS = PanelRow(
-    "Processors and memory",
+    "CPU and memory",
     (
         Lines(
-            "Processors",
+            "CPU",
             "Demand of the guest, before limits, and its use.",
             (
                 Query(f"fusion_vm_cpu_demand_mhz{{{OF_VM}}} * 1e6", "demand"),
@@ -57,7 +57,7 @@ _PROCESSORS = PanelRow(
             Unit.HERTZ,
         ),
         Lines(
-            "Waiting for processors",
+            "CPU ready",
             "Share of time that the VM's vCPUs wait for capacity.",
             (
                 Query(
@@ -153,7 +153,7 @@ _SCHEDULING = PanelRow(
             absent="Not on the host of this VM",
         ),
         Lines(
-            "Wait for a processor",
+            "Scheduling latency",
             "Mean time until a vCPU that wakes runs, on the same hosts (emulated seconds).",
             (Query(f"max by (vm_name) (fusion_vm_cpu_wake_seconds{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.SECONDS,
@@ -170,7 +170,7 @@ _DISK = PanelRow(
     (
         Lines(
             "Disk operations",
-            "Reads and writes a second that the guest wants and gets, on all its volumes.",
+            "Reads and writes a second that the guest demands and gets, on all its volumes.",
             tuple(
                 Query(f"fusion_vm_disk_{what}_iops{{{OF_VM}}}", what)
                 for what in ("wanted", "served")
@@ -179,7 +179,7 @@ _DISK = PanelRow(
             absent=_NO_DISK_LOAD,
         ),
         Lines(
-            "Operations by volume",
+            "IOPS by volume",
             "Reads and writes a second that the guest gets of each volume.",
             (Query(f"fusion_vm_volume_served_iops{{{OF_VM}}}", "volume {{volume}}"),),
             Unit.PER_SECOND,
@@ -194,7 +194,7 @@ _NETWORK = PanelRow(
     (
         Lines(
             "Traffic of ports",
-            "What the VM sends and receives at each of its ports, per emulated second.",
+            "Data that the VM sends and receives at each of its ports, per emulated second.",
             tuple(
                 Query(
                     "8 * " + emulated_rate(f"fusion_port_{what}_bytes_total{{{OF_VM}}}", "port"),
@@ -224,7 +224,7 @@ _NETWORK = PanelRow(
 VM = Dashboard(
     "vm",
     "VM",
-    "One VM: state, hosts, clients, processors, memory, disk and network.",
+    "One VM: state, hosts, clients, CPU, memory, disk and network.",
     (variables.DATACENTER, variables.VM),
     (_ALL, _WHERE, _CLIENTS, _PROCESSORS, _DISK, _NETWORK, _SCHEDULING),
     (*FAULTS, restarts(OF_VM), migrations(OF_VM)),

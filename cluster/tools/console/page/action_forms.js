@@ -26,7 +26,7 @@ const Head = (title, more, close) =>
 /** @param {Page} page @param {Thing} thing @param {() => void} close */
 export function ActionList(page, thing, close) {
   const { found, refusal } = look(page, thing), { go } = page;
-  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Asks for its state …")];
+  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading its state …")];
   const offers = Object.keys(ACTIONS).filter((name) => found.offers.includes(name) && may(name)),
     first = found.snapshots?.length > 0;
   const act = (/** @type {string} */ name) => () => {
@@ -41,7 +41,7 @@ export function ActionList(page, thing, close) {
           h("b", `${ACTIONS[name].name}${ACTIONS[name].form ? "…" : ""}`), ACTIONS[name].more && h("small", ACTIONS[name].more))
       )),
     !offers.length
-    && h("p", found.offers.length ? "You may look, not change." : "Nothing can be done with it before this is over."),
+    && h("p", found.offers.length ? "You have read-only access." : "No action is possible until this operation has finished."),
     first && Snapshots(page, found, close)];
 }
 
@@ -76,7 +76,7 @@ export function ActionForm(page, thing, close) {
   const { state, go } = page, [name, ...rest] = (state.form ?? "").split(" "), of = `${state.menu} ${state.form}`;
   const { found, refusal } = look(page, thing), action = ACTIONS[name];
   if (draft.of !== of) draft = { of };
-  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Asks for its state …")];
+  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading its state …")];
   const title = name === "snapshot.restore" ? "Restore a snapshot" : action?.name ?? name;
   const send = (/** @type {object} */ more, /** @type {string} */ said = `${title}: ${found.name}`) => () => {
     order({ do: name, [thing.role]: found.id ?? thing.name, ...more }, said);
@@ -117,7 +117,7 @@ function Hosts({ page: { run, frame }, found, set }, label) {
   );
   return h("label.field", label,
     select(draft.host ?? "", (host) => set({ host: host || undefined }), {},
-      h("option", { value: "" }, "The one that suits best"),
+      h("option", { value: "" }, "The best host (automatic)"),
       hosts.map(([name, load]) => h("option", { key: name, value: name }, `${name}, ${load}\u00a0% busy`))));
 }
 
@@ -133,7 +133,7 @@ function Move(form) {
   const well = plan?.destination && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
   return [head, Hosts(form, "To which host?"),
     !plan
-      ? h("p", refusal ?? "Checks whether that works …")
+      ? h("p", refusal ?? "Checking whether that is possible …")
       : well
       ? h("p",
         `${found.name} migrates to ${plan.destination}${
@@ -142,7 +142,7 @@ function Move(form) {
               seconds(cast.downtime_s)
             }.`
             : "."
-        }`, cast && !cast.converges && " It writes faster than it can be copied, so this may take longer.")
+        }`, cast && !cast.converges && " It writes to its memory faster than the memory can be copied, so this may take longer.")
       : Problems(plan),
     h("div.acts", back,
       well && h("button.button.main", { onclick: send({ host }, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];
@@ -153,14 +153,14 @@ function Protect(form) {
   const { head, back, send, found, page } = form, host = draft.host;
   const { found: plan, refusal } = answers.get(page, { do: "vm.plan-protection", vm: found.id, host }, 5000);
   const well = plan?.standby && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
-  return [head, Hosts(form, "Where is its standby?"),
+  return [head, Hosts(form, "Host of the standby"),
     !plan
-      ? h("p", refusal ?? "Checks whether that works …")
+      ? h("p", refusal ?? "Checking whether that is possible …")
       : well
       ? h("p",
-        `If ${plan.primary} fails, ${found.name} goes on at ${plan.standby} where it was.${
+        `If ${plan.primary} fails, ${found.name} continues on ${plan.standby} without a restart.${
           cast
-            ? ` Until then answers take ${seconds(cast.latency_s)} longer. It is protected in about ${seconds(cast.copy_s)}.`
+            ? ` While it is protected, answers take ${seconds(cast.latency_s)} longer. Protection begins in about ${seconds(cast.copy_s)}.`
             : ""
         }`)
       : Problems(plan),
@@ -178,12 +178,12 @@ function Snapshot({ head, back, send, set, found, page: { run } }) {
     runs
     && h("label.check",
       h("input", { type: "checkbox", onchange: (/** @type {any} */ event) => set({ memory: event.target.checked }) }),
-      "With its memory, so that it can go on from there"), taken && h("p.bad", "It has a snapshot of this name already."),
+      "Include the memory, so that the VM can resume from the snapshot"), taken && h("p.bad", "It has a snapshot of this name already."),
     h("div.acts", back,
       name.trim() && !taken
         && h("button.button.main", {
           onclick: send({ name: name.trim(), memory: Boolean(runs && draft.memory) }, `Snapshot of ${found.name}`),
-        }, "Take it"))];
+        }, "Take snapshot"))];
 }
 
 /** @param {Form} form @param {string} name */
@@ -209,7 +209,7 @@ function Add({ head, back, send, set, found }) {
   return [head, h("p", `The new host gets the hardware, cluster and rack of ${found.name}.`),
     h("label.field", "Name",
       h("input", { value: draft.name ?? "", maxlength: 63, oninput: (/** @type {any} */ event) => set({ name: event.target.value }) })),
-    h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add it"))];
+    h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add host"))];
 }
 
 /** @type {{ [form: string]: (form: Form, name: string) => Child }} */

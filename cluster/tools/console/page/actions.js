@@ -10,23 +10,23 @@
  */
 export const ACTIONS = {
   "vm.start": { name: "Start" },
-  "vm.wake": { name: "Wake up", more: "goes on where it was" },
+  "vm.wake": { name: "Wake up", more: "continues where it stopped" },
   "vm.resume": { name: "Resume" },
   "vm.migrate": { name: "Migrate", more: "to another host, while it runs", form: "move" },
-  "vm.reboot": { name: "Reboot", more: "asks its guest" },
-  "vm.stop": { name: "Shut down", more: "asks its guest" },
+  "vm.reboot": { name: "Reboot", more: "through the guest OS" },
+  "vm.stop": { name: "Shut down", more: "through the guest OS" },
   "vm.pause": { name: "Pause" },
   "vm.hibernate": { name: "Hibernate", more: "keeps its memory on disk" },
   "snapshot.create": { name: "Take a snapshot", form: "snapshot" },
-  "vm.protect": { name: "Protect", more: "a second host goes on at once if the first fails", form: "protect" },
+  "vm.protect": { name: "Protect", more: "fault tolerance: a standby takes over at once if the host fails", form: "protect" },
   "vm.switch": { name: "Switch over", more: "its standby takes over" },
-  "vm.unprotect": { name: "Unprotect", form: "question", ask: "If its host fails, it will boot anew elsewhere." },
-  "vm.force-reboot": { name: "Reset", more: "without asking its guest", form: "question", harm: true,
+  "vm.unprotect": { name: "Unprotect", form: "question", ask: "If its host fails, it will be restarted on another host." },
+  "vm.force-reboot": { name: "Reset", more: "without shutting down the guest OS", form: "question", harm: true,
     ask: "What its guest has not written to disk is lost." },
-  "vm.force-stop": { name: "Power off", more: "without asking its guest", form: "question", harm: true,
+  "vm.force-stop": { name: "Power off", more: "without shutting down the guest OS", form: "question", harm: true,
     ask: "What its guest has not written to disk is lost." },
   "vm.delete": { name: "Delete", form: "question", harm: true,
-    ask: "Its disks and snapshots are deleted, too. Nobody can bring them back." },
+    ask: "Its disks and snapshots are deleted, too. This cannot be undone." },
   "host.power-on": { name: "Power on" },
   "host.exit-maintenance": { name: "Exit maintenance" },
   "host.enter-maintenance": { name: "Enter maintenance", more: "migrates its VMs, and keeps the host free", form: "empty" },
@@ -37,5 +37,5 @@ export const ACTIONS = {
 };
 
 /** What happens to the VMs of a host that is emptied. @type {[vms: string, text: string, more: string][]} */
-export const VMS_OF_HOST = [["migrate", "Migrate them to other hosts first", "they go on without a break"], ["shut-down",
-  "Shut them down first", "they stay off"], ["abandon", "Do not wait for them", "they start anew on other hosts"]];
+export const VMS_OF_HOST = [["migrate", "Migrate them to other hosts first", "they keep running"], ["shut-down",
+  "Shut them down first", "they stay off"], ["abandon", "Do not wait for them", "they restart on other hosts"]];

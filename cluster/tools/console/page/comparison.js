@@ -103,7 +103,7 @@ export function outcome(a, b, one, two) {
     if (Math.abs(less) >= 1) return `VMs are back ${seconds(Math.abs(less))} earlier in ${less > 0 ? one : two}.`;
     return Math.abs(lost) < 1
       ? `VMs are back after ${seconds(a.back)} in both runs.`
-      : `VMs lost ${seconds(Math.abs(lost))} less in ${lost > 0 ? one : two}, all together.`;
+      : `The total downtime of VMs is ${seconds(Math.abs(lost))} shorter in ${lost > 0 ? one : two}.`;
   }
   if (a.back !== null || b.back !== null) {
     const [well, done, ill, left] = a.back !== null ? [one, a, two, b] : [two, b, one, a];

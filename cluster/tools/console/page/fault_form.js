@@ -15,7 +15,7 @@ import { byHost } from "./run.js";
 import { h } from "./ui.js";
 
 const DURATIONS = [["10s", "10 s"], ["1m", "1 min"], ["10m", "10 min"], ["", "until I end it"]];
-const PLANES = { management: "reports and orders", storage: "disks", migration: "migrations", service: "clients" };
+const PLANES = { management: "heartbeats and commands", storage: "disks", migration: "migrations", service: "clients" };
 const WAYS = { both: "both ways", out: "what it sends", in: "what it gets" };
 /** Kinds that are in sight at first. */
 const FIRST = 5;
@@ -28,7 +28,7 @@ let draft = /** @type {{ of: string, values: { [key: string]: string }, [field: 
 export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const { run, state, go } = page, { found: offer, refusal } = answers.get(page, { do: "fault.kinds" }, 600_000);
   if (!offer)
-    return [h("p", refusal ?? "Asks how it can fail …"), h("div.acts", h("button.button", { onclick: close }, "Close"))];
+    return [h("p", refusal ?? "Loading the possible faults …"), h("div.acts", h("button.button", { onclick: close }, "Close"))];
   const thing = chosen === "*" ? firstOf(offer.names, kindOfThing) : { role: kindOfThing, name: chosen };
   const rack = thing.role === "rack", role = rack ? "host" : thing.role;
   const targets = rack ? hostsOf(run.about, thing.name) : [thing.name];
@@ -88,17 +88,17 @@ const hostsOf = (about, rack) =>
 /** Whom it hits, in a sentence. @param {any} reach @param {string} does */
 function said(reach, does) {
   if (!reach) return does;
-  if (reach.vms === undefined) return `${does} Whom that hits is unknown while the VRM is away.`;
+  if (reach.vms === undefined) return `${does} The affected VMs are unknown while the VRM does not answer.`;
   const hit = [reach.hosts > 1 && plural(reach.hosts, "host"), reach.vms > 0 && plural(reach.vms, "VM")].filter(Boolean).join(
     " and ",
   );
-  if (!hit) return `${does} That hits no VM directly.`;
+  if (!hit) return `${does} This affects no VM directly.`;
   const clients = reach.watched
     ? (reach.watched === reach.vms
       ? (reach.vms === 1 ? "with clients" : "all with clients")
       : `${reach.watched} of them with clients`)
     : "without clients";
-  return `${does} That hits ${hit}, ${clients}.`;
+  return `${does} This affects ${hit}, ${clients}.`;
 }
 
 /** The thing, what is near it, and everything else that can fail. @param {Page} page @param {Thing} thing @param {{ [role: string]: string[] }} names */

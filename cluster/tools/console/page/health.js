@@ -30,5 +30,5 @@ export function againstObjective({ about, first }, name, lost, time) {
   const objective = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name)?.objective;
   if (objective == null) return `${exact(lost)} lost`;
   const share = objective > .99 ? `${Number((objective * 100).toFixed(4))}\u00a0%` : percent(objective);
-  return `${exact(lost)} lost; its objective of ${share} allows ${exact((1 - objective) * Math.max(0, time - first))}`;
+  return `${exact(lost)} of downtime; its objective of ${share} allows ${exact((1 - objective) * Math.max(0, time - first))}`;
 }

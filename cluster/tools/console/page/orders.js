@@ -144,7 +144,7 @@ export function Orders(page) {
     orders = orders.filter((other) => other !== one);
     redraw();
   };
-  return h("div.orders", { role: "log", "aria-label": "Your orders" },
+  return h("div.orders", { role: "log", "aria-label": "Your requests" },
     orders.slice(-MOST).map((one) =>
       h("div.order", { key: one.key, class: one.state }, h("i"),
         h("div", h("b", one.title), h("small", one.state === "done" ? one.text || "Done" : one.text || "Sent")),

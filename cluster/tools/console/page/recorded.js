@@ -13,7 +13,7 @@ import { Run } from "./run.js";
 export const lacking = {
   main: (/** @type {Page} */ { run, state }) =>
     nothing(`This run has no record of ${run.about.lacks[state.view]}`,
-      "It was recorded without pictures. Record it again to see everything.", "fusion sim FILE --for 10m --out DIR"),
+      "It was recorded without the state history that this page needs. Record it again to see everything.", "fusion sim FILE --for 10m --out DIR"),
   side: () => null,
 };
 

@@ -13,7 +13,7 @@
 /** @type {{ [kind: string]: Word }} */
 const WORDS = {
   "host.disconnected": { what: "host", one: "is silent", many: "are silent", level: "warn" },
-  "host.dead": { what: "host", one: "gives no sign of life, also not to storage", many: "give no sign of life, also not to storage", level: "error" },
+  "host.dead": { what: "host", one: "sends no heartbeats, not even to storage", many: "send no heartbeats, not even to storage", level: "error" },
   "host.faulty": { what: "host", one: "is faulty", many: "are faulty", level: "error" },
   "host.reconnected": { what: "host", one: "is back", many: "are back" },
   "host.storage-less": { what: "host", one: "lost its storage", many: "lost their storage", level: "error" },
@@ -31,7 +31,7 @@ const WORDS = {
   "vm.failover.gave-up": { what: "VM", one: "is not started again", many: "are not started again", level: "error" },
   "vm.guest-fault": { what: "VM", one: "crashed, and boots again", many: "crashed, and boot again", level: "warn" },
   "vm.halted": { what: "VM", one: "ended without a request", many: "ended without a request", level: "warn" },
-  "vm.taken-over": { what: "VM", one: "goes on from its standby", many: "go on from their standbys", level: "warn" },
+  "vm.taken-over": { what: "VM", one: "failed over to its standby", many: "failed over to their standbys", level: "warn" },
   "vm.unprotected": { what: "VM", one: "lost its standby", many: "lost their standbys", level: "warn" },
   "vm.protected": { what: "VM", one: "has a standby", many: "have standbys" },
   "vm.migrate": { what: "VM", one: "was migrated", many: "were migrated", bad: "could not be migrated" },

@@ -33,9 +33,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Heartbeats of {{ $labels.host }} are late
-      description: 'The last one is {{ $value | humanizeDuration }} old on average, with an interval of
-        @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed ones it
-        counts as disconnected.'
+      description: 'The last heartbeat is {{ $value | humanizeDuration }} old on average, with an interval
+        of @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed heartbeats,
+        the host counts as disconnected.'
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
@@ -52,8 +52,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Host {{ $labels.host }} swaps memory of its VMs out
-      description: 'They need more than it has, and wait for pages that are read back: see ''fusion host
-        memory {{ $labels.host }}''. Move some away, or lower the ratio of the cluster.'
+      description: 'The VMs need more memory than the host has, and wait for pages to be swapped in: see
+        ''fusion host memory {{ $labels.host }}''. Migrate some VMs, or lower the overcommit ratio of
+        the cluster.'
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
@@ -69,9 +70,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Realtime VMs wait for processors on {{ $labels.host }}
-      description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM wants more than
-        its share, or the host has fewer processors than realtime vCPUs. Move some away.
+      summary: Realtime VMs wait for a CPU on {{ $labels.host }}
+      description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more than
+        its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
@@ -135,8 +136,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.pair }} has no standby'
-      description: Only one node has its records, and must not be lost. The other one is down, cut off
-        or too slow; it joins by itself once that is over.
+      description: Only the active node has the current data, so it must not be lost. The other node is
+        down, cut off or too slow; it rejoins automatically when it recovers.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
       manual: docs/guides/alerts.md#fusionnostandby
@@ -152,8 +153,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.pair }} does not reach the witness'
-      description: 'Roles cannot change: the standby cannot take over, and without it the active node
-        stands still. Check the arbiter, and the management network.'
+      description: 'Roles cannot change: the standby cannot take over, and the active node stops if it
+        loses the standby. Check the arbiter, and the management network.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
       manual: docs/guides/alerts.md#fusionwitnessaway
@@ -169,8 +170,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
-      description: Answers wait for it. The active node goes on alone after half a lease, unless it cannot
-        reach the witness either.
+      description: Answers wait for the standby. The active node continues alone after half a lease, unless
+        it cannot reach the witness either.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
       manual: docs/guides/alerts.md#fusionstandbylags
@@ -184,7 +185,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The standby of {{ $labels.pair }} has taken over
-      description: The node that was active fell silent. Nothing that it had acknowledged is lost.
+      description: The previously active node stopped responding. Nothing that it had acknowledged is
+        lost.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
       manual: docs/guides/alerts.md#fusiontakeover
@@ -201,7 +203,7 @@ groups:
     annotations:
       summary: '{{ $labels.node }} cannot write to its disk'
       description: It can be neither active nor the standby. Free space on its machine; the node then
-        joins by itself.
+        rejoins automatically.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
       manual: docs/guides/alerts.md#fusionnodediskfailed
@@ -217,7 +219,7 @@ groups:
     annotations:
       summary: The last copy of group {{ $labels.group }} is older than its interval
       description: The loss of its site would cost more data than the interval promises. The other site
-        is silent, or the link is too slow for what the VMs write.
+        does not respond, or the link is too slow for what the VMs write.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
       manual: docs/guides/alerts.md#fusionsitecopylate
@@ -249,8 +251,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The other site has taken group {{ $labels.group }} over
-      description: It did so while this site was silent, and lacks what the VMs wrote here after their
-        last copy.
+      description: It took over while this site did not respond, and lacks the data that the VMs wrote
+        here after their last copy.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
       manual: docs/guides/alerts.md#fusionsiteovertaken
@@ -280,7 +282,7 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})
-      description: '{{ $labels.host }} leaves it as it is. Reboot the VM, or change its response: ''fusion
+      description: '{{ $labels.host }} does not restart it. Reboot the VM, or change its response: ''fusion
         vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
@@ -316,8 +318,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} has no standby'
-      description: It would lose its memory with its host. No suitable host has room, or the copy is not
-        complete; 'fusion ft list' has the reason.
+      description: If its host fails, the VM loses its memory state. No suitable host has room, or the
+        copy is not complete; 'fusion ft list' has the reason.
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
@@ -333,7 +335,7 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Checkpoints of {{ $labels.vm_name }} are taken less often than wanted
+      summary: Checkpoints of {{ $labels.vm_name }} are taken less often than configured
       description: 'One every {{ $value | humanizeDuration }}: its guest writes memory faster than the
         migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
@@ -350,7 +352,7 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: VMs that are to {{ $labels.action }} by their plans have not yet
+      summary: VMs are overdue to {{ $labels.action }} by their plans
       description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
         name a VM and its reason.
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
@@ -367,8 +369,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Service {{ $labels.service }} is down
-      description: '{{ $value | humanizePercentage }} of its users have answers. ''fusion status'' names
-        the VMs that are silent, and their hosts.'
+      description: '{{ $value | humanizePercentage }} of its users get answers. ''fusion status'' names
+        the VMs that do not answer, and their hosts.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
       manual: docs/guides/alerts.md#fusionservicedown
@@ -418,9 +420,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Array {{ $labels.array }} is overloaded
-      description: Guests get {{ $value | humanizePercentage }} of the operations that they want, and
-        boot and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another
-        array.
+      description: Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot
+        and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another array.
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
       manual: docs/guides/alerts.md#fusionarrayoverloaded
@@ -452,7 +453,7 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Guest cluster {{ $labels.guest_cluster }} takes no entries
+      summary: Guest cluster {{ $labels.guest_cluster }} accepts no writes
       description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
         has the reason.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
@@ -500,7 +501,7 @@ groups:
     annotations:
       summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is down
       description: Its ports use the other uplinks of the host. Without any, its VMs reach only each other.
-        'fusion net trace client VM --port N' shows who is affected.
+        'fusion net trace client VM --port N' shows which VMs are affected.
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'

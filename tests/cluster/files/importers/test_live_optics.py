@@ -86,9 +86,7 @@ def test_vms_without_loads_share_the_mean_of_their_host(tmp_path: Path, fusion: 
 def test_means_of_hosts_are_compared_with_those_of_vms(tmp_path: Path, fusion: Fusion) -> None:
     busy = [["Host", "Average CPU (GHz)"], ["esx1", 12], ["esx2", 12]]
     ended = fusion("import", workbook(tmp_path, ESX_Performance=busy), str(tmp_path / "e.yaml"))
-    assert "use 60 % of their processors, and the VMs of the export 30 %" in " ".join(
-        ended.err.split()
-    )
+    assert "report 60 % CPU utilisation, but its VMs add up to 30 %" in " ".join(ended.err.split())
 
 
 def test_peaks_coincide_as_far_as_the_host_allows() -> None:

@@ -59,7 +59,7 @@ def test_loads_of_get_stat_reach_the_study(
     out = capsys.readouterr().out
     assert "measured loads: 1 VM, 1h from 2026-11-29 00:30, one each 30m" in out
     assert "no VM of that name: 1 (gone)" in out
-    assert "1 running VM without a measured load keeps that of the inventory (db)" in out
+    assert "1 running VM without a measured load keeps the load from the inventory (db)" in out
     web, *_ = load(str(file)).vms
     assert isinstance(web.spec.workload, Trace)
     assert (list(web.spec.workload.samples), web.spec.workload.interval_s) == ([10.0, 20.0], 1800.0)
@@ -168,7 +168,7 @@ def test_an_unknown_unit_is_asked_for(tmp_path: Path) -> None:
     with pytest.raises(InvalidInput, match=r"0\.2 to 0\.4; add --load-unit mhz"):
         joined(tmp_path, text)
     assert loads_of(joined(tmp_path, text, unit="cores")) == {"web-01": [10.0, 20.0]}
-    with pytest.raises(InvalidInput, match="'hours' is no unit of loads"):
+    with pytest.raises(InvalidInput, match="'hours' is not a unit of load"):
         joined(tmp_path, text, unit="hours")
 
 
@@ -299,7 +299,7 @@ def test_identities_count_only_if_names_confirm_them(tmp_path: Path) -> None:
     [
         ("", "is empty"),
         ("hello\n", "has no times"),
-        ("time,vm,memory [MiB]\n0,web-01,3\n", "no column with loads of processors"),
+        ("time,vm,memory [MiB]\n0,web-01,3\n", "no column with CPU loads"),
         ("time,vm,cpu [MHz]\n0,web-01,3\n60,web-01,x\n", "line 3, column 'cpu .MHz.': 'x' is not"),
         ("time,vm,cpu [MHz]\n0,x,3\n", "no VM gets a load: no VM of that name: 1 .x."),
         (
@@ -309,7 +309,7 @@ def test_identities_count_only_if_names_confirm_them(tmp_path: Path) -> None:
         ("time,vm,cpu [%]\n0,web-01,3\n0,web-01,9\n", "no VM gets a load: several different loads"),
         ('{"data": {"result": [{"metric": {}, "value": [0, "1"]}]}}', "ask .* with query_range"),
         ('{"data": {"result": [{"metric": {"vm": "a"}, "values": [1]}]}}', "not a load at a time"),
-        ('{"status": "error", "error": "bad query"}', "has an error of Prometheus.* bad query"),
+        ('{"status": "error", "error": "bad query"}', "contains a Prometheus error.* bad query"),
         ('{"data": {"result": [', "is not complete JSON"),
     ],
 )
@@ -327,7 +327,9 @@ def test_readings_of_other_days_are_left_out(tmp_path: Path) -> None:
     found = joined(tmp_path, text)
     assert len(loads_of(found)) == 2
     assert found.joined is not None
-    assert found.joined.left_out == {"readings on other days than the rest only": ["db"]}
+    assert found.joined.left_out == {
+        "readings only on days that the other VMs do not cover": ["db"]
+    }
 
 
 def test_rarer_readings_are_no_gaps(tmp_path: Path) -> None:
@@ -393,5 +395,5 @@ def test_a_zone_or_a_unit_that_changes_is_refused_with_its_place(tmp_path: Path)
     text = "time,vm,cpu\n2026-11-29 00:30 CET,web-01,10 %\n2026-11-29 01:30 {},web-01,{}\n"
     with pytest.raises(InvalidInput, match=r"line 3, column 'time'.* not known, XYZ; write UTC"):
         joined(tmp_path, text.format("XYZ", "20 %"))
-    with pytest.raises(InvalidInput, match=r"line 3, column 'cpu': '20 MHz' has another unit"):
+    with pytest.raises(InvalidInput, match=r"line 3, column 'cpu': '20 MHz' has a different unit"):
         joined(tmp_path, text.format("CET", "20 MHz"))

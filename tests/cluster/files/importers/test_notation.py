@@ -179,8 +179,8 @@ def test_prices_may_have_units_day_numbers_and_totals(tmp_path: Path, lines: tup
 @pytest.mark.parametrize(
     ("cells", "note"),
     [
-        ("n/a|2|3|4|5|6|7|8", "(B2) has no value; the next one counts"),
-        ("1|2|3|4|5|6|7|", "(B9) has no value; the one before counts"),
+        ("n/a|2|3|4|5|6|7|8", "(B2) has no value; the next value is used"),
+        ("1|2|3|4|5|6|7|", "(B9) has no value; the previous value is used"),
     ],
 )
 def test_a_day_with_an_empty_end_is_a_whole_day(tmp_path: Path, cells: str, note: str) -> None:

@@ -78,7 +78,10 @@ def test_vms_of_hosts_that_are_not_exported_have_the_load_of_the_others(tmp_path
     assert vms["db"].initial_host == ""
     assert vms["db"].spec.workload == Constant(20)  # that of the host that seems to have no VM
     text = import_export(source).text
-    assert "1 of 3 VMs have no first host, as theirs are not in the export (old-esx-02)" in text
+    assert (
+        "1 of 3 VMs have no initial host, since their hosts are not in the export (old-esx-02)"
+        in text
+    )
     # Without such a host, its own is as busy as that of the cluster: 4 cores, for 8 vCPUs.
     hosts = "".join(line for line in HOSTS.splitlines(True) if "esx-02" not in line)
     source = export(tmp_path / "csv", vInfo=VMS, vHost=hosts)
@@ -89,7 +92,7 @@ def test_vms_of_hosts_that_are_not_exported_have_the_load_of_the_others(tmp_path
     # Without any load of hosts, it has the usual one, which the file states.
     source = export(tmp_path / "csv", vInfo=VMS, vHost=hosts.replace(",16,25,", ",16,,"))
     assert imported(source, tmp_path).vms[1].spec.workload == Constant(10)
-    assert "usual load of 10 % (2)" in import_export(source).text
+    assert "default load of 10 % (2)" in import_export(source).text
 
 
 def test_nothing_follows_from_assumed_loads_and_those_of_one_instant(tmp_path: Path) -> None:
@@ -130,7 +133,7 @@ def test_a_vm_with_more_vcpus_than_cores_gets_as_many_as_its_largest_host(tmp_pa
     source = export(tmp_path / "csv", vInfo=wide)
     result = import_export(source)
     assert imported(source, tmp_path).vms[1].spec.vcpus == 16
-    assert "# 20 vCPUs there" in result.text
+    assert "# 20 vCPUs in the export" in result.text
     assert (result.exported["vcpus"], totals(result.inventory)["vcpus"]) == (23, 19)
 
 

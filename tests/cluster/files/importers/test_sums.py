@@ -36,17 +36,17 @@ def test_the_load_is_in_mhz_whatever_the_vm_may_use(tmp_path: Path) -> None:
 def test_zeros_on_a_busy_host_were_not_measured(tmp_path: Path) -> None:
     found = imported(tmp_path, 0)
     assert [vm.used_mhz for vm in found.vms] == [8000, 8000]
-    assert any("a load of 0 was not measured" in each for each in found.assumptions)
+    assert any("a load of 0 counts as not measured" in each for each in found.assumptions)
 
 
 @pytest.mark.parametrize(
     ("changed", "sentence"),
     [
-        ({"used": 200}, "hosts use 40 % of their processors, and the VMs of the export 1 %"),
-        ({"used": 16000}, "hosts use 40 % of their processors, and the VMs of the export 80 %"),
-        ({"memory": 60}, "hosts use 60 % of their memory, and the VMs of the export have 25 %"),
-        ({"vms": 10}, "hosts count 10 VMs, and the export lists 2"),
-        ({"vCluster": "Name,NumHosts\nprod,3\n"}, "3 hosts according to the export, which lists 1"),
+        ({"used": 200}, "hosts report 40 % CPU utilisation, but its VMs add up to 1 %"),
+        ({"used": 16000}, "hosts report 40 % CPU utilisation, but its VMs add up to 80 %"),
+        ({"memory": 60}, "hosts report 60 % memory utilisation, but its VMs add up to 25 %"),
+        ({"vms": 10}, "hosts report 10 VMs, but the export lists 2"),
+        ({"vCluster": "Name,NumHosts\nprod,3\n"}, "reports 3 hosts for it, but lists 1"),
         ({"vInfo": f"{VMS}Total,,20,32768,,\n"}, "(C4): the total is 20, and the rows have 16"),
     ],
 )

@@ -180,9 +180,9 @@ def test_a_note_names_the_day_that_counts(tmp_path):
         tmp_path, "time,price\n2024-05-01 00:00,0.1\n2024-05-01 12:00,\n2024-05-01 18:00,0.3\n"
     )
     assert notes == [
-        "0.csv: 1 price value missing; the one before counts",
-        "0.csv has no price for 2025-02-01 00:00; that of the same hour counts, from 2024-05-01 "
-        "00:00 on",
+        "0.csv: 1 price value missing; the previous value is used",
+        "0.csv has no price for 2025-02-01 00:00; the value of the same hour is used, from "
+        "2024-05-01 00:00 on",
     ]
 
 
@@ -196,7 +196,7 @@ def test_a_note_names_tables_in_several_time_zones(tmp_path):
     carbon = "Datetime (UTC),carbon\n2025-02-01 00:00,400\n"
     _, notes = tariff(tmp_path, price, carbon)
     assert notes == [
-        "0.csv in CET/CEST, 1.csv in UTC: times count as they are written, so that one of them is "
-        "some hours off"
+        "0.csv in CET/CEST, 1.csv in UTC: times are used as written, so one of them is off by "
+        "some hours"
     ]
     assert not tariff(tmp_path, price)[1]

@@ -173,7 +173,7 @@ def test_unusable_files_are_refused_with_a_remedy(tmp_path: Path) -> None:
         import_export(cut)
     text = tmp_path / "notes.txt"
     text.write_text("hosts: 5")
-    with pytest.raises(InvalidInput, match="no export that can be imported"):
+    with pytest.raises(InvalidInput, match="neither an export that can be imported"):
         import_export(text)
 
 

@@ -366,8 +366,8 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
         ),
         (
             write("a.csv", "time,vm,load\n0,a,80\n"),
-            "t, line 1, column 'vm': there is no column cpu beside it; name the column with the "
-            "loads so",
+            "t, line 1, column 'vm': there is no column cpu beside it; give that name to the "
+            "column with the loads",
         ),
         (
             write("a.csv", 'time,cpu,vcpus,mhz,memory [GiB]\n0,5,2,2400,"1,024"\n'),
@@ -414,8 +414,8 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
         ),
         (
             write("a.csv", "time,cpu,vcpus\n0,5,-2\n"),
-            "t, line 2, column 'vcpus': '-2' is no number of vCPUs; write a whole "
-            "number up to 4096",
+            "t, line 2, column 'vcpus': '-2' is not a number of vCPUs; write a whole number up to "
+            "4096",
         ),
         (
             write("a.csv", "vmid,cpu,memory,time,type\n0,1,2,9,0\n1,1,2,3,0\n"),

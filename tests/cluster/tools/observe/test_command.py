@@ -216,7 +216,7 @@ def empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("out/seed-1/manifest.json", "observe out", "such as 'fusion observe out/seed-1'"),
         ("out/summary.csv", "observe out", "studies have no metrics"),
         ("out/report.json", "observe out", "a report, not the record of a run"),
-        ("out/picture.bin", "observe out", "this run goes on, or was cut off"),
+        ("out/picture.bin", "observe out", "this run is still going, or was cut off"),
         ("out/manifest.json", "observe out", "prometheus is not installed: install the package"),
         ("", "chaos run a-site-dies --observe", "--observe: only with --world live"),
         ("", "chaos run a-site-dies --world live --observe", "prometheus is not installed"),

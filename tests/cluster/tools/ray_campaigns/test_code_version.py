@@ -20,12 +20,12 @@ OWN = code_version()
         (OWN, ""),
         (
             replace(OWN, versions={**OWN.versions, "numpy": "1.0"}, files="", rounding=""),
-            "it has another version of the emulator: numpy 1.0 in place of "
+            "it has a different version of the emulator: numpy 1.0 in place of "
             + OWN.versions["numpy"],
         ),
         (
             replace(OWN, files="", rounding=""),
-            "it has another version of the emulator: some of its files differ",
+            "it has a different version of the emulator: some of its files differ",
         ),
         (replace(OWN, rounding=""), "its processor rounds differently"),
     ],

@@ -59,7 +59,7 @@ def build(
     )
     core.published.gauge(
         "fusion_vrm_vms_due",
-        "VMs that are to hibernate or to wake by their plans, and have not yet",
+        "VMs that are overdue to hibernate or to wake by their plans",
         due.counts,
         "action",
     )

@@ -75,7 +75,7 @@ function waysOf({ run, time }, vm) {
       why: back ? `after a failure; ${gap ? "no answer" : "down"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", boots there") });
   }
   for (const { at, vm: who, from, to } of takeovers(run.about))
-    if (who === vm && at <= time) found.push({ at, from, to, level: "warn", why: "went on from its standby" });
+    if (who === vm && at <= time) found.push({ at, from, to, level: "warn", why: "failed over to its standby" });
   for (const move of movesUntil(run, time))
     if (move.vm_name === vm && stateAt(move, time) === "moved")
       found.push({ at: move.ended ?? 0, from: move.source, to: move.destination, level: "info", why: move.pause ? `migrated; downtime ${seconds(move.pause)}` : "migrated" });

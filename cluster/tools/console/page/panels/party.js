@@ -64,7 +64,7 @@ function groupOffers({ name: group, state, served_by: from, copied_to: site, cop
   return [
     reached ? offer(label, `${from} stops the VMs and sends the last changes, so that nothing is lost. Then they start at ${site}.`, { do: "site.fail-over" })
       : offer(`Force a fail-over to ${site}`, `${from} does not answer ${site}. All changes that ${site} has no copy of are lost.`, { do: "site.fail-over", force: true }, true),
-    ...(state === "overtaken" ? [] : [offer("Test", `The copies start at ${site} in a network of their own, and are removed. Production goes on.`, { do: "site.test" })]),
+    ...(state === "overtaken" ? [] : [offer("Test", `The copies start at ${site} in a network of their own, and are removed. Production keeps running.`, { do: "site.test" })]),
   ];
 }
 

@@ -132,6 +132,6 @@ export function Find(page) {
             "aria-selected": String(i === chosen), onclick: () => show(entry) }, h("span", entry.name),
             h("span.quiet", entry.kind))
         ),
-        found.length > SHOWN && h("p.quiet", `${number(found.length - SHOWN)} more; go on typing`),
+        found.length > SHOWN && h("p.quiet", `${number(found.length - SHOWN)} more; keep typing`),
         !found.length && h("p.quiet", "Nothing has that name or address.")));
 }

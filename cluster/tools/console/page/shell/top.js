@@ -41,5 +41,5 @@ function When({ run, frame, time, state, trouble, go }) {
       `${ago < 60 ? plural(ago, "second") : plural(ago / 60, "minute")} ago`);
   if (trouble) return h("span.when", "not connected");
   if (run.about.time?.paused) return h("span.when", "paused");
-  return frame.gap ? h("span.when", "no news") : h("span.when.live", "live");
+  return frame.gap ? h("span.when", "no updates") : h("span.when.live", "live");
 }

@@ -39,7 +39,7 @@ export function main(page) {
   if (!now) {
     const { level, summary } = healthAt(run, time);
     return level === "ok"
-      ? nothing("No outage so far", run.live ? "Choose a host on the map to inject a fault. All that users lose appears here, second by second." : "Users have lost nothing up to this second.")
+      ? nothing("No outage so far", run.live ? "Choose a host on the map to inject a fault. Every outage appears here, second by second." : "Users have had no outage up to this second.")
       : nothing(summary, "No outage of users is measured up to this second.");
   }
   const { outage, lines, first, span, gaps } = now, share = (/** @type {number} */ t) => Math.max(0, Math.min(100, (t - first) / span * 100)),
@@ -107,7 +107,7 @@ function Sentence({ run, time }, { outage, lines, over, gaps }) {
       && h("small", hit
         ? `${number(hit)} of ${plural(watched, "client")} had no answer, the longest for ${exact(longest)}${still ? `; ${number(still)} still ${still === 1 ? "waits" : "wait"}` : ""}.`
         : "Clients noticed nothing."),
-    went > 0 && h("small", `${plural(went, "protected VM")} went on at once from ${went === 1 ? "its standby" : "their standbys"}.`));
+    went > 0 && h("small", `${plural(went, "protected VM")} failed over at once to ${went === 1 ? "its standby" : "their standbys"}.`));
 }
 
 /** Clients without an answer, second by second, for each service. @param {Page} page @param {NonNullable<ReturnType<typeof read>>} now @param {(...parts: any[]) => any} lane */
@@ -127,7 +127,7 @@ function Services({ run, time }, { gaps, first, span }, lane) {
       lane(heights.map((share, i) =>
         share > 0 && h("i.bar", { style: `left:${i / bars * 100}%;width:calc(${100 / bars}% - 1px);height:${Math.min(1, share) * 100}%` })
       )), h("em", `${number(clients)} of ${number(all)}`));
-  }), hit.length > SERVICES && h("p.quiet", `${hit.length - SERVICES} more services had fewer.`)];
+  }), hit.length > SERVICES && h("p.quiet", `${hit.length - SERVICES} more services were less affected.`)];
 }
 
 /** The reason that all VMs share which are not started again. @param {Line[]} lines */
@@ -146,8 +146,8 @@ const ticks = (span) => {
 };
 
 /** The phases of `fusion failover list`, in three steps. @type {[kind: string, name: string, phases: number[], why: string][]} */
-const STEPS = [["silent", "Silent", [0], "Three reports are missing, and storage confirms that the host is gone."],
-  ["waits", "Waits", [1, 2, 3], "Storage makes sure that no old copy writes. Then each VM gets a new host."],
+const STEPS = [["silent", "Silent", [0], "Heartbeats are missing, and storage confirms that the host is down."],
+  ["waits", "Waits", [1, 2, 3], "Storage fences the old instances, so that they cannot write. Then each VM gets a new host."],
   ["boots", "Boots", [4, 5], "The VM starts, and its clients get answers."]];
 
 /** @param {Page} page */
