@@ -396,7 +396,7 @@ def test_a_state_outlives_its_datacenter(dc, told):
 
 def test_a_state_replaces_no_other_folder(dc, tmp_path):
     (tmp_path / "notes.txt").write_text("mine")
-    with pytest.raises(Refused, match="no saved state"):
+    with pytest.raises(Refused, match="not a saved state"):
         dc.save_state(tmp_path)
     for wrong in ("", "a b", 3, None):
         with pytest.raises(InvalidInput):
