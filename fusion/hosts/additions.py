@@ -134,11 +134,13 @@ def _mistakes_of_values(change: HostChange) -> Iterator[str]:
 
 def _mistakes_of_host(datacenter: Datacenter, host: HostSpec) -> Iterator[str]:
     if host.dom0.vcpus >= host.cpus:
-        yield f"cores: Dom0 has {host.dom0.vcpus} vCPUs, which leave VMs none of {host.cpus}"
+        yield (
+            f"cores: Dom0 has {host.dom0.vcpus} vCPUs, which leaves none of the {host.cpus} for VMs"
+        )
     if host.dom0.memory_bytes >= host.memory_bytes:
         yield (
-            f"memory: Dom0 has {format_size(host.dom0.memory_bytes)}, which leave VMs nothing of "
-            f"{format_size(host.memory_bytes)}"
+            f"memory: Dom0 has {format_size(host.dom0.memory_bytes)}, which leaves nothing of the "
+            f"{format_size(host.memory_bytes)} for VMs"
         )
     if host.cores % host.numa.nodes:
         yield f"numa_nodes: {host.cores} cores cannot be divided evenly among {host.numa.nodes}"

@@ -37,7 +37,7 @@ def switch_violations(
         if nics and nic not in nics:
             close = closest(nic, nics)
             hint = f"did you mean {close}?" if close else f"there is: {', '.join(nics)}"
-            yield Violation("uplinks", f"{nic!r} is a network card of no host; {hint}")
+            yield Violation("uplinks", f"{nic!r} is not a network card of any host; {hint}")
         elif nic in taken:
             yield Violation(
                 "uplinks",

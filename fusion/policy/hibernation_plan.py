@@ -190,7 +190,7 @@ def plan_violations(plan: HibernationPlan, *, gpu: bool) -> Iterator[Violation]:
     if plan.idle_s and not LEAST_IDLE_S <= plan.idle_s < math.inf:
         yield Violation(
             "hibernation.idle",
-            f"{plan.idle_s:g} s is no time after which a VM is idle",
+            f"{plan.idle_s:g} s is too short as an idle time",
             f"write at least {format_duration(LEAST_IDLE_S)}",
         )
     if not 0 < plan.idle_percent <= 100:

@@ -211,7 +211,7 @@ def value_violations(spec: VmSpec) -> Iterator[Violation]:
     if not 0 < spec.vcpu_mhz < math.inf:
         yield Violation("vcpu_mhz", f"{spec.vcpu_mhz:g} is not a speed", "write for example 2600")
     if spec.memory_bytes < 1:
-        yield Violation("memory", "a VM needs some", "write for example 4GiB")
+        yield Violation("memory", "a VM needs memory", "write for example 4GiB")
     for field, duration_s in (("boot", spec.boot_s), ("shutdown", spec.shutdown_s)):
         if not 0 <= duration_s < math.inf:
             yield Violation(field, f"{duration_s:g} is not a duration", "write for example 10s")
@@ -280,7 +280,7 @@ def scale_violations(
     if bounds is None:
         return
     if not 1 <= bounds.least <= bounds.most:
-        yield Violation("auto_scale", f"{bounds} are no bounds", "write for example 2..8")
+        yield Violation("auto_scale", f"{bounds} is not a valid range", "write for example 2..8")
     elif not bounds.least <= vcpus <= bounds.most:
         yield Violation(
             "auto_scale",
@@ -290,7 +290,7 @@ def scale_violations(
     elif system is GuestSystem.OTHER:
         yield Violation(
             "auto_scale",
-            "a guest of another system than linux and windows takes no vCPUs while it runs",
+            "only linux and windows guests can get more vCPUs while they run",
             "leave it out, or change the guest",
         )
 
@@ -335,7 +335,7 @@ def load_violations(load: DiskLoad | None, place: str) -> Iterator[Violation]:
         if not (0 <= rate.iops < math.inf and 0 <= rate.bytes_s < math.inf):
             yield Violation(
                 field,
-                f"{rate.iops:g} IOPS and {rate.bytes_s:g} bytes a second are no load",
+                f"{rate.iops:g} IOPS and {rate.bytes_s:g} bytes a second are not a valid load",
                 "write 0 or more",
             )
         if not 0 <= rate.read_share <= 1:

@@ -138,7 +138,7 @@ class LiveInjector:
         try:
             await self._handler(written.fault.kind).end(written, self._others(written))
         except TimeoutError as error:
-            raise FusionError(f"{written.fault} cannot be undone: it takes too long") from error
+            raise FusionError(f"{written.fault} cannot be healed: it takes too long") from error
         self._healed.keep(name, written.fault, until_s, self._book.struck(name))
         self._book.remove(name)
 

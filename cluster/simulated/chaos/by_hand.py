@@ -86,7 +86,7 @@ class SimulatedFaults:
             async with self.clock.timeout(BACK_S):
                 await injector.heal(inner)
         except TimeoutError as error:
-            raise FusionError(f"{started.fault} cannot be undone: it takes too long") from error
+            raise FusionError(f"{started.fault} cannot be healed: it takes too long") from error
         del self._started[name]
 
     async def health(self, name: str) -> Health:

@@ -77,7 +77,7 @@ def _check_links(values: dict[str, Any], named: Callable[[str], str]) -> None:
     for plane in values.get("planes", ()):
         if plane not in PLANES:
             raise InvalidInput(
-                f"{named('planes')}: {plane!r} is no plane; there are {', '.join(PLANES)}"
+                f"{named('planes')}: {plane!r} is not a plane; there are {', '.join(PLANES)}"
             )
     if "direction" in values:
         if values["direction"] not in list(Direction):

@@ -38,7 +38,7 @@ def _record(fault: Fault) -> dict[str, Any]:
 
 def _fault(record: object, place: str) -> Fault:
     if not isinstance(record, Mapping):
-        raise InvalidInput(f"{place}: this is no fault; write kind, at_s, lasts_s and targets")
+        raise InvalidInput(f"{place}: this is not a fault; write kind, at_s, lasts_s and targets")
     kind: FaultKind = _value(record, "kind", place, _COMMON["kind"])
     spec, (readers, required) = kind.spec, _parameters(kind)
     known = (*_COMMON, *readers)

@@ -46,7 +46,7 @@ def find_problem(parameters: Parameters) -> InvalidFault | None:
     match parameters:
         case LinkFault(planes=()):
             return InvalidFault(
-                ("planes",), "strikes no plane", "name some, or leave it out for all"
+                ("planes",), "affects no plane", "name some, or leave it out for all"
             )
         case LinkImpairment(latency_s=0.0, jitter_s=0.0, loss=0.0, duplication=0.0):
             return InvalidFault(("latency_s", "loss"), "impairs nothing")
@@ -57,11 +57,11 @@ def find_problem(parameters: Parameters) -> InvalidFault | None:
         case BandwidthLimit() if set(parameters.planes) == {"migration"}:
             return InvalidFault(
                 ("planes",),
-                "does not slow migrations down, whose pages are counted and hardly sent",
+                "does not slow migrations down, since the transfer of their pages is only modelled",
                 "limit them by migration_network of the hosts, or name other planes",
             )
         case Turns() if not (parameters.down_s and parameters.up_s):
-            return InvalidFault(("down_s", "up_s"), "never turns")
+            return InvalidFault(("down_s", "up_s"), "needs a time down and a time up")
         case ClockOffset(offset_s=0.0):
             return InvalidFault(("offset_s",), "changes no clock")
         case MemoryHog(rate_bytes_s=0.0):
@@ -76,7 +76,7 @@ def find_problem(parameters: Parameters) -> InvalidFault | None:
             return InvalidFault(("percent",), reason, remedy)
         case DatastoreFill() | StolenCpu() if not 0 < parameters.percent <= 100:
             whole = (
-                "a datastore" if isinstance(parameters, DatastoreFill) else "a host's processors"
+                "a datastore" if isinstance(parameters, DatastoreFill) else "a host's CPU capacity"
             )
             reason = f"cannot take {parameters.percent:g} % of {whole}"
             return InvalidFault(("percent",), reason, "write more than 0, at most 100")

@@ -39,7 +39,7 @@ def port_group_limits(group: PortGroup, groups: int) -> Iterator[tuple[str, str]
 def subnet_limits(subnet: Subnet) -> Iterator[tuple[str, str]]:
     """Yield the limits that a subnet with a valid network exceeds."""
     if not 1 < len(parse_network(subnet.network)) <= 1 << 31:
-        yield "network", f"{subnet.network} is no subnet; write a prefix from 1 to 31"
+        yield "network", f"{subnet.network} is not a subnet; write a prefix from 1 to 31"
     if len(subnet.reserved) > MOST_RESERVED:
         yield (
             "reserved",

@@ -163,4 +163,6 @@ def hours_in(text: str) -> list[int]:
         begin, end = int(first), int(last) if dash else int(first) + 1
         if begin < HOURS and end <= HOURS and begin != end:
             return [hour % HOURS for hour in range(begin, end if end > begin else end + HOURS)]
-    raise InvalidInput(f"{text[:40]!r} is no part of a day; write hours from 0 to 24 such as 8-18")
+    raise InvalidInput(
+        f"{text[:40]!r} is not a range of hours; write hours from 0 to 24 such as 8-18"
+    )

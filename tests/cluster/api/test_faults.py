@@ -146,7 +146,7 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
         (["slow_link", "cna-1"], {}, "slow_link impairs nothing"),
         (["slow_link", "cna-1"], {"latency": float("nan")}, "latency: "),
         (["slow_host", "cna-1"], {"percent": float("nan")}, "percent: "),
-        (["partition", "cna-1"], {"planes": "air"}, "planes: 'air' is no plane"),
+        (["partition", "cna-1"], {"planes": "air"}, "planes: 'air' is not a plane"),
         (["partition", "cna-1"], {"peers": []}, "peers: name some"),
         (["partition", "cna-1"], {"direction": "up"}, "direction: 'up' is not one of"),
         (["uplink_down", "cna-1.eth0"], {}, "needs a distributed switch"),

@@ -292,7 +292,10 @@ def test_a_size_is_changed_now_or_at_the_next_restart(served: ServedVrm, fusion:
         (("vm", "create", "x", "--percent", "12,5"), "'12,5' has a comma; write 12.5"),
         (("vm", "create", "x", "--vcpus", "0"), "'--vcpus'"),
         (("vm", "set", "web-01"), "nothing to change: give --cpu-shares"),
-        (("vm", "set", "web-01", "--auto-scale", "8..2"), "--auto-scale: 8..2 are no bounds"),
+        (
+            ("vm", "set", "web-01", "--auto-scale", "8..2"),
+            "--auto-scale: 8..2 is not a valid range",
+        ),
         (("vm", "set", "web-01", "--guest", "beos"), "--guest: 'beos' is not one of linux"),
         (("vm", "attach", "web-01"), "give either --nic or --gpu"),
         (("vm", "attach", "web-01", "--nic", "a", "--gpu", "b"), "give either --nic or --gpu"),

@@ -167,7 +167,7 @@ def test_a_firewall_rule_is_read_as_it_is_written(text: str) -> None:
         ),
         (
             ("switch", "set", "production", "--uplinks", "eth7"),
-            "'eth7' is a network card of no host",
+            "'eth7' is not a network card of any host",
         ),
         (("switch", "remove", "production"), "it has port group default"),
         (("mirror", "add", "web-1", "--to", "web-1"), "a mirror cannot copy a port to itself"),

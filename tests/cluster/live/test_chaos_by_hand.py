@@ -20,7 +20,10 @@ from cluster.cli.terminal.exits import ExitCode
         ("slow_link cna-01", "slow_link impairs nothing; write for example --latency 200ms"),
         ("slow-link cna-01 --latency soon", "--latency: 'soon' is not a"),
         ("host_crash cna-01 --loss 0.5", "host_crash has no --loss; leave it out"),
-        ("partition cna-01 --plane astral", "--plane: 'astral' is no plane; there are management"),
+        (
+            "partition cna-01 --plane astral",
+            "--plane: 'astral' is not a plane; there are management",
+        ),
         ("load_burst web-01", "load_burst: write --percent, for example --percent 50"),
         ("slow_host cna-01", "slow_host: write --percent, for example --percent 50"),
         ("slow_host cna-01 --percent 120", "Invalid value for '--percent': 120 is over 100 %"),
@@ -41,9 +44,12 @@ from cluster.cli.terminal.exits import ExitCode
         ("load_burst web-01 --percent 0", "--percent: load_burst adds no load; write for"),
         (
             "bandwidth cna-01 --bandwidth 1Mbit/s --plane migration",
-            "--plane: bandwidth does not slow migrations down, whose pages are counted and",
+            "--plane: bandwidth does not slow migrations down, since the transfer of their pages",
         ),
-        ("flapping cna-01 --down 2s --up 0s", "flapping never turns; write for example --down 2s"),
+        (
+            "flapping cna-01 --down 2s --up 0s",
+            "flapping needs a time down and a time up; write for example --down 2s",
+        ),
         ("guest_memory_hog web-01", "guest_memory_hog: write --rate, for example --rate 500MiB/s"),
         ("host_crash cna-01 --for ages", "--for: 'ages' is not a"),
     ],

@@ -316,7 +316,7 @@ def test_a_switch_waits_for_a_slow_array():
     [
         ("failover", "order", "", "there is no guest cluster 'order'"),
         ("failover", "orders", "db-1", "db-1 is active, and only a standby can take over"),
-        ("failover", "orders", "web", "'web' is no member of orders"),
+        ("failover", "orders", "web", "'web' is not a member of orders"),
         ("together", "orders", "", "all members of orders serve together"),
     ],
 )

@@ -129,7 +129,7 @@ def test_settings_change_at_runtime_and_survive_a_restart() -> None:
         (["balancing.criterion"], {"criterion": "luck"}, "'luck' is not possible"),
         (["balancing.interval_s"], {"interval_s": 1.0}, "too short"),
         (["balancing.overload"], {"overload": "mde"}, "overload: there is no policy 'mde'"),
-        (["balancing.colour"], {}, "is no setting"),
+        (["balancing.colour"], {}, "is not a setting"),
         ([], {}, "mask: empty"),
     ],
 )

@@ -134,5 +134,5 @@ def test_impossible_limits_and_loads_are_refused(wrong: float) -> None:
         with pytest.raises(grpc.aio.AioRpcError, match="is not a limit"):
             send(dc, VolumesStub, "LimitVolume", limit)
         load = common_pb2.DiskLoad(works=common_pb2.DiskRate(iops=wrong))
-        with pytest.raises(grpc.aio.AioRpcError, match="are no load"):
+        with pytest.raises(grpc.aio.AioRpcError, match="are not a valid load"):
             send(dc, VolumesStub, "LoadVolume", pb.LoadVolumeOrder(volume=SECOND, disk=load))

@@ -78,4 +78,6 @@ def _check_paths(mask: FieldMask) -> None:
     for path in mask.paths:
         known = path.startswith(("balancing.", "power.")) or path in ("balancing", "power")
         if not known or not FieldMask(paths=[path]).IsValidForDescriptor(descriptor):
-            raise InvalidInput(f"mask: {path!r} is no setting; write for example power.automation")
+            raise InvalidInput(
+                f"mask: {path!r} is not a setting; write for example power.automation"
+            )

@@ -81,7 +81,7 @@ def _successor(condition: Condition, wanted: str) -> str:
     cluster, standbys = condition.cluster, condition.having(Role.STANDBY)
     if wanted and wanted not in cluster.vms:
         members = ", ".join(cluster.vms)
-        raise NotFound(f"{wanted!r} is no member of {cluster.name}; its members are {members}")
+        raise NotFound(f"{wanted!r} is not a member of {cluster.name}; its members are {members}")
     if cluster.together:
         raise Refused(f"all members of {cluster.name} serve together, so there is no standby")
     if wanted and wanted not in standbys:

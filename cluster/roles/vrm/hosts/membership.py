@@ -66,8 +66,8 @@ class HostMembership:
         self._check_rules(host)
         if not self.admission.resync.over:
             raise Refused(
-                f"host {name} cannot be removed yet: how much room there is will be known once "
-                "all hosts have reported to the VRM; try again then"
+                f"host {name} cannot be removed yet: the free capacity is unknown until all hosts "
+                "have reported to the VRM; try again then"
             )
         self.admission.check_without(host)
 

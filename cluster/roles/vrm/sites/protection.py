@@ -55,7 +55,7 @@ class GroupProtection:
     def pair(self, site: str, address: str, bandwidth_bps: float = 0.0) -> None:
         """Store the other site. Raises ``InvalidInput`` and ``Refused``."""
         if not site or site == self.partner.here:
-            raise InvalidInput(f"site: {site!r} is no other datacenter")
+            raise InvalidInput(f"site: {site!r} is not another datacenter")
         if not 0.0 <= bandwidth_bps < math.inf:
             raise InvalidInput("bandwidth: give a rate such as 1Gbit/s")
         other = self.log.other

@@ -44,15 +44,15 @@ def check_certificate(file: Path, names: Sequence[str] | None, remedy: str, repo
         chain = x509.load_pem_x509_certificates(file.read_bytes())
         present = _names(chain[0])
     except (OSError, ValueError) as error:
-        reason = getattr(error, "strerror", None) or "it is no certificate"
+        reason = getattr(error, "strerror", None) or "it is not a certificate"
         report.add(Level.HIGH, CHECK, file, f"cannot be read: {reason}", remedy)
         return
     ends, now = [each.not_valid_after_utc for each in chain], datetime.now(UTC)
     end = max(ends) if names is None else min(ends)  # one authority may replace another
     if end <= now:
-        report.add(Level.HIGH, CHECK, file, f"ended on {end:%Y-%m-%d}", remedy)
+        report.add(Level.HIGH, CHECK, file, f"expired on {end:%Y-%m-%d}", remedy)
     elif end <= now + SOON:
-        report.add(Level.MEDIUM, CHECK, file, f"ends on {end:%Y-%m-%d}", remedy)
+        report.add(Level.MEDIUM, CHECK, file, f"expires on {end:%Y-%m-%d}", remedy)
     if (begin := chain[0].not_valid_before_utc) > now:
         report.add(Level.HIGH, CHECK, file, f"is not valid before {begin:%Y-%m-%d %H:%M}", remedy)
     if not present and names == [COMMON_NAME]:  # gRPC then takes the subject

@@ -70,7 +70,7 @@ def judge(state: RunState, process: Process, listeners: Sequence[Listener], repo
         if each.address.is_loopback:
             if not (known or of_ray):
                 remedy = "find the code that opens it, such as a policy, and remove that"
-                report.add(Level.LOW, CHECK, place, "is no port of the emulator", remedy)
+                report.add(Level.LOW, CHECK, place, "is not a port of the emulator", remedy)
         elif known and (each.port in secure or (state.tls and not each.address.is_unspecified)):
             continue
         elif not (of_ray and state.tls):  # several machines require Ray's token

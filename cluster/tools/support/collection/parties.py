@@ -72,7 +72,7 @@ def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Ans
             answers.silent |= dict.fromkeys(lost, f"has no power; its process {process} answers")
     for host in answers.documents.get(BMC, {}).get("hosts", ()):
         if host in answers.silent:
-            answers.silent[host] += "; power control has it as off"
+            answers.silent[host] += "; power control reports it as off"
     for each in (state.launcher, *state.programs):
         if not alive(each) or stopped(each):
             answers.silent[each.what] = _process_state(state, each.what)

@@ -102,7 +102,7 @@ def _by_state(title: str, rows: Iterable[Mapping[str, Any]], usual: Sequence[str
         names[state or "unknown"].append(row.get("spec", {}).get("name", ""))
     for state, found in names.items():
         if state not in usual:
-            yield f"{title} that the VRM has as {state}: {format_names(found, 12)}"
+            yield f"{title} that the VRM records as {state}: {format_names(found, 12)}"
 
 
 def _without_repeats(entries: Sequence[Entry]) -> list[Entry]:

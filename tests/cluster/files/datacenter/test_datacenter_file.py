@@ -629,7 +629,7 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         ),
         ("datastore: ds-1", "datastore: unknown key; did you mean volumes?"),
         ("nics: [{ip: 10.0.0.1}]", "nics[0].ip: unknown key; did you mean address?"),
-        ("auto_scale: yes", "auto_scale: 'true' are no bounds; write for example 2..8"),
+        ("auto_scale: yes", "auto_scale: 'true' is not a valid range; write for example 2..8"),
         ("boot: soon", "boot: 'soon' is not a duration; write for example 300s or 5m"),
         ("start: 1", "start: 1 is neither true nor false"),
         (

@@ -144,7 +144,8 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "switches: [{name: one, uplinks: [eth1]}]",
             "",
-            "networks.switches[0].uplinks: 'eth1' is a network card of no host; did you mean eth0?",
+            "networks.switches[0].uplinks: 'eth1' is not a network card of any host; did you mean "
+            "eth0?",
         ),
         (
             "",

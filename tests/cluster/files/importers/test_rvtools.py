@@ -210,7 +210,8 @@ def test_the_power_of_hosts_follows_from_their_processors(tmp_path: Path) -> Non
     ]
     assert [host.assumes_power for host in found.hosts] == [True, True, False]
     assert any(
-        "power of 2 of 3 hosts" in each for each in import_export(source).inventory.assumptions
+        "power curve of 2 of 3 hosts" in each
+        for each in import_export(source).inventory.assumptions
     )
 
 

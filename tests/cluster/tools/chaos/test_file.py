@@ -314,11 +314,12 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="bandwidth", bandwidth="1Gbit/s", planes="migration")]},
-            "faults[0].planes: bandwidth does not slow migrations down, whose pages are counted",
+            "faults[0].planes: bandwidth does not slow migrations down, since the transfer of "
+            "their pages",
         ),
         (
             {"faults": [a_fault(kind="partition", planes=[])]},
-            "faults[0].planes: partition strikes no plane; name some, or leave it out for all",
+            "faults[0].planes: partition affects no plane; name some, or leave it out for all",
         ),
         (
             {"faults": [a_fault(kind="load_burst", targets="web-01", percent=-5)]},
@@ -326,7 +327,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="flapping", down="2s", up="0s")]},
-            "faults[0]: flapping never turns; write for example down: 2s up: 5s",
+            "faults[0]: flapping needs a time down and a time up; write for example down: 2s up: "
+            "5s",
         ),
         (
             {
@@ -377,7 +379,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="slow_host", percent=120)]},
-            "faults[0].percent: slow_host cannot take 120 % of a host's processors; write more",
+            "faults[0].percent: slow_host cannot take 120 % of a host's CPU capacity; write more",
         ),
         (
             {"faults": [a_fault(kind="clock_offset", offset="soon")]},

@@ -136,8 +136,8 @@ def test_weak_passwords_and_roles_are_found(run, state, findings, fusion):
 @pytest.mark.parametrize(
     ("days", "name", "level", "text"),
     [
-        (0.5, "127.0.0.1", "high", "ended on"),
-        (20, "127.0.0.1", "medium", "ends on"),
+        (0.5, "127.0.0.1", "high", "expired on"),
+        (20, "127.0.0.1", "medium", "expires on"),
         (400, "elsewhere", "medium", "lacks the names by which clients reach it: 127.0.0.1"),
     ],
 )
@@ -156,7 +156,11 @@ def test_the_files_for_calls_between_machines_are_checked(state, findings, tmp_p
     Path(tls.key).chmod(0o640)
     replace(state, tls=asdict(tls)).save()
     found = [(each["place"], each["text"][:8]) for each in findings()]
-    assert found == [(tls.key, "has mode"), (tls.certificate, "ends on "), (tls.ca, "ends on ")]
+    assert found == [
+        (tls.key, "has mode"),
+        (tls.certificate, "expires "),
+        (tls.ca, "expires "),
+    ]
 
 
 def test_damaged_files_are_not_taken_for_good_ones(run, state, fusion):

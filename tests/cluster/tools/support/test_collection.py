@@ -333,7 +333,9 @@ def test_hosts_without_power_are_named_also_in_a_process_that_answers(run, colle
         now = section(collected(), "Now").strip()
     finally:
         server.stop(None).wait()
-    assert now == "cna-02: has no power; its process chassis answers; power control has it as off"
+    assert (
+        now == "cna-02: has no power; its process chassis answers; power control reports it as off"
+    )
 
 
 def test_values_of_the_wrong_type_cost_only_their_part(run, collected):

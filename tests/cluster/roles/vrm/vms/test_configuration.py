@@ -188,7 +188,11 @@ def test_what_cannot_change_is_refused_by_name() -> None:
         (reconfigure("spare", ["vcpus", "cluster"], vcpus=1), invalid, "cluster: cannot"),
         (reconfigure("web", ["boot_s"], boot_s=4), failed, "boot_s: can be changed only while"),
         (reconfigure("web", ["vcpus"], vcpus=99), invalid, "vm.vcpus: 99 vCPUs is more than"),
-        (reconfigure("web", ["memory_bytes"], memory_bytes=70 << 20), failed, "gives memory back"),
+        (
+            reconfigure("web", ["memory_bytes"], memory_bytes=70 << 20),
+            failed,
+            "memory cannot be removed",
+        ),
         (reconfigure("web", ["memory_bytes"], memory_bytes=7 << 20), invalid, "did you mean 7GiB"),
         (reconfigure("spare", ["vcpus"], vcpus=0), invalid, "vm.vcpus: 0 is too few"),
         (reconfigure("spare", ["memory_bytes"], memory_bytes=99 * GIB), invalid, "vm.memory: 99"),

@@ -28,11 +28,12 @@ CHANGES = {
     ),
     "memory in use": (
         {"memory_bytes": GIB},
-        "memory_bytes: VM web .* uses its 4 GiB, and no guest gives memory back; stop it first",
+        "memory_bytes: VM web .* uses its 4 GiB, and memory cannot be removed from a running "
+        "guest; stop it first",
     ),
     "no memory": (
         {"memory_bytes": 0},
-        "memory: a VM needs some; write for example 4GiB",
+        "memory: a VM needs memory; write for example 4GiB",
     ),
     "memory without its unit": (
         {"memory_bytes": 4},
