@@ -9,19 +9,20 @@ from __future__ import annotations
 import difflib
 import math
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from functools import cached_property
+from itertools import pairwise
 from pathlib import Path
 from statistics import median
-from typing import Any
+from typing import Any, TypeVar
 
 from cluster.cli.manual import markup, pages, terms
 
 #: Weights of one occurrence in a page; one in its text has 1.
-TITLE, DESCRIPTION, FIRST_PARAGRAPH, HEADING, LINKED = 8.0, 5.0, 3.0, 2.5, 2.0
+TITLE, DESCRIPTION, FIRST_PARAGRAPH, HEADING, LINKED = 8.0, 5.0, 3.0, 2.5, 4.0
 #: Weights of the terms of a question; one of its words has 1.
-PAIR, SYNONYM = 0.5, 0.5
+PAIR, SYNONYM, WEAK = 0.5, 0.9, 0.3
 #: Share of a page's best section in its score. It prefers pages that have the words side by side.
 BEST_SECTION = 0.3
 #: Pages for users come first, and pages that mention everything come last.
@@ -31,7 +32,9 @@ GENERATED = 0.65
 DICTIONARIES = {"from-vsphere": 0.8, "glossary": 0.6}
 
 #: BM25's k1 and b: how soon repetitions stop counting, and how much the length of a text matters.
-_SATURATION, _LENGTH = 3.0, 0.7
+_SATURATION, _LENGTH = 4.5, 0.7
+
+_Key = TypeVar("_Key", str, int)
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,11 +117,10 @@ class Index:
         of_pages: dict[str, float] = defaultdict(float)
         of_sections: dict[int, float] = defaultdict(float)
         for term, weight in _weights(question).items():
-            in_pages, in_sections = self._scores(term)
-            for name, score in in_pages.items():
-                of_pages[name] += weight * score
-            for number, score in in_sections.items():
-                of_sections[number] += weight * score
+            scores = [(weight, self._scores(term))]
+            scores += [(weight * SYNONYM, self._scores(t)) for t in terms.synonyms().get(term, ())]
+            _add_best(of_pages, [(share, each) for share, (each, _) in scores])
+            _add_best(of_sections, [(share, each) for share, (_, each) in scores])
         best = {hit.page: (0.0, hit) for hit in self._hits if not hit.anchor}
         for number, total in sorted(of_sections.items()):
             hit = self._hits[number]
@@ -197,7 +199,8 @@ class Index:
             "stopWords": sorted(terms.STOP_WORDS),
             "endings": terms.ENDINGS,
             "synonyms": terms.synonyms(),
-            "weights": {"pair": PAIR, "synonym": SYNONYM},
+            "weights": {"pair": PAIR, "synonym": SYNONYM, "weak": WEAK},
+            "weakTerms": sorted(terms.WEAK_TERMS),
             "vocabulary": self._vocabulary(),
             "sections": [{**asdict(hit), "top": top[hit.page]} for hit in self._hits],
             "scores": scores,
@@ -209,11 +212,22 @@ def _terms(text: str) -> list[str]:
     return found + terms.pairs(found)
 
 
-def _weights(question: str) -> Mapping[str, float]:
-    """Return the terms that are searched for, with their weights."""
+def _weights(question: str) -> dict[str, float]:
+    """Return the terms of a question with their weights."""
     found = terms.stems(question)
-    own = dict.fromkeys(terms.pairs(found), PAIR) | dict.fromkeys(found, 1.0)
-    return {each: SYNONYM for term in own for each in terms.synonyms().get(term, ())} | own
+    weights = {term: WEAK if term in terms.WEAK_TERMS else 1.0 for term in found}
+    for first, second in pairwise(found):
+        if first + second in terms.synonyms():  # such as "virtual machine"
+            weights |= {first: WEAK, second: WEAK, first + second: 1.0}
+        else:
+            weights.setdefault(first + second, PAIR * min(weights[first], weights[second]))
+    return weights
+
+
+def _add_best(sums: dict[_Key, float], scores: list[tuple[float, dict[_Key, int]]]) -> None:
+    """Add the best of the weighted ``scores``, so a word with many synonyms counts only once."""
+    for key in {key for _, each in scores for key in each}:
+        sums[key] += max(weight * each.get(key, 0) for weight, each in scores)
 
 
 def _has(text: _Text, term: str) -> bool:
@@ -235,6 +249,6 @@ def _factor(file: Path, text: str) -> float:
 def _links(text: str, *, by_row: bool) -> Iterator[tuple[str, str]]:
     """Yield the pages that ``text`` links to, each with the words that describe it there."""
     for line in text.splitlines():
-        term = line.split("|")[1] if by_row and line.startswith("|") else ""
-        for words, target in markup.LINK.findall(line):
-            yield pages.name_in(target), f"{term} {words}"
+        for link in markup.LINK.finditer(line):
+            cells_before = line[: link.start()].rpartition("|")[0] if by_row else ""
+            yield pages.name_in(link[2]), f"{cells_before} {link[1]}"

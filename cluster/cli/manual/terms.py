@@ -58,6 +58,15 @@ def stems(text: str) -> list[str]:
     return [stem(word) for word in words(text)]
 
 
+#: Terms that say little about the subject of a question, unless it has no others.
+WEAK_TERMS = frozenset(
+    stems(
+        "vSphere VMware Proxmox PVE new old existing different specific same between two many much "
+        "long high low make put set take run go work show see find check give know enable configure"
+    )
+)
+
+
 def pairs(found: list[str]) -> list[str]:
     """Return each two neighbours as one term; "roll back" thus finds "rollback" as well."""
     return [first + second for first, second in pairwise(found)]

@@ -36,26 +36,37 @@ class Ranking {
   }
 
   weights(question) {
+    const { pair, weak } = this.index.weights;
     const stems = this.words(question).map((word) => this.stem(word));
-    const own = [
-      ...stems.slice(1).map((second, at) => [stems[at] + second, this.index.weights.pair]),
-      ...stems.map((stem) => [stem, 1]),
-    ];
-    const others = own.flatMap(([term]) => this.synonyms.get(term) ?? []);
-    return new Map([...others.map((term) => [term, this.index.weights.synonym]), ...own]);
+    const weights = new Map(stems.map((term) => [term, this.index.weakTerms.includes(term) ? weak : 1]));
+    stems.slice(1).forEach((second, at) => {
+      const [first, both] = [stems[at], stems[at] + second];
+      if (this.synonyms.has(both)) weights.set(first, weak).set(second, weak).set(both, 1);
+      else if (!weights.has(both)) weights.set(both, pair * Math.min(weights.get(first), weights.get(second)));
+    });
+    return weights;
+  }
+
+  /** Returns the sums of pages (`kind` 0) or sections (1). A term and its synonyms count once. */
+  sums(question, kind) {
+    const sums = new Map();
+    for (const [term, weight] of this.weights(question)) {
+      const best = new Map();
+      const others = (this.synonyms.get(term) ?? []).map((other) => [other, weight * this.index.weights.synonym]);
+      for (const [each, share] of [[term, weight], ...others]) {
+        const list = this.scores.get(each)?.[kind] ?? [];
+        for (let at = 0; at < list.length; at += 2) {
+          best.set(list[at], Math.max(best.get(list[at]) ?? 0, share * list[at + 1]));
+        }
+      }
+      best.forEach((score, number) => sums.set(number, (sums.get(number) ?? 0) + score));
+    }
+    return sums;
   }
 
   /** Returns the best section of each page that has words of `question`, the best page first. */
   search(question) {
-    const [ofPages, ofSections] = [new Map(), new Map()];
-    for (const [term, weight] of this.weights(question)) {
-      (this.scores.get(term) ?? []).forEach((list, kind) => {
-        const sums = kind === 0 ? ofPages : ofSections;
-        for (let at = 0; at < list.length; at += 2) {
-          sums.set(list[at], (sums.get(list[at]) ?? 0) + weight * list[at + 1]);
-        }
-      });
-    }
+    const [ofPages, ofSections] = [this.sums(question, 0), this.sums(question, 1)];
     const { sections } = this.index;
     const best = new Map([...ofPages.keys()].map((top) => [top, { score: 0, hit: sections[top] }]));
     for (const [number, score] of [...ofSections].sort(([one], [other]) => one - other)) {
