@@ -43,7 +43,8 @@ test-long: .venv/installed
 test-nightly: .venv/installed
 	@./scripts/run-tests.sh nightly $(PART)
 
-# A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG. See docs/guides/kubernetes.md.
+# A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG.
+# See docs/internals/launched-runs.md.
 test-kubernetes:
 	@./scripts/kubernetes/test.sh
 
