@@ -199,7 +199,7 @@ def _sentences(imported: Imported) -> Iterator[str]:
     yield from (f"assumed: {sentence}" for sentence in imported.inventory.assumptions)
     count = sum(map(len, imported.renamed.values()))
     if count:
-        yield f"renamed: {count}; the file has their old names beside the new ones"
+        yield f"names changed: {count}; comments in the file give the original names"
 
 
 def _summary(inventory: Inventory) -> str:

@@ -242,7 +242,7 @@ def _warn_of_short_time(request: RunRequest) -> None:
     if plan is not None and plan.heal_s >= request.for_s:
         rest = format_duration(plan.heal_s)
         output.warning(
-            f"--for: too short for faults, since no faults are injected in the last {rest} of a run"
+            f"--for: too short for faults, since the last {rest} of a run are left for recovery"
         )
     options = ["--orders"] if request.orders_every_s is not None else []
     options += ["--faults aimed"] if request.aimed_faults else []
@@ -250,7 +250,7 @@ def _warn_of_short_time(request: RunRequest) -> None:
         rest = format_duration(request.for_s - orders_until_s(request))
         what = " and ".join(options)
         output.warning(
-            f"--for: too short for {what}, since no faults are injected in the last {rest} of a run"
+            f"--for: too short for {what}, since the last {rest} of a run are left for recovery"
         )
 
 

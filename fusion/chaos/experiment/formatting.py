@@ -38,6 +38,7 @@ _COMPARISONS = {
 }
 #: Names of figures that are not made of the words of their key.
 _PHRASES = {
+    "given_up": "unfinished failovers",
     "service_lost_s": "service downtime",
     "service_longest_outage_s": "longest service outage",
     "service_degraded_s": "degraded service",

@@ -145,7 +145,7 @@ def test_balancing_can_be_switched(tmp_path: Path, fusion: Fusion) -> None:
 def test_a_run_that_is_too_short_for_faults_or_orders_says_so(file: str, fusion: Fusion) -> None:
     said = fusion("sim", file, "--for", "20s", "--faults", "random", "--orders", "1s")
     assert said.code == 0
-    assert "too short for faults, since no faults are injected in the last 3m of a run" in said.err
+    assert "too short for faults, since the last 3m of a run are left for recovery" in said.err
     assert "too short for --orders" in said.err
 
 

@@ -191,7 +191,7 @@ _OUTCOMES = (
     ("Longest gap", "longest_gap_s", ""),
     ("Availability", "availability", ""),
     ("Lost durable entries", "lost_durable_entries", ""),
-    ("Given up", "given_up", ""),
+    ("Unfinished failovers", "given_up", ""),
 )
 
 

@@ -51,8 +51,8 @@ def test_one_branch_beside_its_original(monkeypatch: pytest.MonkeyPatch) -> None
         "Service downtime of shop         12s           0s         −12s",
         "Failovers                 1 failover  0 failovers  −1 failover",
         "RTO                              12s           0s         −12s",
-        "little or no difference in VMs running, service downtime of mail, given up,",
-        "  errors, longest gap, lost entries, migrations moved, moves",
+        "little or no difference in VMs running, service downtime of mail, unfinished",
+        "  failovers, errors, longest gap, lost entries, migrations moved, moves",
     ]
 
 
