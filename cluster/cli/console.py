@@ -76,7 +76,7 @@ def console(
 
     def ready(url: str) -> None:
         _show({"url": url, "runs": catalog.shown}, browser=browser, json=json)
-        output.note("The page answers until Ctrl-C")
+        output.note("The console is served until Ctrl-C")
 
     recorded.serve(catalog, ready)
     return 0

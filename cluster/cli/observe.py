@@ -146,7 +146,7 @@ class _Terminal:
             output.note(f"Ctrl-C ends {self.started}")
         else:
             names = _titles(shown.urls)
-            output.note(f"running already, for the launch or another 'fusion observe': {names}")
+            output.note(f"already started by 'fusion up' or another 'fusion observe': {names}")
 
 
 def _titles(names: Iterable[str]) -> str:
@@ -186,7 +186,7 @@ def _report_replay(shown: Shown) -> dict[str, Any] | None:
     )
     if not the_same:
         reasons = differences(recorded.origin, current_origin())[:1]
-        text = "the digest is not the recorded one, so details may differ from the record"
+        text = "the replay has a different digest, so details may differ from the recorded run"
         output.warning("; ".join([text, *reasons]))
     for rule, reason in replay.failed_rules.items():
         output.warning(f"the rule {rule} has gaps: {reason}")

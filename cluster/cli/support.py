@@ -64,7 +64,7 @@ def collect(
 
     last_s = None if last is None else duration(last, "--last")
     if last_s is not None and last_s <= 0:
-        raise InvalidInput(f"--last: {last} is no time; write for example 30m")
+        raise InvalidInput(f"--last: {last} is too short; write for example 30m")
     parts = _parts(only or ())
     found = runs.find_run(datacenter, run)
     target = _new_folder(found.datacenter) if out is None else out.resolve()
@@ -99,7 +99,7 @@ def _parts(only: Sequence[str]) -> tuple[str, ...]:
     for word in words:
         if word not in PARTS:
             hint = suggestion(word, PARTS, f"write {', '.join(PARTS[:-1])} or {PARTS[-1]}")
-            raise InvalidInput(f"--only: {word!r} is no part of a collection; {hint}")
+            raise InvalidInput(f"--only: {word!r} is not a part of a support bundle; {hint}")
     return tuple(part for part in PARTS if part in words or not words)
 
 

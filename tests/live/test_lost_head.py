@@ -64,7 +64,7 @@ def test_the_datacenter_goes_on_without_the_head_and_is_whole_after_its_return(c
     head, other = cluster[0], cluster[1]
     launched = head.fusion(*UP)
     assert launched.returncode == 0, launched.stderr
-    assert "ends with Ray's head" not in launched.stderr
+    assert "cannot survive the loss of Ray's head" not in launched.stderr
     wait_until_whole(other)
     wait_until_clients_are_answered(head)
     run = state_on(head)["folder"]

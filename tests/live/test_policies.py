@@ -253,7 +253,7 @@ def test_a_process_rests_after_failures(
         asked = ask("Ends")
         await asked.start()
         assert names(await asked.start()) == PACKAGED
-        assert "it rests for" in asked.failures[1]
+        assert "it is suspended for" in asked.failures[1]
         assert len(asked.pids) == 1  # that of the other cluster
 
     asyncio.run(run())

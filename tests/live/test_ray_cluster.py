@@ -112,7 +112,10 @@ def test_the_node_of_the_vrm_is_none_to_lose(spread: Launched) -> None:
     vrms_raylet = raylet_of(spread.pid_of("vrm"))
     host = next(n for n, h in spread.hosts().items() if raylet_of(h.pid) == vrms_raylet)
     refused = spread.fusion("chaos", "inject", "node_loss", host)
-    assert f"{host} is on the Ray node of the VRM, which is to stay; take another" in refused.stderr
+    assert (
+        f"{host} is on the Ray node of the VRM, which must keep running; choose another target"
+        in refused.stderr
+    )
 
 
 def test_shutting_down_leaves_the_cluster_running(spread: Launched, ray_cluster: Any) -> None:

@@ -47,7 +47,7 @@ async def capture(
     check_file(write, "--write")
     async with aclosing(_messages(connection, port)) as messages:
         first = await anext(messages)  # before a file is replaced
-        where = f" on {first.host}" if first.host else ", whose VM is off"
+        where = f" on {first.host}" if first.host else " (its VM is off)"
         note(f"capturing at port {first.port}{where}; Ctrl-C ends it")
         with write.open("wb") as file:
             written = _Written(file)

@@ -21,7 +21,8 @@ async def list_clients(connection: Connection, *, verify: bool = False) -> list[
     deployment = connection.deployment
     if values.switch(verify, "verify") and deployment.time_status().is_held:
         raise Refused(
-            f"--verify: guests need time to read their ledgers, but {deployment.why_time_waits()}"
+            "--verify: guests need emulated time to read their entries, but "
+            f"{deployment.why_time_waits()}"
         )
     return [client_row(each) for each in await read_clients(connection, verify=verify)]
 

@@ -81,8 +81,8 @@ async def libvirt_addresses(connection: Connection, host: str) -> Row:
     places = connection.deployment.libvirt
     if places is None:
         raise Refused(
-            f"hosts of {connection.name} do not answer clients of libvirt; launch it with "
-            "'fusion up --libvirt'"
+            f"the hosts of {connection.name} do not serve the libvirt API; launch it with 'fusion "
+            "up --libvirt'"
         )
     return places.addresses(host)
 

@@ -56,7 +56,9 @@ async def add_rule(
     if of_hosts and not vms:
         raise InvalidInput(f"{option} needs --vms, the VMs to which it applies")
     if vms and not of_hosts:
-        raise InvalidInput(f"--vms: {option} names the VMs already; repeat that option for more")
+        raise InvalidInput(
+            f"--vms: not needed, because {option} names the VMs; repeat that option for more VMs"
+        )
     if across is Across.RACKS and kind is not RuleKind.APART:
         raise InvalidInput("--across: only with --keep-apart")
     if should and of_hosts:

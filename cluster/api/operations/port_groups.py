@@ -137,7 +137,7 @@ def _apply(group: pb.PortGroup, options: Mapping[str, object]) -> list[str]:
 
 def _vlans(group: pb.PortGroup, given: Mapping[str, object]) -> Iterator[str]:
     if "vlan" in given and "trunk" in given:
-        raise InvalidInput("--trunk: given beside --vlan; keep one of the two")
+        raise InvalidInput("--trunk: cannot be combined with --vlan; give only one of them")
     if "vlan" in given:
         group.mode, group.vlans = "access", vlan_list(given["vlan"])
         yield from ("mode", "vlans", "native")

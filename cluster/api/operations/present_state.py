@@ -78,8 +78,8 @@ async def read(network: Network, *, switched: bool) -> Reading:
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(
-                "the VRM does not answer, and only it has the present state; try again once "
-                "'fusion status' shows it"
+                "the VRM does not answer, so the current state cannot be read; try again when "
+                "'fusion status' works"
             ) from None
         raise error_of(failure) from None
 

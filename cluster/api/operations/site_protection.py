@@ -81,7 +81,7 @@ async def _site_of_vms(directory: SiteDirectory, request: pb.ProtectGroupRequest
     most = max(matches.values())
     best = [site for site, count in matches.items() if count == most]
     if len(best) > 1 and most[0]:
-        raise Refused(f"{' and '.join(best)} have such VMs; choose one with --datacenter NAME")
+        raise Refused(f"{' and '.join(best)} have matching VMs; choose one with --datacenter NAME")
     return best[0]
 
 

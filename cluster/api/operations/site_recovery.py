@@ -102,7 +102,7 @@ async def fail_back(
             f"{group}, give --force; the changes that {target.name} has no copy of are then lost"
         )
     if target.site.answers and target.group.seat.role == SiteRole.OVERTAKEN:
-        note(f"the changes of {group} that only {target.name} has are discarded")
+        note(f"changes to {group} that exist only at {target.name} are discarded")
     # Without the other site, the changes here are the newest that are left.
     return await _take_over(directory, target, force=force, discard=target.site.answers)
 

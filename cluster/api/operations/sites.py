@@ -102,7 +102,7 @@ async def pair(
 ) -> Row:
     """Make two datacenters each other's site; with an ``address``, only the first is changed."""
     if first == second:
-        raise InvalidInput(f"{first} cannot be its own other site; name two datacenters")
+        raise InvalidInput(f"{first} cannot be paired with itself; name two datacenters")
     bandwidth_bps = values.parsed(parse_rate, bandwidth, "--bandwidth")
     if bandwidth_bps <= 0:
         raise InvalidInput("--bandwidth: must be above 0")

@@ -36,7 +36,7 @@ def binding(
     found = VmNuma(_numbers(numa, "--numa", MOST_NODES), _numbers(pinned, option, MOST_CPUS), *seen)
     if found.nodes and found.cpus:
         raise InvalidInput(
-            f"--numa, {option}: give only one; a VM on certain CPUs is on their nodes"
+            f"--numa, {option}: give only one of them; pinning CPUs also pins their NUMA nodes"
         )
     return found
 

@@ -72,7 +72,9 @@ async def _sole_cluster(connection: Connection) -> str:
     if not names:
         raise NotFound("the datacenter has no cluster for the VM")
     if len(names) > 1:
-        raise InvalidInput(f"--cluster: there are several; give one of {', '.join(names)}")
+        raise InvalidInput(
+            f"--cluster: the datacenter has several clusters; give one of {', '.join(names)}"
+        )
     return names[0]
 
 

@@ -60,7 +60,7 @@ def volume_load(
     if profile:
         if sized or reads is not None:
             raise InvalidInput(
-                "--profile: a profile has its own figures; give either a profile or figures"
+                "--profile: cannot be combined with --iops, --rate or --reads a profile or figures"
             )
         if profile not in DISK_PROFILES:
             hint = suggestion(profile, DISK_PROFILES, f"there are {', '.join(DISK_PROFILES)}")
@@ -71,7 +71,7 @@ def volume_load(
         operations = 0.0 if iops is None else number(iops, "--iops", 0, MOST_IOPS)
         return DiskLoad(DiskRate.of(operations, read_share, _rate(rate, "--rate")))
     if reads is not None:
-        raise InvalidInput("--reads: this is a share of a load; give --iops or --rate too")
+        raise InvalidInput("--reads: needs a load; give --iops or --rate too")
     return None
 
 

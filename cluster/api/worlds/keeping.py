@@ -35,7 +35,7 @@ def check_savable(run: RunState) -> None:
             f"datacenter {run.datacenter} is still being launched; try again in a moment"
         )
     if not file_of(folder).exists():
-        raise Refused(f"the launch of {run.datacenter} has ended before there was anything to keep")
+        raise Refused(f"the launch of {run.datacenter} ended before there was anything to save")
     if lives and not TimePage.exists(folder):
         raise launched_by_other_version(run.datacenter)
 

@@ -56,7 +56,8 @@ class RunningSites(SiteDirectory):
             if not is_loopback(address) and all(map(is_loopback, find(site).addresses.values())):
                 raise Refused(
                     f"--address: {address} needs mutual TLS, which only datacenters on several "
-                    "machines have; lead a tunnel there, and give its port on 127.0.0.1"
+                    "machines have; open a tunnel to that address, and give the tunnel's port on "
+                    "127.0.0.1"
                 )
             return
         for run in ends:
@@ -80,6 +81,6 @@ class RunningSites(SiteDirectory):
         while gateway.poll() is None and not gateway_address(run):  # noqa: ASYNC110
             await asyncio.sleep(_POLL_S)
         if gateway_address(run):
-            self._note(f"the clients of {lost} go on; see 'fusion client list -d {site}'")
+            self._note(f"the clients of {lost} keep running; see 'fusion client list -d {site}'")
         else:
-            self._warn(f"the clients of {lost} cannot go on; see {run.folder}/logs")
+            self._warn(f"the clients of {lost} cannot keep running; see {run.folder}/logs")

@@ -32,7 +32,7 @@ def report_origin(run: RunState) -> dict[str, Any]:
     if not record.resumed_from:
         _name_crashed_run(run)
         return {"resumed_from": None, "resumed_at_s": None}
-    output.note(f"it continues {record.resumed_from} at {format_duration(record.began_s)}")
+    output.note(f"resumed from {record.resumed_from} at {format_duration(record.began_s)}")
     for warning in record.warnings:
         output.warning(warning)
     return {"resumed_from": record.resumed_from, "resumed_at_s": record.began_s}
@@ -51,6 +51,6 @@ def _name_crashed_run(run: RunState) -> None:
         return
     command = shlex.join(["fusion", "up", run.datacenter, "--resume", "--state", str(former)])
     output.warning(
-        f"the last run of {run.datacenter} was not shut down, and this one starts anew; to "
-        f"continue that run instead: fusion down -d {run.datacenter}; {command}"
+        f"the last run of {run.datacenter} was not shut down, and this launch starts from the "
+        f"file; to resume that run instead: fusion down -d {run.datacenter}; {command}"
     )

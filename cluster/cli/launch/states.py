@@ -47,7 +47,7 @@ def save(name: StateName, datacenter: DatacenterName = None, json: Json = False)
     verb = "replaced" if replaced else "saved"
     size, instant = format_size(row["size_bytes"]), format_duration(row["at_s"])
     print(f"state {name} of {run.datacenter} is {verb}: {size}, at {instant}")
-    output.note(f"'fusion up {run.datacenter} --resume --state {name}' begins there")
+    output.note(f"'fusion up {run.datacenter} --resume --state {name}' resumes from this state")
 
 
 @states.command("list")

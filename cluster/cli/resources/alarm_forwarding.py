@@ -19,7 +19,7 @@ async def forward_until_interrupted(
     async with connect(datacenter) as client:
         active, revision = await active_alarms(client)
         for receiver in receivers:
-            output.note(f"Alarms of {client.name} go to {receiver.name}; Ctrl-C ends this.")
+            output.note(f"Forwarding the alarms of {client.name} to {receiver.name}; Ctrl-C stops.")
         await deliver(
             client.name,
             lambda: follow_alarms(client, active, revision),

@@ -92,7 +92,7 @@ def list_alarms(
     empty = f"There were no {such}alarms." if everything else f"No {such}alarm is active."
     tables.show(output.console(), alarm_columns(rows), empty)
     if total > len(rows):
-        output.note(f"{total - len(rows)} earlier ones are not shown; --last 0 shows all")
+        output.note(f"{total - len(rows)} older alarms are not shown; --last 0 shows all")
 
 
 @alarms.command("show")

@@ -43,7 +43,7 @@ def show(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = 
             console.print()
         tables.show_facts(console, _facts(each))
         console.print()
-        tables.show(console, _host_columns(each), "It has no hosts.")
+        tables.show(console, _host_columns(each), "The cluster has no hosts.")
 
 
 @balancing.command("recommendations")
@@ -52,7 +52,7 @@ def recommendations(
 ) -> None:
     """List the open DRS recommendations, with their reasons, benefits and costs."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=True))
-    _list(found, json, "There are no recommendations; 'fusion drs show' says why.")
+    _list(found, json, "There are no recommendations; 'fusion drs show' shows the reason.")
 
 
 @balancing.command("history")
@@ -199,7 +199,7 @@ def _facts(row: Row) -> dict[str, str]:
     if row["next_s"] is not None:
         facts["next plan"] = tables.clock(row["next_s"])
     if row["migrations"]:
-        facts["in flight"] = _some(row["migrations"])
+        facts["migrations"] = _some(row["migrations"])
     for each in row["rules"]:
         facts[f"rule {each['rule']}"] = each["why"]
     return facts

@@ -48,7 +48,9 @@ def list_clients(
     else:
         tables.show(output.console(), _columns(rows), "There are no clients.")
         if any("summed" in row for row in rows):
-            output.note("Old requests are kept as sums, with three digits of their latencies.")
+            output.note(
+                "Older requests are aggregated; their latencies have three significant digits."
+            )
     for row in rows if verify else ():
         _warn_of_losses(row)
 
@@ -61,7 +63,7 @@ def _warn_of_losses(row: Row) -> None:
             "compared with the guest's memory only"
         )
     if row["lost"] is None:
-        output.warning(f"the ledger of client {row['name']} in {server} could not be read")
+        output.warning(f"the entries that client {row['name']} wrote to {server} could not be read")
     elif row["lost_durable"]:
         output.warning(
             f"{server} has lost {row['lost_durable']} entries of client {row['name']} that "

@@ -58,7 +58,9 @@ def export_vm(
 ) -> None:
     """Export a VM and its disks to a file; the VM keeps running."""
     if json and str(file) == STANDARD_OUTPUT:
-        raise InvalidInput("--json: standard output gets the VM; leave out --json, or name a file")
+        raise InvalidInput(
+            "--json: the VM is exported to standard output; leave out --json, or name a file"
+        )
     with whole_file(file, force=force) as stream:
         facts = asyncio.run(_export(vm, memory, stream, datacenter))
     if json:

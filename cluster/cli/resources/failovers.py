@@ -58,7 +58,9 @@ def _nothing(silent: Sequence[str]) -> str:
     if not silent:
         return "There were no failovers."
     verb = "is" if len(silent) == 1 else "are"
-    return f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} silent."
+    return (
+        f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} not responding."
+    )
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

@@ -41,14 +41,16 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
         Column("TAKEOVERS", [str(row["takeovers"]) for row in rows], right=True, dispensable=4),
         Column("REASON", [row["reason"] or "" for row in rows], dispensable=5),
     ]
-    tables.show(output.console(), columns, "No VM is protected; 'fusion vm protect' does that.")
+    tables.show(
+        output.console(), columns, "No VM has fault tolerance; turn it on with 'fusion vm protect'."
+    )
 
 
 @fault_tolerance.command("switch")
 @submits_tasks
 def switch_vms(names: Vms, options: SubmitOptions) -> None:
     """Switch VMs over to their standbys after a last checkpoint, to test a failover."""
-    submit_timed("vm", names, operations.switch_vm, "continues on its standby after", options)
+    submit_timed("vm", names, operations.switch_vm, "switched over to its standby in", options)
 
 
 def _time(duration_s: float | None) -> str:

@@ -35,8 +35,8 @@ def show_gpus(
         Column("HOST", [row["host"] for row, _ in lines]),
         Column("GPUS", [_gpus(row) for row, _ in lines]),
         Column("VM", [user["vm"] if user else "-" for _, user in lines]),
-        Column("WANTS", [_percent(user, "wanted_percent") for _, user in lines], right=True),
-        Column("GETS", [_percent(user, "used_percent") for _, user in lines], right=True),
+        Column("DEMAND", [_percent(user, "wanted_percent") for _, user in lines], right=True),
+        Column("USED", [_percent(user, "used_percent") for _, user in lines], right=True),
     ]
     tables.show(output.console(), columns, "There are no GPUs.")
 
@@ -44,7 +44,7 @@ def show_gpus(
 def _gpus(row: Row) -> str:
     if row["model"] is None:
         return "not configured"
-    return f"{row['model']}: {row['passthrough']} for one VM each, {row['shared']} shared"
+    return f"{row['model']}: {row['passthrough']} passthrough, {row['shared']} shared"
 
 
 def _percent(user: Row | None, key: str) -> str:

@@ -17,7 +17,7 @@ from fusion.units import format_percent, format_size
 #: Names of the mechanisms in a table of facts, by their names in messages.
 _TITLES = {
     "sharing": "Shared zero pages",
-    "ballooning": "Taken by balloons",
+    "ballooning": "Ballooned",
     "swapping": "Swapped out",
 }
 
@@ -41,20 +41,22 @@ def show_memory(
     console = output.console()
     tables.show_facts(console, _facts(found))
     console.print()
-    tables.show(console, _columns(found["vms"]), "It has no VMs.")
+    tables.show(console, _columns(found["vms"]), "The host has no VMs.")
 
 
 def _facts(found: Row) -> dict[str, str]:
     has = sum(vm["memory_bytes"] for vm in found["vms"])
     facts = {
         "Host": found["host"],
-        "Frames in use": tables.share(found["used_bytes"], found["memory_bytes"], format_size),
+        "Physical memory used": tables.share(
+            found["used_bytes"], found["memory_bytes"], format_size
+        ),
         "Memory of its VMs": f"{format_size(has)}, at most {format_size(found['promised_bytes'])}",
     }
     if found["cloned_bytes"]:
         facts["Shared by clones"] = format_size(found["cloned_bytes"])
     if found["expected_bytes"]:
-        facts["Kept for arriving VMs"] = format_size(found["expected_bytes"])
+        facts["Reserved for incoming VMs"] = format_size(found["expected_bytes"])
     if not found["mechanisms"]:
         return {**facts, "Overcommitment": "off"}
     for each in found["mechanisms"]:
@@ -72,13 +74,13 @@ def _columns(vms: list[Row]) -> list[Column]:
     return [
         Column("VM", [vm["name"] for vm in vms]),
         Column("MEMORY", sizes("memory_bytes"), right=True),
-        Column("FRAMES", sizes("frames_bytes"), right=True),
+        Column("PHYSICAL", sizes("frames_bytes"), right=True),
         Column("NEEDS", sizes("needed_bytes"), right=True, dispensable=4),
         Column("ZERO", sizes("shared_bytes"), right=True, dispensable=5),
         Column("BALLOON", sizes("ballooned_bytes"), right=True, dispensable=3),
         Column("SWAPPED", sizes("swapped_bytes"), right=True, dispensable=2),
         Column("SLOWER", [_percent(vm["slower_share"]) for vm in vms], right=True),
-        Column("BECAUSE", [_reason(vm) for vm in vms], dispensable=1),
+        Column("REASON", [_reason(vm) for vm in vms], dispensable=1),
     ]
 
 
@@ -92,4 +94,4 @@ def _reason(vm: Row) -> str:
         return ""
     if vm["swap_reads_s"] > 0 and vm["waiting_share"] > vm["slower_share"] / 2:
         return f"reads {vm['swap_reads_s']:.0f} swapped pages a second"
-    return "its caches are in the balloon"
+    return "ballooning has shrunk its caches"

@@ -39,11 +39,9 @@ def show_numa(
         return
     tables.show(console, _node_columns(nodes), "")
     if not found["placement"]:
-        console.print(
-            "Memory and vCPUs of VMs are anywhere, since host_numa of the cluster is off."
-        )
+        console.print("VMs are not placed by NUMA node, because host_numa is off in this cluster.")
     console.print()
-    tables.show(console, _vm_columns(vms), "It has no VMs.")
+    tables.show(console, _vm_columns(vms), "The host has no VMs.")
 
 
 def _node_columns(nodes: list[Row]) -> list[Column]:
@@ -67,7 +65,9 @@ def _vm_columns(vms: list[Row]) -> list[Column]:
         Column("MEMORY ON", [format_numbers(vm["memory_nodes"]) for vm in vms], right=True),
         Column("REMOTE", [_percent(vm["remote_share"]) for vm in vms], right=True),
         Column("SLOWER", [_percent(vm["slower_share"]) for vm in vms], right=True),
-        Column("SEES NODES", ["yes" if vm["virtual_nodes"] else "no" for vm in vms], dispensable=1),
+        Column(
+            "VIRTUAL NUMA", ["yes" if vm["virtual_nodes"] else "no" for vm in vms], dispensable=1
+        ),
     ]
 
 

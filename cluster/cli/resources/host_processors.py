@@ -29,7 +29,7 @@ def show_processors(
         output.document(found)
         return
     console = output.console()
-    tables.show(console, _columns(found["vms"]), "It has no VMs.")
+    tables.show(console, _columns(found["vms"]), "The host has no VMs.")
     if found["dom0_cores"]:
         console.print(
             f"Dom0 needs {found['dom0_demand_cores']:.2f} of its {found['dom0_cores']:g} cores for "
@@ -41,11 +41,11 @@ def _columns(vms: list[Row]) -> list[Column]:
     return [
         Column("VM", [vm["name"] for vm in vms]),
         Column("DEMAND", [format_mhz(vm["demand_mhz"]) for vm in vms], right=True),
-        Column("GETS", [format_mhz(vm["used_mhz"]) for vm in vms], right=True),
+        Column("USED", [format_mhz(vm["used_mhz"]) for vm in vms], right=True),
         Column("SPEED", [format_percent(vm["speed"]) for vm in vms], right=True),
-        Column("OF A CORE", [format_percent(vm["core_speed"]) for vm in vms], right=True),
-        Column("WAITS FOR MEMORY", [format_percent(vm["memory_share"]) for vm in vms], right=True),
-        Column("WAKES IN", [_wake(vm["wake_s"]) for vm in vms], right=True),
+        Column("CORE SPEED", [format_percent(vm["core_speed"]) for vm in vms], right=True),
+        Column("MEMORY STALLS", [format_percent(vm["memory_share"]) for vm in vms], right=True),
+        Column("WAKE LATENCY", [_wake(vm["wake_s"]) for vm in vms], right=True),
         Column("CLASS", [vm["scheduling"] for vm in vms], dispensable=1),
     ]
 

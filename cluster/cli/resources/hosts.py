@@ -89,7 +89,7 @@ def show_host(
     console = output.console()
     tables.show_facts(console, _facts(host))
     console.print()
-    tables.show(console, tables.vm_columns(guests), "It has no VMs.")
+    tables.show(console, tables.vm_columns(guests), "The host has no VMs.")
 
 
 hosts.command("memory")(show_memory)

@@ -53,7 +53,7 @@ def capture(
     )
     if row["missed_requests"]:
         output.warning(
-            f"the frames of {row['missed_requests']} requests are missing: they came faster than "
-            "this command received them"
+            f"the frames of {row['missed_requests']} requests are missing: they arrived faster "
+            "than this command could capture them"
         )
-    print_row(row, f"{row['frames']} frames of port {row['port']} are in {write}", json=json)
+    print_row(row, f"captured {row['frames']} frames of port {row['port']} in {write}", json=json)

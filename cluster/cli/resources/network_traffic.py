@@ -40,7 +40,7 @@ def traffic(
     if json:
         output.document({"traffic": rows})
     else:
-        tables.show(output.console(), _columns(rows), "No VMs send each other requests.")
+        tables.show(output.console(), _columns(rows), "There is no traffic between VMs.")
 
 
 def _columns(rows: list[Row]) -> list[Column]:

@@ -134,9 +134,9 @@ def list_rules(
     columns = [
         Column("RULE", [rule.name for rule in found]),
         Column("CLUSTER", [rule.cluster for rule in found], dispensable=2),
-        Column("DEMAND", [demand(rule_from_message(rule)) for rule in found]),
+        Column("REQUIREMENT", [demand(rule_from_message(rule)) for rule in found]),
         Column("ENABLED", ["yes" if rule.enabled else "no" for rule in found]),
-        Column("BROKEN", [rule.broken for rule in found], dispensable=1),
+        Column("VIOLATION", [rule.broken for rule in found], dispensable=1),
     ]
     tables.show(output.console(), columns, "There are no rules.")
 
@@ -193,4 +193,4 @@ def _change(
         return
     print(f"rule {rule['name']} of cluster {rule['cluster']} {done}")
     if rule["broken"] and rule["enabled"] and done != "removed":
-        output.warning(f"VMs break it now: {rule['broken']}")
+        output.warning(f"VMs currently violate the rule: {rule['broken']}")

@@ -92,7 +92,7 @@ def unprotect(
     """Stop replicating a group, and delete its replicas; the VMs stay where they run."""
     named = options.datacenter
     order = asyncio.run(operations.unprotect(_sites(named), group, named, force=force))
-    _submit(order, options, "not copied from now on")
+    _submit(order, options, "no longer replicated")
 
 
 def discard(group: Group, datacenter: DatacenterName = None, json: Json = False) -> None:
@@ -104,7 +104,7 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
     if json:
         output.document({"group": group, "site": site})
     else:
-        print(f"{group}: the changes at {site} are discarded, and it takes copies again")
+        print(f"{group}: the changes at {site} are discarded, and replication resumes")
 
 
 def _sites(datacenter: str | None) -> RunningSites:

@@ -58,7 +58,7 @@ def pair(
     else:
         print(f"{first} and {second} are paired")
     if not row["other_answers"]:
-        hint = f"; it has to be paired with {first}, too" if address else ""
+        hint = f"; pair it with {first} on its machine too" if address else ""
         output.warning(f"{second} does not answer {first} yet{hint}")
 
 
@@ -69,7 +69,7 @@ def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
     if json:
         output.document({"unpaired": names})
     else:
-        print(f"{' and '.join(names)}: no other site from now on")
+        print(f"{' and '.join(names)}: no longer paired")
 
 
 @sites.command("protect")
@@ -131,7 +131,7 @@ def protect(
                 return await site_protection.first_copy(directory, site, group, wait=not no_wait)
             except asyncio.CancelledError:
                 output.note(
-                    "the group is protected, and its copy continues; see 'fusion site status'"
+                    "the group is protected, and replication continues; see 'fusion site status'"
                 )
                 raise
 

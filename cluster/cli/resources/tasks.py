@@ -85,7 +85,7 @@ def _facts(task: vrm.Task) -> dict[str, str]:
     facts = {
         "Task": row["id"],
         "Kind": row["kind"],
-        "Of": row["entity_name"],
+        "Target": row["entity_name"],
         "Status": row["status"],
         "Done": f"{row['progress_percent']} %",
         "Started": f"{tables.clock(row['started_s'])} after the launch",

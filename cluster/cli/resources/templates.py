@@ -120,12 +120,13 @@ def _confirm(name: str, datacenter: str | None) -> None:
     if not clones:
         return
     output.note(
-        f"{clones} linked clones read template {name}. When they are started the next time, they "
-        "lose what they have written to their first disks: clients count those entries as rolled "
-        "back."
+        f"{clones} linked clones use template {name}. At their next start, they lose what they "
+        "have written to their first disks: clients count those entries as rolled back."
     )
     if not sys.stdin.isatty():
-        raise InvalidInput("--yes: give it to confirm that, or run the command in a terminal")
+        raise InvalidInput(
+            "--yes: add this option to confirm the update, or run the command in a terminal"
+        )
     typer.confirm("Update the template?", abort=True, err=True)
 
 

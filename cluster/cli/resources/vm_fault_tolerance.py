@@ -79,7 +79,7 @@ def protect_vms(
 @submits_tasks
 def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
     """Turn off fault tolerance; the VMs keep running without a standby."""
-    submit_timed("vm", names, operations.unprotect_vm, "has no standby any longer after", options)
+    submit_timed("vm", names, operations.unprotect_vm, "fault tolerance turned off in", options)
 
 
 async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
@@ -103,8 +103,8 @@ def _overhead(forecast: Row) -> str:
     return (
         f"protected after {format_duration(forecast['copy_s'])}; then a checkpoint every "
         f"{format_duration(forecast['interval_s'])}, with a pause of "
-        f"{format_duration(forecast['pause_s'])}: answers come "
-        f"{format_duration(forecast['latency_s'])} later, work takes "
-        f"{100 * forecast['slowdown']:.0f} % longer, and the migration network carries "
+        f"{format_duration(forecast['pause_s'])}: responses are delayed by "
+        f"{format_duration(forecast['latency_s'])}, the guest needs "
+        f"{100 * forecast['slowdown']:.0f} % more time, and the migration network carries "
         f"{format_rate(8 * forecast['wire_bytes_s'])}"
     )

@@ -115,7 +115,7 @@ async def _check_no_host(client: RemoteConnection, name: str) -> None:
     try:
         await client.vms([name])
     except NotFound:
-        raise InvalidInput(f"{name} is a host and no VM; write '--to {name}'") from None
+        raise InvalidInput(f"{name} is a host, not a VM; write '--to {name}'") from None
 
 
 async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:

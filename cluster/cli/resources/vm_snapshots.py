@@ -60,11 +60,11 @@ def create_snapshot(
             client, vm, name, memory=memory, consistent=consistent
         )
         if consistent and memory:
-            output.note("--consistent was ignored: the snapshot has the memory of the guest")
+            output.note("--consistent was ignored: the snapshot includes the memory of the guest")
         elif consistent:
             rows = await operations.list_snapshots(client, vm)
             if any(row["name"] == name and not row["consistent"] for row in rows):
-                output.note("--consistent was ignored: the VM is off, with nothing in its memory")
+                output.note("--consistent was ignored: the VM is off, so there is nothing to flush")
         return task
 
     submit_timed("vm", [vm], order, f"snapshot {name} taken in", options)
@@ -89,7 +89,7 @@ def restore_snapshot(
     stopped first.
     """
     order = partial(operations.restore_snapshot, name=name, without_memory=without_memory)
-    submit_timed("vm", [vm], order, f"returned to snapshot {name} in", options)
+    submit_timed("vm", [vm], order, f"reverted to snapshot {name} in", options)
 
 
 @snapshots.command("delete")
@@ -111,7 +111,7 @@ def list_snapshots(vm: Vm, datacenter: DatacenterName = None, json: Json = False
     rows = [snapshot for _, snapshot in tree]
     columns = [
         Column("SNAPSHOT", [f"{INDENT * depth}{row['name']}" for depth, row in tree]),
-        Column("VM", ["is here" if row["current"] else "" for row in rows]),
+        Column("VM", ["current" if row["current"] else "" for row in rows]),
         Column("STATE", [row["state"] for row in rows]),
         Column("MEMORY", ["yes" if row["memory"] else "-" for row in rows], dispensable=1),
         Column("TAKEN AT", [format_duration(row["taken_s"]) for row in rows], right=True),

@@ -43,7 +43,7 @@ def _show(audit: Row) -> None:
     if changing:
         more = len(changing) - _NAMED
         names = ", ".join(changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
-        print(f"Left out, since a change is under way: {names}.")
+        print(f"Skipped, because they are being changed: {names}.")
     print(
         f"{_count(audit['volumes'], 'volume')} compared with {_count(audit['arrays'], 'array')} "
         f"and {_count(audit['hosts'], 'host')}: {_count(len(found), 'difference')}."

@@ -86,7 +86,7 @@ def limit_volume(
         weight=weight,
     )
     order = partial(operations.limit_volume, limits=limits)
-    submit_order(volume, order, "has other load limits", options)
+    submit_order(volume, order, "I/O limits changed", options)
 
 
 @submits_tasks
@@ -133,7 +133,7 @@ def load_volume(
     """
     load = operations.volume_load(iops=iops, rate=rate or None, reads=reads, profile=profile)
     order = partial(operations.load_volume, load=load)
-    submit_order(volume, order, "has another disk load", options)
+    submit_order(volume, order, "disk load changed", options)
 
 
 def load_columns(volumes: list[pb.VolumeEntry]) -> list[Column]:

@@ -88,4 +88,4 @@ def _print(row: Row) -> None:
             for name in ("holder", "writes", "reads")
         ),
     ]
-    tables.show(output.console(), columns, "No VM has the volume.")
+    tables.show(output.console(), columns, "The volume is not attached to any VM.")

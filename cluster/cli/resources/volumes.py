@@ -188,7 +188,7 @@ def copy_volume(
 ) -> None:
     """Overwrite an unattached volume with a copy of another volume."""
     order = partial(operations.copy_volume, source=source)
-    submit_order(volume, order, f"has the content of {source}", options)
+    submit_order(volume, order, f"overwritten with a copy of {source}", options)
 
 
 @volumes.command("migrate")

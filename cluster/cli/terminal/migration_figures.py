@@ -30,7 +30,7 @@ def progress_phrase(progress: agent.MigrationProgress) -> str:
 def outcome_lines(migration: Row) -> list[str]:
     """Return the duration, the pause and the traffic of a migration, with forecasts in brackets."""
     if migration["progress"] is None or migration["progress"]["phase"] != "moved":
-        return [f"no figures: {migration['source']} did not report any"]
+        return [f"no statistics: {migration['source']} did not report any"]
     return [
         f"took {with_forecast(migration, 'duration_s', format_duration)}, "
         f"paused for {with_forecast(migration, 'downtime_s', format_duration)}",
@@ -57,8 +57,8 @@ def settings_phrase(settings: Row) -> str:
     compression, threads = settings["compression"], settings["compression_threads"]
     packed = "uncompressed" if compression == "none" else f"{compression} on {threads} threads"
     return (
-        f"{packed}, {format_duration(settings['downtime_s'])} down, {settings['rounds']} rounds, "
-        f"{settings['no_convergence']}"
+        f"{packed}, {format_duration(settings['downtime_s'])} downtime, {settings['rounds']} "
+        f"rounds, {settings['no_convergence']}"
     )
 
 

@@ -101,7 +101,7 @@ def mirror_columns(rows: Sequence[Row]) -> list[Column]:
         Column("SOURCES", [", ".join(row["sources"]) for row in rows]),
         Column("FRAMES", [" and ".join(row["directions"]) for row in rows]),
         Column("TO", [_destination(row) for row in rows]),
-        Column("STATE", [row["problem"] or "copies all" for row in rows]),
+        Column("STATE", [row["problem"] or "mirroring" for row in rows]),
     ]
 
 

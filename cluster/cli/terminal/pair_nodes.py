@@ -32,7 +32,11 @@ def show_state(found: Row, *, json: bool) -> None:
     lag = "no standby"
     if found["lag_records"] is not None:
         lag = f"{format_count(found['lag_records'], 'transaction')}, {found['lag_s']:.3f} s"
-    witness = "answers" if found["witness_answers"] else "answers no node; roles cannot change"
+    witness = (
+        "answers"
+        if found["witness_answers"]
+        else "unreachable from both nodes; no switchover is possible"
+    )
     facts = {
         "Lag": lag if found["active"] else "no active node",
         "Witness": witness,

@@ -15,12 +15,12 @@ from fusion.units import format_count, format_duration
 
 def program_columns(rows: Sequence[Row]) -> list[Column]:
     return [
-        Column("PROGRAM OF", [row["vm"] for row in rows], shortest=SHORTEST_NAME),
+        Column("VM", [row["vm"] for row in rows], shortest=SHORTEST_NAME),
         Column("STATE", [row["state"] for row in rows], coloured=True),
         Column("STARTS", [str(row["starts"]) for row in rows], right=True),
         Column("LAST EXIT", [_last_exit(row) or "-" for row in rows]),
         Column("ADDRESS", [row["address"] or "-" for row in rows], dispensable=1),
-        Column("BECAUSE", [row["cause"] or "-" for row in rows], dispensable=2),
+        Column("REASON", [row["cause"] or "-" for row in rows], dispensable=2),
     ]
 
 

@@ -97,7 +97,7 @@ def _unexpected(problem: Exception) -> FusionError:
     if isinstance(problem, OSError):
         return FusionError(str(problem))
     return FusionError(
-        f"{type(problem).__name__}: {problem} (a defect; FUSION_DEBUG=1 shows where)"
+        f"{type(problem).__name__}: {problem} (a bug in fusion; FUSION_DEBUG=1 shows the traceback)"
     )
 
 

@@ -48,9 +48,9 @@ def pair_lines(sites: Sites) -> Iterator[str]:
         if other is not None and other.other != site.site:
             state = f"{site.other} is not paired with {site.site}; see 'fusion site pair'"
         elif site.answers:
-            state = "both answer"
+            state = "both are reachable"
         elif other is not None:
-            state = "the line between them is cut"
+            state = "the link between the sites is down"
         else:
             since = f" for {format_duration(round(site.silent_s))}" if site.silent_s >= 0 else ""
             state = f"{site.other} has not answered{since}"
@@ -59,7 +59,10 @@ def pair_lines(sites: Sites) -> Iterator[str]:
         yield f"{site.site} and {site.other}: {state}"
     for site in sites.paired:
         if site.ended:
-            yield f"{site.site} has ended {some_of(site.ended)}, which {site.other} may still have"
+            yield (
+                f"{site.site} has unprotected {some_of(site.ended)}; {site.other} may still have "
+                "replicas"
+            )
 
 
 def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
@@ -69,19 +72,21 @@ def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
     if row["ended"]:
         old = row["copied_to"]
         yield (
-            f"{row['served_by']} has ended {name}, and runs its VMs; 'fusion site discard {name}' "
-            f"deletes the old ones at {old}, and 'fusion site unprotect {name} --force' keeps them "
-            "there under other names"
+            f"{row['served_by']} has unprotected {name}, and runs its VMs; 'fusion site discard "
+            f"{name}' deletes the old VMs at {old}, and 'fusion site unprotect {name} --force' "
+            "keeps them there under other names"
         )
     elif serving is not None and all(group.name != name for group in serving.groups):
         yield (
-            f"nobody serves {name}, which {serving.site} has lost; 'fusion site fail-over {name} "
-            f"--force' starts its last copy, and 'fusion site unprotect {name} --force' deletes it"
+            f"no site runs {name}, because {serving.site} has lost the group; 'fusion site "
+            f"fail-over {name} --force' starts its last copy, and 'fusion site unprotect {name} "
+            "--force' deletes that copy"
         )
     elif row["state"] == "overtaken":
         yield (
-            f"{row['copied_to']} has changes of {name} that {row['served_by']} lacks, and takes no "
-            f"copies; 'fusion site discard {name}' or 'fusion site fail-back {name}' gives them up"
+            f"{row['copied_to']} has changes of {name} that {row['served_by']} lacks, so "
+            f"replication is stopped; 'fusion site discard {name}' or 'fusion site fail-back "
+            f"{name}' discards these changes"
         )
     elif row["reason"]:
         yield f"{name}: {row['reason']}"
@@ -94,8 +99,8 @@ def recovery_lines(row: Row, title: str) -> Iterator[str]:
     bound = f" (at most {format_duration(row['bound_s'])} expected)" if row["bound_s"] else ""
     copy = f"from a copy that was {format_duration(round(row['copy_age_s']))} old"
     loss = {
-        "forced": f"{copy}; what came after that is lost",
-        "test": f"{copy}; the VMs of the test are removed",
+        "forced": f"{copy}; later changes are lost",
+        "test": f"{copy}; the test VMs are removed",
     }.get(row["kind"], "nothing is lost")
     yield f"{title} after {format_duration(row['took_s'])}{bound}"
     for number, step in enumerate(row["steps"], 1):
@@ -106,4 +111,7 @@ def recovery_lines(row: Row, title: str) -> Iterator[str]:
         yield f"  {number}. {names}: {when}"
     yield f"  {loss}"
     if row["uncopied"]:
-        yield f"  without {some_of(row['uncopied'])}, which had no copy, and left the group"
+        yield (
+            "  not recovered, and removed from the group for lack of a copy: "
+            f"{some_of(row['uncopied'])}"
+        )

@@ -157,7 +157,7 @@ def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:
         Column("VCPUS", [str(row["vcpus"]) for row in rows], right=True, dispensable=1),
         Column("MEMORY", [format_size(row["memory_bytes"]) for row in rows], right=True),
         Column("CPU MHZ", [_whole(row["cpu_used_mhz"]) for row in rows], right=True),
-        Column("WANTED", [_whole(row["cpu_demand_mhz"]) for row in rows], right=True),
+        Column("DEMAND", [_whole(row["cpu_demand_mhz"]) for row in rows], right=True),
         Column("READY", [format_duration(row["cpu_ready_s"]) for row in rows], right=True),
         *([Column("IOPS", disks, right=True, dispensable=4)] if any(disks) else []),
     ]
@@ -175,7 +175,7 @@ def task_columns(rows: Sequence[Row]) -> list[Column]:
     return [
         Column("TASK", [row["id"] for row in rows]),
         Column("KIND", [row["kind"] for row in rows]),
-        Column("OF", [row["entity_name"] for row in rows]),
+        Column("TARGET", [row["entity_name"] for row in rows]),
         Column("STATUS", [row["status"] for row in rows], coloured=True),
         Column("DONE", [f"{row['progress_percent']} %" for row in rows], right=True),
         Column("STARTED", [clock(row["started_s"]) for row in rows], right=True, dispensable=1),

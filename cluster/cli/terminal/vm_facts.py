@@ -33,13 +33,13 @@ def changes_at_restart(vm: vrm.Vm) -> str:
 def _cpu_used(vm: vrm.Vm) -> str:
     if vm.state == common.VM_STATE_UNKNOWN:
         return "unknown: its host does not report"
-    return f"{format_mhz(vm.cpu_used_mhz)} of a demand of {format_mhz(vm.cpu_demand_mhz)}"
+    return f"{format_mhz(vm.cpu_used_mhz)}, demand {format_mhz(vm.cpu_demand_mhz)}"
 
 
 def _disk(vm: vrm.Vm) -> str:
     wanted, served = vm.disk_wanted_iops, vm.disk_served_iops
     waits = 100.0 * (1.0 - served / wanted) if wanted else 0.0
-    return f"{served:.0f} of {wanted:.0f} IOPS, waits for {waits:.0f} %"
+    return f"{served:.0f} of {wanted:.0f} IOPS, {waits:.0f} % I/O wait"
 
 
 def vm_facts(vm: vrm.Vm) -> dict[str, str]:

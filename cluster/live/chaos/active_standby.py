@@ -41,7 +41,7 @@ class PairNodeLosses(LiveRoleCrashes):
         kept = [node for node in written.fault.targets if (self._folder / node).exists()]
         if not (health.acting and kept):
             return health
-        text = f"{health.detail}; {kept[0]} keeps its disk, for no other node has all records"
+        text = f"{health.detail}; {kept[0]} keeps its disk, because no other node has all records"
         return replace(health, detail=text)
 
     async def _is_complete(self, pair: Sequence[str]) -> bool:

@@ -79,7 +79,7 @@ class LiveInjector:
                 lookup,
                 self._book,
                 pending="the VRM has not changed its settings",
-                missed="is no VM with ports",
+                missed="is not a VM with ports",
             ),
         }
         crashes, hangs = LiveRoleCrashes(lookup, self._book), LiveHangs(lookup)

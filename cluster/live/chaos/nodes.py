@@ -94,15 +94,18 @@ class NodeLosses:
         if run.supervisor:
             if parent(run.launcher, RAYLET) == raylet:
                 raise Refused(
-                    f"{host} is on the Ray node of this machine's relay, which is to stay; take "
-                    "another"
+                    f"{host} is on the Ray node of this machine's relay, which must keep running; "
+                    "choose another target"
                 )
             return raylet
         vrm = self._lookup.process(VRM)
         if vrm is None:
             raise Refused("the VRM is down, and its Ray node cannot be lost; wait until it is up")
         if parent(vrm, RAYLET) == raylet:
-            raise Refused(f"{host} is on the Ray node of the VRM, which is to stay; take another")
+            raise Refused(
+                f"{host} is on the Ray node of the VRM, which must keep running; choose another "
+                "target"
+            )
         return raylet
 
     def _hosts(self, written: WrittenFault) -> list[str]:

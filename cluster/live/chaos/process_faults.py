@@ -100,7 +100,9 @@ class HostFaultHandler(RecordedFaultHandler):
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
         for host in fault.targets:
             if self._lookup.process(host) is None:
-                raise Refused(f"{host} has no living process on this machine to strike")
+                raise Refused(
+                    f"{host} has no running process on this machine that the fault could affect"
+                )
         return ()
 
     async def health(self, written: WrittenFault) -> Health:

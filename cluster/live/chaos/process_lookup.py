@@ -36,7 +36,7 @@ class ProcessLookup:
         run = self.run
         addresses = run.addresses
         if name not in addresses:
-            raise NotFound(f"this datacenter has no party called {name}")
+            raise NotFound(f"this datacenter has no component called {name}")
         same = (each for each, where in addresses.items() if where == addresses[name])
         return frozenset((*same, *run.nodes.get(name, ())))
 

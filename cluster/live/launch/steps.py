@@ -27,7 +27,7 @@ from fusion.spec import Datacenter
 
 log = structlog.get_logger()
 
-_TOO_FAST = "this machine may not reach speed {speed:g}; 'fusion time' shows what it reaches"
+_TOO_FAST = "this machine may not reach speed {speed:g}; 'fusion time' shows the actual speed"
 
 _LEAVE_S = 10.0  # time limit for leaving a Ray cluster
 

@@ -38,7 +38,7 @@ class AddressBook:
         self._refresh()
         address = self._addresses.get(name) or self._given.get(name)
         if address is None:
-            raise NotFound(f"this datacenter has no party called {name}")
+            raise NotFound(f"this datacenter has no component called {name}")
         return address
 
     def sharing(self, name: str) -> frozenset[str]:

@@ -28,7 +28,7 @@ log = structlog.get_logger()
 PATIENCE = 3
 REST_S = 60.0
 
-_RESTS = f"it rests for {format_duration(REST_S)} after {PATIENCE} failures in a row"
+_RESTS = f"it is suspended for {format_duration(REST_S)} after {PATIENCE} failures in a row"
 
 _BUSY = "is busy with another decision"
 

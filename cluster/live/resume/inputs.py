@@ -42,7 +42,7 @@ def changes_since(inputs: LaunchInputs) -> Iterator[str]:
     """Yield a warning for each file that has changed since it was an input."""
     for files, effect in (
         (inputs.source, "a resume continues the datacenter as it was launched"),
-        (inputs.policies, "the policy decides as it is now"),
+        (inputs.policies, "the current version of the policy is used"),
     ):
         for path, digest in digests_of(map(Path, files)).items():
             if files.get(path, digest) != digest:

@@ -59,14 +59,16 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     known = kept_datacenters() if origin is None else [origin.datacenter.name]
     is_file = bool(source) and source not in known and (is_path(source) or source in scenarios())
     if datasets not in (None, Path(os.environ.get("FUSION_DATASETS", ""))) and not is_file:
-        raise Refused("--datasets: a state has the samples of its traces; leave the option out")
+        raise Refused("--datasets: a saved state already includes its traces; leave the option out")
     began = present_date()
     written = load(source, datasets=datasets) if is_file else None
     name = written.name if written is not None else source or _only(known)
     if origin is None:
         origin = _read(_folder_of(name, state, known))
     if origin.datacenter.name != name:
-        raise Refused(f"{origin.folder} is of datacenter {origin.datacenter.name}, not of {name}")
+        raise Refused(
+            f"{origin.folder} belongs to datacenter {origin.datacenter.name}, not to {name}"
+        )
     if written is not None:
         if began <= written.starts_at <= present_date():  # only ``now`` is in between
             written = replace(written, starts_at=origin.datacenter.starts_at)
@@ -92,14 +94,14 @@ def _folder_of(datacenter: str, state: str, known: list[str]) -> Path:
     """Return the state of that name, or else the newer of the last run and the state ``kept``."""
     if datacenter not in known:
         hint = suggestion(datacenter, known, "launch it without --resume")
-        raise NotFound(f"there is no former run and no saved state of {datacenter}; {hint}")
+        raise NotFound(f"there is no earlier run and no saved state of {datacenter}; {hint}")
     if state:
         return find_state(datacenter, state)
     run, kept = last_launched(home() / datacenter), state_folder(datacenter, KEPT)
     if kept in states_of(datacenter) and (run is None or _is_newer(kept, run)):
         return kept
     if run is None:
-        raise Refused(f"there is no former run of {datacenter}; choose a saved state with --state")
+        raise Refused(f"there is no earlier run of {datacenter}; choose a saved state with --state")
     return run
 
 

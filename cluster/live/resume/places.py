@@ -27,8 +27,8 @@ def state_folder(datacenter: str, name: str) -> Path:
     """Return the folder of a state, which need not exist. Raises ``InvalidInput``."""
     if not _NAME.fullmatch(name):
         raise InvalidInput(
-            f"{name!r} is no name for a state; use up to 63 letters, digits, '-', '_' and '.', "
-            "and begin with a letter or a digit"
+            f"{name!r} is not a valid name for a state; use up to 63 letters, digits, '-', '_' "
+            "and '.', and begin with a letter or a digit"
         )
     return home() / datacenter / _FOLDER / name
 

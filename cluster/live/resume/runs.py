@@ -75,7 +75,7 @@ def copy_stores(run: Path, names: Iterable[str], target: Path) -> None:
             return
         time.sleep(_AGAIN_S)
     raise FusionError(
-        "the datacenter keeps writing to its stores; try again without sending orders"
+        "the datacenter keeps writing to its databases; try again while no operations are running"
     )
 
 

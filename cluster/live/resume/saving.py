@@ -24,7 +24,7 @@ def check_single_site(run: Path) -> None:
     """Raise ``Refused`` if the datacenter of a run is one of two sites."""
     if other := other_site(run):
         raise Refused(
-            f"the datacenter has a second site, {other}, whose state would have to fit its own; "
+            f"the datacenter has a second site, {other}, and both states would have to match; "
             "such a datacenter cannot be saved or resumed"
         )
 

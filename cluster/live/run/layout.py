@@ -156,6 +156,6 @@ def _check_names(hosts: Sequence[HostSpec], ours: AbstractSet[str]) -> None:
     for host in hosts:
         if host.name in ours:
             raise InvalidInput(
-                f"hosts: {host.name!r} is reserved for another party of the datacenter; rename the "
-                "host"
+                f"hosts: {host.name!r} is reserved for another component of the datacenter; "
+                "rename the host"
             )

@@ -55,8 +55,8 @@ def _why_no_record(folder: Path) -> str:
         return f"a folder with several runs; choose one, such as 'fusion observe {records[0]}'"
     if (folder / _REPORT).exists() or (folder / TABLES).exists():
         return (
-            "a report, not the record of a run; only that of one simulated run can be repeated "
-            "('fusion chaos run FILE --report DIR'), and a live one is watched with --observe"
+            "a report, not the record of a run; only the report of a single simulated run can be "
+            "shown ('fusion chaos run FILE --report DIR'); for a live run, use --observe"
         )
     if (folder / FRAMES).exists():
         return (

@@ -101,7 +101,7 @@ def test_thresholds_are_changed_one_by_one(fusion: Fusion) -> None:
         ("clear 1 --all", "SERIAL: name alarms, or give --all"),
         ("list --level high", "--level: 'high' is not one of critical, major, minor, warning"),
         ("threshold --major 80", "ALARM: name the alarm"),
-        ("threshold host.dead --major 80", "no alarm 'host.dead' has thresholds"),
+        ("threshold host.dead --major 80", "there is no usage alarm 'host.dead'"),
         ("threshold host.cpu-usage --major lots", "--major: 'lots' is not a percentage"),
         ("threshold host.cpu-usage --major 101", "major: 101 is not above 0 and at most 100"),
         ("threshold host.cpu-usage --major 70 --minor 80", "not below the limit of major, 70 %"),

@@ -189,7 +189,7 @@ def test_many_seeds_that_take_long_say_why_once(
     monkeypatch.setattr(many_seeds, "time", clock)
     said = fusion("chaos", "run", written(folder), "--seeds", "1..50", "--jobs", "2")
     assert said.err.count("3 hosts with a heartbeat every 1s and 2 clients") == 1
-    assert said.err.count("faster with") == 1
+    assert said.err.count("to speed it up") == 1
     assert "to go: 3 hosts" in said.err
 
 

@@ -247,7 +247,10 @@ def test_create_asks_which_of_several_clusters(served: ServedVrm, fusion: Fusion
     served.vrm.hosts.append(a_host("cna-03", cluster="testing"))
     said = fusion("vm", "create", "new-01")
     assert said.code == 2
-    assert "--cluster: there are several; give one of production, testing" in said.err
+    assert (
+        "--cluster: the datacenter has several clusters; give one of production, testing"
+        in said.err
+    )
 
 
 def test_set_sends_only_what_was_given(served: ServedVrm, fusion: Fusion) -> None:
@@ -314,7 +317,7 @@ def test_a_size_is_changed_now_or_at_the_next_restart(served: ServedVrm, fusion:
         (("status", "-d", "other"), "datacenter other is not running"),
         (("down", "-d", "other"), "datacenter other is not running"),
         (("down", "other"), "datacenter other is not running"),
-        (("down", "other", "-d", "demo"), "--datacenter: demo is not other; name one of the two"),
+        (("down", "other", "-d", "demo"), "--datacenter: demo and other are different datacenters"),
     ],
 )
 def test_bad_input_exits_2_in_one_sentence_and_changes_nothing(

@@ -192,7 +192,7 @@ def test_a_ledger_that_cannot_be_read_is_said(served: Served, fusion: Fusion) ->
     served.gateway.verified = {"shop": 0}
     said = fusion("client", "list", "--verify")
     assert said.err.splitlines() == [
-        "warning: the ledger of client late in VM web-02 could not be read"
+        "warning: the entries that client late wrote to VM web-02 could not be read"
     ]
     assert said.out.splitlines()[1].split()[-1] == "0"
 
@@ -200,7 +200,7 @@ def test_a_ledger_that_cannot_be_read_is_said(served: Served, fusion: Fusion) ->
 def test_figures_from_sums_are_marked(served: Served, fusion: Fusion) -> None:
     served.gateway.clients = [a_client("shop", summed=100, gaps=[], gaps_since_s=126.0)]
     assert fusion("client", "list", "--json").document["clients"][0]["summed"] == 100
-    assert "kept as sums" in fusion("client", "list").err
+    assert "are aggregated" in fusion("client", "list").err
     assert "gaps of clients in the first 2m" in fusion("failover", "list").err
 
 

@@ -82,8 +82,8 @@ def test_vms_are_protected_and_listed(fusion: Fusion, fake: FakePairs) -> None:
     assert "then a checkpoint every 100ms, with a pause of 1ms" in " ".join(said.err.split())
     (order,) = fake.protected
     assert (order.host, order.settings.interval_s, order.settings.timeout_s) == ("cna-02", 0.1, 0.5)
-    assert fusion("ft", "switch", "db-01").out == "db-01: continues on its standby after 2s\n"
-    assert fusion("vm", "unprotect", "db-01").out == "db-01: has no standby any longer after 2s\n"
+    assert fusion("ft", "switch", "db-01").out == "db-01: switched over to its standby in 2s\n"
+    assert fusion("vm", "unprotect", "db-01").out == "db-01: fault tolerance turned off in 2s\n"
     listed = fusion("ft", "list").out
     assert "cna-02" in listed
     assert "protected" in listed

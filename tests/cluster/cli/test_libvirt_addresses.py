@@ -41,7 +41,7 @@ def test_address_of_a_host_without_the_vrm(run: RunState, fusion: Fusion) -> Non
     ("host", "said"),
     [
         ("cna-1", "there is no host 'cna-1'; did you mean cna-01?"),
-        ("cna-01", "hosts of demo do not answer clients of libvirt; launch it with 'fusion up"),
+        ("cna-01", "the hosts of demo do not serve the libvirt API; launch it with 'fusion up"),
     ],
 )
 def test_no_address(run: RunState, fusion: Fusion, host: str, said: str) -> None:

@@ -108,7 +108,7 @@ def test_a_source_that_was_lost_tells_nothing_of_what_it_took(
 ) -> None:
     served.vrm.migrations[0].progress.phase = agent_pb2.MIGRATION_PHASE_HAND_OVER
     assert fusion("vm", "migrate", "web-01").out.splitlines()[1:] == [
-        "  no figures: cna-01 did not report any"
+        "  no statistics: cna-01 did not report any"
     ]
 
 
@@ -341,5 +341,5 @@ def test_a_host_among_the_vms_is_taken_for_the_destination(
     served: ServedVrm, fusion: Fusion
 ) -> None:
     said = fusion("vm", "migrate", "web-01", "cna-02")
-    assert (said.code, said.err) == (2, "error: cna-02 is a host and no VM; write '--to cna-02'\n")
+    assert (said.code, said.err) == (2, "error: cna-02 is a host, not a VM; write '--to cna-02'\n")
     assert not served.vrm.orders

@@ -91,7 +91,10 @@ def test_security_groups_change_until_they_are_removed(fusion: Fusion) -> None:
         (("port-group", "add", "web", "--vlan", "1"), "there is a port group 'web' already"),
         (("port-group", "add", "x", "--vlan", "4095"), "VLAN 4095 does not exist"),
         (("port-group", "add", "x", "--vlan", "10,11"), "'10,11' are several VLANs"),
-        (("port-group", "add", "x", "--vlan", "1", "--trunk", "2"), "keep one of the two"),
+        (
+            ("port-group", "add", "x", "--vlan", "1", "--trunk", "2"),
+            "cannot be combined with --vlan",
+        ),
         (("port-group", "add", "x/y", "--vlan", "1"), "'x/y' is not a name"),
         (("port-group", "remove", "web"), "port group web has the port web-1.0 and 1 more"),
         (("port-group", "remove", "default"), "VMs without 'nics' get ports in 'default'"),

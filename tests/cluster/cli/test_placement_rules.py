@@ -58,7 +58,7 @@ def test_a_rule_that_is_broken_now_is_accepted_with_a_warning(fusion: Fusion) ->
     assert (said.code, said.out) == (0, "rule spread of cluster production added\n")
     assert "db-1 is on production-1, db-2 is on production-1" in said.err
     heading, row = fusion("drs", "rule", "list").out.splitlines()
-    assert heading.split() == ["RULE", "CLUSTER", "DEMAND", "ENABLED", "BROKEN"]
+    assert heading.split() == ["RULE", "CLUSTER", "REQUIREMENT", "ENABLED", "VIOLATION"]
     assert "db-* must be on different hosts" in row
 
 

@@ -38,7 +38,7 @@ def test_those_that_are_not_up_are_listed_with_their_cause(
     assert "health: outage · data is down; " in said.out
     assert fusion("status", "--json").document["health"]["summary"] == "data is down"
     lines = [line.split() for line in said.out.splitlines()[-3:]]
-    assert lines[0] == ["SERVICE", "STATE", "FOR", "WITHOUT", "NO", "ANSWER", "FROM"]
+    assert lines[0] == ["SERVICE", "STATE", "FOR", "MISSING", "NO", "ANSWER", "FROM"]
     assert " ".join(lines[1]) == (
         "data down 12s all db-* db-1 (cna-01), db-2 (cna-01), db-3 (on no host) and 2 more"
     )

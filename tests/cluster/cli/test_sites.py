@@ -194,7 +194,7 @@ def test_a_new_group_is_protected_where_its_vms_are(fusion: Fusion, sites):
 def test_status_has_each_group_once(fusion: Fusion, sites):
     arrange(sites, SERVES, FOLLOWS)
     pair, _, _, row = fusion("site", "status").out.splitlines()
-    assert pair == "lyon and paris: both answer"
+    assert pair == "lyon and paris: both are reachable"
     assert " ".join(row.split()) == "shop protected paris lyon 1 1 GiB 5m 1m12s 3m40s 0 B"
     arrange(sites, OVERTAKEN, TOOK)
     (group,) = fusion("site", "status", "--json").document["groups"]
@@ -209,7 +209,7 @@ def test_a_site_whose_vrm_is_silent_is_left_out(fusion: Fusion, sites):
     assert fusion("site", "fail-over", "shop", "--force").out.splitlines() == [
         "shop: served by lyon after 12s (at most 30s expected)",
         "  1. web-01: answered after 12s",
-        "  from a copy that was 1m12s old; what came after that is lost",
+        "  from a copy that was 1m12s old; later changes are lost",
     ]
 
 

@@ -62,7 +62,7 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeTempla
 def test_an_update_that_discards_entries_is_confirmed(fusion: Fusion, fake: FakeTemplates) -> None:
     said = fusion("template", "update", "desk", "--from", "master/patched")
     assert (said.code, fake.updates) == (2, [])
-    assert "9 linked clones read template desk" in said.err
+    assert "9 linked clones use template desk" in said.err
     assert "rolled back" in " ".join(said.err.split())
     assert fusion("template", "update", "other", "--from", "master").out == "other: updated\n"
     assert fusion("template", "update", "desk", "--from", "master/patched", "--yes").code == 0

@@ -114,7 +114,7 @@ def test_the_list_is_a_tree_with_states_and_sizes(fusion: Fusion) -> None:
 
 def test_consistent_has_no_effect_with_memory_or_when_off(fusion: Fusion) -> None:
     create = ("vm", "snapshot", "create", "web")
-    assert "has the memory" in fusion(*create, "s", "--memory", "--consistent").err
+    assert "includes the memory" in fusion(*create, "s", "--memory", "--consistent").err
     assert "the VM is off" in fusion(*create, "next", "--consistent").err
     assert fusion(*create, "next").err == ""
 

@@ -15,8 +15,8 @@ from tests.support.cli_output import Fusion
     [
         ("limit v --total-rate fast", "--total-rate: "),
         ("limit v --total-iops 0", "--total-iops"),
-        ("load v --reads 70", "--reads: this is a share of a load; give --iops or --rate too"),
-        ("load v --profile desktop --iops 5", "--profile: a profile has its own figures"),
+        ("load v --reads 70", "--reads: needs a load; give --iops or --rate too"),
+        ("load v --profile desktop --iops 5", "--profile: cannot be combined with --iops"),
         ("load v --profile desktp", "--profile: 'desktp' is not a disk load"),
     ],
 )
@@ -33,7 +33,7 @@ def test_an_audit_with_findings_fails(fusion: Fusion, monkeypatch: pytest.Monkey
     result = fusion("volume", "audit")
     assert result.code == 1 and result.out.splitlines()[2:] == [
         "Not compared with cna-02: it does not answer.",
-        "Left out, since a change is under way: web.",
+        "Skipped, because they are being changed: web.",
         "3 volumes compared with 1 array and 1 host: 1 difference.",
     ]
     document = fusion("volume", "audit", "--json").document

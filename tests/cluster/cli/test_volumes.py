@@ -103,7 +103,7 @@ def test_orders_report_their_tasks(fusion: Fusion) -> None:
     assert fusion("volume", "attach", "data", "web").out == "data: attached to web in 2s\n"
     assert fusion("volume", "resize", "data", "3GiB").out == "data: enlarged to 3GiB in 2s\n"
     limited = fusion("volume", "limit", "data", "--read-iops", "20", "--write-rate", "1KiB/s")
-    assert limited.out == "20 1024: has other load limits in 2s\n"
+    assert limited.out == "20 1024: I/O limits changed in 2s\n"
     refused = fusion("volume", "detach", "data")
     assert (refused.code, "leave its snapshots" in refused.err) == (2, True)
 

@@ -182,9 +182,9 @@ def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
     ("source", "state", "options", "sentence"),
     [
         ("smal", "", {}, "did you mean small"),
-        ("demo", "", {}, "no former run and no saved state of demo"),
+        ("demo", "", {}, "no earlier run and no saved state of demo"),
         ("small", "bsae", {}, "did you mean base"),
-        ("small", "a b", {}, "no name for a state"),
+        ("small", "a b", {}, "not a valid name for a state"),
         ("small", "./nowhere", {}, "no folder"),
         ("other", "home/small/states/base", {}, "of datacenter small, not of other"),
         ("small", "", {"policy_option": "a.py:A"}, "--policy: a resume cannot"),

@@ -111,7 +111,7 @@ def test_an_announcement_of_a_host_that_there_is_not_is_refused(
         self: SimulatedNetwork, peer: str, plane: Plane = Plane.MANAGEMENT
     ) -> SimulatedChannel:
         if peer == "nobody":
-            raise NotFound(f"this datacenter has no party called {peer}")
+            raise NotFound(f"this datacenter has no component called {peer}")
         return speak(self, peer, plane)
 
     monkeypatch.setattr(SimulatedNetwork, "channel", as_live)
@@ -119,7 +119,7 @@ def test_an_announcement_of_a_host_that_there_is_not_is_refused(
     async def scenario() -> None:
         async with gateway_world.running(gateway_world.World()) as world:
             announced = service.AnnounceRequest(vm_number=1, host="nobody", epoch=2)
-            with pytest.raises(grpc.aio.AioRpcError, match="no party called nobody"):
+            with pytest.raises(grpc.aio.AioRpcError, match="no component called nobody"):
                 await world.stub.Announce(announced)
             await world.append(1)
 

@@ -25,4 +25,7 @@ def note_on_head(version: str, variables: Mapping[str, str]) -> str:
     if not reason and variables.get("RAY_gcs_storage") != "rocksdb":
         reason = "Ray keeps its tables in memory"
     remedy = "'fusion docs ray-clusters' has the remedy"
-    return reason and f"the datacenter ends with Ray's head, since {reason}; {remedy}"
+    return (
+        reason
+        and f"the datacenter cannot survive the loss of Ray's head, because {reason}; {remedy}"
+    )

@@ -175,7 +175,7 @@ def test_a_released_record_is_shown_without_grafana_and_promtool(tmp_path: Path)
     assert told["url"].startswith(f"{told['prometheus_url']}/graph?g0.expr=ALERTS")
     assert told["replay"]["samples"]
     assert messages.count("grafana is not installed") == 1
-    assert ("is not the recorded one" in messages) != told["replay"]["the_same"]
+    assert ("has a different digest" in messages) != told["replay"]["the_same"]
 
 
 @needs_prometheus
