@@ -48,9 +48,7 @@ def _facts(found: Row) -> dict[str, str]:
     has = sum(vm["memory_bytes"] for vm in found["vms"])
     facts = {
         "Host": found["host"],
-        "Physical memory used": tables.share(
-            found["used_bytes"], found["memory_bytes"], format_size
-        ),
+        "Memory in use": tables.share(found["used_bytes"], found["memory_bytes"], format_size),
         "Memory of its VMs": f"{format_size(has)}, at most {format_size(found['promised_bytes'])}",
     }
     if found["cloned_bytes"]:
@@ -74,7 +72,7 @@ def _columns(vms: list[Row]) -> list[Column]:
     return [
         Column("VM", [vm["name"] for vm in vms]),
         Column("MEMORY", sizes("memory_bytes"), right=True),
-        Column("PHYSICAL", sizes("frames_bytes"), right=True),
+        Column("IN RAM", sizes("frames_bytes"), right=True),
         Column("NEEDS", sizes("needed_bytes"), right=True, dispensable=4),
         Column("ZERO", sizes("shared_bytes"), right=True, dispensable=5),
         Column("BALLOON", sizes("ballooned_bytes"), right=True, dispensable=3),

@@ -45,7 +45,7 @@ def _columns(vms: list[Row]) -> list[Column]:
         Column("SPEED", [format_percent(vm["speed"]) for vm in vms], right=True),
         Column("CORE SPEED", [format_percent(vm["core_speed"]) for vm in vms], right=True),
         Column("MEMORY STALLS", [format_percent(vm["memory_share"]) for vm in vms], right=True),
-        Column("WAKE LATENCY", [_wake(vm["wake_s"]) for vm in vms], right=True),
+        Column("WAKE DELAY", [_wake(vm["wake_s"]) for vm in vms], right=True),
         Column("CLASS", [vm["scheduling"] for vm in vms], dispensable=1),
     ]
 

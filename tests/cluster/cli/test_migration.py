@@ -302,7 +302,7 @@ def test_what_migration_depends_on_is_shown(served: ServedVrm, fusion: Fusion) -
     served.vrm.hosts[0].spec.migration_bps = 1e9
     assert "1 Gbit/s" in fusion("host", "show", "cna-01").out
     assert fusion("host", "show", "cna-02", "--json").document["migration_bps"] is None
-    phrase = "zstd on 2 threads, 300ms down, 30 rounds, auto-converge"
+    phrase = "zstd on 2 threads, 300ms downtime, 30 rounds, auto-converge"
     assert phrase in fusion("cluster", "show", "production").out
     cluster = fusion("cluster", "show", "production", "--json").document
     assert cluster["migration"]["per_host"] == 8

@@ -96,7 +96,7 @@ def test_the_list_is_a_tree_with_states_and_sizes(fusion: Fusion) -> None:
     assert [line[:10].rstrip() for line in lines] == ["old", "  new", "    next", "  other"]
     assert lines[0].split() == ["old", "ready", "-", "1m", "4", "KiB"]
     assert lines[1].split() == ["new", "deleting", "-", "1m30s", "-"]
-    assert lines[2].split()[:5] == ["next", "is", "here", "ready", "yes"]
+    assert lines[2].split()[:4] == ["next", "current", "ready", "yes"]
     rows = fusion("vm", "snapshot", "list", "web", "--json").document["snapshots"]
     assert [row["stored_bytes"] for row in rows] == [4096, None, 0, 0]
     assert [row["parent"] for row in rows] == [None, "old", "new", "old"]

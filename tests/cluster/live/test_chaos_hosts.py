@@ -224,7 +224,7 @@ def test_what_nobody_can_feel_here_is_refused(run: RunState) -> None:
     node = Fault(FaultKind.NODE_LOSS, 0.0, 9.0, ("cna-01",))
 
     async def play(injector: LiveInjector, machine: Machine) -> None:
-        with pytest.raises(Refused, match="cna-01 has no living process on this machine"):
+        with pytest.raises(Refused, match="cna-01 has no running process on this machine"):
             await injector.inject(stolen)
         with pytest.raises(Refused, match="launch it on a cluster of several with 'fusion up --r"):
             await injector.inject(node)

@@ -186,7 +186,7 @@ def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
         ("small", "bsae", {}, "did you mean base"),
         ("small", "a b", {}, "not a valid name for a state"),
         ("small", "./nowhere", {}, "no folder"),
-        ("other", "home/small/states/base", {}, "of datacenter small, not of other"),
+        ("other", "home/small/states/base", {}, "datacenter small, not to other"),
         ("small", "", {"policy_option": "a.py:A"}, "--policy: a resume cannot"),
         ("small", "", {"second_site": True}, "--second-site: a resume cannot"),
         ("small", "", {"datasets": Path("traces")}, "--datasets"),

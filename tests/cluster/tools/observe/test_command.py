@@ -127,7 +127,7 @@ def test_both_sites_and_both_nodes_are_scraped(observed: Observed) -> None:
 def test_a_second_command_prints_the_address_of_the_first(observed: Observed) -> None:
     assert observed.other.document["url"] == observed.owner.document["url"]
     code, messages = observed.other.end()
-    assert (code, messages.count("running already")) == (0, 1)
+    assert (code, messages.count("already started by")) == (0, 1)
     assert "repeating" not in messages
 
 
