@@ -25,8 +25,8 @@ def schema(
 
 def schema_text(kind: FileKind) -> str:
     """Return the JSON Schema of a kind of file."""
-    from cluster.files.datacenter.schema.schema import DatacenterFile
-    from cluster.tools.chaos.file.schema import ExperimentFile
+    from cluster.files.datacenter.editors.json_schema import datacenter_schema
+    from cluster.tools.chaos.file.json_schema import experiment_schema
 
-    entry = DatacenterFile if kind == "datacenter" else ExperimentFile
-    return json.dumps({"type": "object", "properties": {key: {} for key in entry.key_names()}})
+    found = datacenter_schema() if kind == "datacenter" else experiment_schema()
+    return f"{json.dumps(found, indent=1)}\n"

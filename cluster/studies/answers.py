@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from cluster.files.datacenter.loader import CheckedFile
-from cluster.files.datacenter.schema.schema import HostGroup
+from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.runtime.policies import loading as policy
 from cluster.studies.basis import Basis, basis_of
 from cluster.studies.file_columns import estate_of_file

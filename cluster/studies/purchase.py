@@ -11,9 +11,9 @@ from cluster.files.datacenter.expansion.expansion import hosts_of
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, host_plans
 from cluster.files.datacenter.loader import CheckedFile
 from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.mistakes import sentences
 from cluster.files.datacenter.schema.readers import Unreadable
-from cluster.files.datacenter.schema.schema import HostGroup
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import RuleKind

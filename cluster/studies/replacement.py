@@ -10,7 +10,7 @@ import numpy as np
 from cluster.files.datacenter.expansion.expansion import hosts_of
 from cluster.files.datacenter.expansion.plan import HostPlan
 from cluster.files.datacenter.loader import CheckedFile
-from cluster.files.datacenter.schema.schema import HostGroup
+from cluster.files.datacenter.schema.host_schema import HostGroup
 from fusion.arrays import Floats
 from fusion.spec import Datacenter, HostSpec
 from fusion.studies.assumed_power import with_assumed_power

@@ -138,12 +138,12 @@ def example(
     if name is not None:
         if everything:
             raise InvalidInput("--all is for the list of examples; leave out --all or the name")
-        written, note = examples.copy(examples.find(name), folder)
+        written, notes = examples.copy(examples.find(name), folder)
         if json:
             output.document({"file": str(written)})
         else:
             print(f"{written} written", flush=True)
-        if note:
+        for note in notes:
             output.message("note", note, colour="36")
         return
     found = list(examples.examples())

@@ -24,6 +24,13 @@ HEADINGS = {
 }
 #: Kinds by the folders in ``examples``; the other folders belong to tutorials.
 _KINDS = {"agents": "policy", "policies": "policy", "library": "library"}
+#: Files beside an example that it needs.
+_NEEDS = {
+    "consolidator.py": ("consolidator.npz",),
+    "train.py": ("consolidator.py", "training.yaml"),
+}
+#: Examples that come first in their kinds, in this order.
+_FIRST = ("database.yaml", "host-crash.yaml", "shop.yaml", "demo", "best_fit.py", "peaks.py")
 _STRESS_TEST = "Stress test"
 
 
@@ -83,10 +90,9 @@ def examples() -> Iterator[Example]:
     yield from sorted(found, key=_rank)
 
 
-def _rank(example: Example) -> tuple[int, bool, bool]:
-    """Put a datacenter before its experiments, and the datacenter for a first look before all."""
-    after_datacenter = example.kind == "tutorial" and example.format != "datacenter"
-    return list(HEADINGS).index(example.kind), after_datacenter, example.name != "demo"
+def _rank(example: Example) -> tuple[int, int]:
+    place = _FIRST.index(example.name) if example.name in _FIRST else len(_FIRST)
+    return list(HEADINGS).index(example.kind), place
 
 
 def find(name: str) -> Example:
@@ -101,31 +107,36 @@ def find(name: str) -> Example:
     raise NotFound(f"there is no example {name!r}; {hint}")
 
 
-def copy(example: Example, folder: Path) -> tuple[Path, str]:
-    """Write ``example`` to ``folder``, and the JSON Schema beside a YAML file.
+def copy(example: Example, folder: Path) -> tuple[Path, list[str]]:
+    """Write ``example`` to ``folder``, with the files that it needs, and the schema of a YAML file.
 
-    Return the path of the copy, and a note on the schema if there is any. Raises ``Refused``.
+    Return the path of the copy, and notes on the other files. Raises ``Refused``.
     """
-    target, text, note = folder / example.file.name, example.text, ""
+    target, text = folder / example.file.name, example.text
     if target.exists() or target.is_symlink():
         raise Refused(f"{target} exists already, and is kept; name another folder")
     folder.mkdir(parents=True, exist_ok=True)
+    notes = [
+        _write_beside(
+            folder / name, example.file.with_name(name).read_bytes(), "the example needs it"
+        )
+        for name in _NEEDS.get(example.file.name, ())
+    ]
     if example.format is not None:
-        schema = folder / f"{example.format}.schema.json"
-        note = _write_schema(example.format, schema)
+        schema, content = folder / f"{example.format}.schema.json", schema_text(example.format)
+        notes.append(_write_beside(schema, content.encode(), "editors use it to check the file"))
         text = f"# yaml-language-server: $schema={schema.name}\n{text}"
     target.write_text(text, encoding="utf-8")
-    return target, note
+    return target, [note for note in notes if note]
 
 
-def _write_schema(kind: FileKind, path: Path) -> str:
-    """Write a schema unless ``path`` exists; return a note on it, or nothing if it is as wanted."""
-    wanted = schema_text(kind).encode()
+def _write_beside(path: Path, content: bytes, purpose: str) -> str:
+    """Write a file unless it exists. Return a note on it, or nothing if it had that content."""
     try:
         with path.open("xb") as file:
-            file.write(wanted)
+            file.write(content)
     except FileExistsError:
-        if path.is_file() and path.read_bytes() == wanted:
+        if path.is_file() and path.read_bytes() == content:
             return ""
-        return f"{path} differs from this version's schema, and is kept; see 'fusion schema {kind}'"
-    return f"{path} lets your editor complete and check the file"
+        return f"{path} exists with other content, and is kept"
+    return f"{path} written too; {purpose}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
-from cluster.files.datacenter.schema.schema import DEFAULT_LINK_BPS, DEFAULT_MHZ
+from cluster.files.datacenter.schema.host_schema import DEFAULT_LINK_BPS, DEFAULT_MHZ
 from fusion.base.names import some_of
 from fusion.units import format_mhz, format_rate
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from cluster.cli.main import run
+from cluster.files.datacenter import load
 from fusion.vms.guest.trace import parse_trace
 
 GOOD = """
@@ -150,3 +151,29 @@ def test_groups_that_one_rack_would_take_down_are_named(
         assert run(["validate", str(file), "--json"]) == 0
         found = json.loads(capsys.readouterr().out)["notes"]
         assert [note.partition(";")[0] for note in found] == notes
+
+
+def test_clock_speeds_are_assumed_and_named(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file = tmp_path / "dc.yaml"
+    file.write_text("""
+clusters: [{name: a}, {name: b}]
+flavours: {small: {vcpus: 1, memory: 1GiB}}
+hosts:
+  - {name: "a{}", cluster: a, count: 2, cores: 8, mhz: [3000, 2100, 1000], memory: 16GiB}
+  - {name: b1, cluster: b, cores: 8, memory: 16GiB, nics: [{name: vmnic0}]}
+vms:
+  - {name: "web{}", cluster: a, count: 2, flavour: small}
+  - {name: db, cluster: a, vcpus: 1, memory: 1GiB}
+  - {name: own, cluster: a, vcpus: 1, mhz: 500, memory: 1GiB}
+  - {name: test, cluster: b, flavour: small}
+""")
+    assert [vm.spec.vcpu_mhz for vm in load(str(file)).vms] == [2100, 2100, 2100, 500, 2600]
+    assert run(["validate", str(file)]) == 0
+    assert [line.partition(" per ")[0] for line in capsys.readouterr().err.splitlines()] == [
+        "note: no mhz is given for b1; assuming 2.6 GHz",
+        "note: no mhz is given for web1 to web2, db; assuming 2.1 GHz",
+        "note: no mhz is given for test; assuming 2.6 GHz",
+        "note: no link is given for network cards of b1; assuming 10 Gbit/s",
+    ]

@@ -15,13 +15,10 @@ from cluster.files.datacenter.checks.storage_checks import check_storage
 from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import array
-from cluster.files.datacenter.schema.schema import (
-    BurstsLoad,
-    DatacenterFile,
-    HostGroup,
-    StepLoad,
-    VmGroup,
-)
+from cluster.files.datacenter.schema.host_schema import HostGroup
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.vm_schema import VmGroup
+from cluster.files.datacenter.schema.workload_schema import BurstsLoad, StepLoad
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.hosts.chassis import RESERVED

@@ -20,7 +20,7 @@ from cluster.files.datacenter.expansion.storage_expansion import (
     volumes,
 )
 from cluster.files.datacenter.expansion.study_expansion import study_settings
-from cluster.files.datacenter.schema import schema
+from cluster.files.datacenter.schema import schema, vm_schema, workload_schema
 from cluster.files.datacenter.schema.memory_schema import MemoryOvercommit
 from cluster.files.datacenter.schema.processor_schema import scheduler
 from fusion import spec
@@ -199,7 +199,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
     plain = {
         name: type(default)(getattr(group, name))
         for name, default in PLAIN.items()
-        if name in schema.VmGroup.key_names()
+        if name in vm_schema.VmGroup.key_names()
     }
     for index, name in enumerate(plan.names):
         size = plan.size_of(index)
@@ -241,7 +241,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
         )
 
 
-def _vnics(group: schema.VmGroup) -> tuple[spec.Vnic, ...]:
+def _vnics(group: vm_schema.VmGroup) -> tuple[spec.Vnic, ...]:
     """Return the network cards of each VM of ``group``."""
     return tuple(
         spec.Vnic(
@@ -273,7 +273,7 @@ def name_of_group(names: Sequence[str]) -> str:
     return names[0] if len(names) == 1 else f"{names[0]}..{names[-1]}"
 
 
-def _cpu(cpu: schema.CpuQos, vcpus: int) -> spec.CpuQos:
+def _cpu(cpu: vm_schema.CpuQos, vcpus: int) -> spec.CpuQos:
     return spec.CpuQos(
         shares=spec.SHARES_PER_VCPU * vcpus if cpu.shares is None else cpu.shares,
         limit_mhz=math.inf if cpu.limit is None else cpu.limit,
@@ -285,16 +285,16 @@ def _cpu(cpu: schema.CpuQos, vcpus: int) -> spec.CpuQos:
 def workloads_of(plan: VmPlan) -> Sequence[spec.Workload]:
     """Return one workload for all VMs of the group, or one for each."""
     match plan.group.workload:
-        case schema.ConstantLoad() as load:
+        case workload_schema.ConstantLoad() as load:
             return [spec.Constant(load.percent)]
-        case schema.SineLoad() as load:
+        case workload_schema.SineLoad() as load:
             count = len(plan.names)
             spread = [load.period * index / count for index in range(count)]
             phases = spread if load.phase == "spread" else [load.phase]
             return [spec.Sine(load.mean, load.amplitude, load.period, phase) for phase in phases]
-        case schema.StepLoad() as load:
+        case workload_schema.StepLoad() as load:
             return [spec.Step(tuple((level.at, level.percent) for level in load.levels))]
-        case schema.BurstsLoad() as load:
+        case workload_schema.BurstsLoad() as load:
             return [spec.Bursts(load.base, load.peak, load.mean_gap, load.mean_burst)]
-        case schema.TraceLoad() | schema.TracesLoad():
+        case workload_schema.TraceLoad() | workload_schema.TracesLoad():
             return plan.traces

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.files.datacenter.schema import migration_schema as shape
-from cluster.files.datacenter.schema import schema
+from cluster.files.datacenter.schema import schema, vm_schema
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.spec import GuestMemory, Mix, WriteSet
 from fusion.migration.settings import (
@@ -14,7 +14,7 @@ from fusion.migration.settings import (
 )
 
 
-def memory(file: schema.DatacenterFile, group: schema.VmGroup, memory_bytes: int) -> GuestMemory:
+def memory(file: schema.DatacenterFile, group: vm_schema.VmGroup, memory_bytes: int) -> GuestMemory:
     """Return the memory of a VM of ``group`` with ``memory_bytes``. Its profile must exist."""
     name = group.memory_profile
     own = file.memory_profiles.get(name)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from cluster.files.datacenter.schema import network_schema as shape
-from cluster.files.datacenter.schema.schema import VmGroup
+from cluster.files.datacenter.schema.vm_schema import VmGroup
 from fusion.networks.switching.config import (
     Direction,
     FirewallRule,

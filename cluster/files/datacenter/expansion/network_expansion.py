@@ -9,8 +9,9 @@ from contextlib import suppress
 from cluster.files.datacenter.expansion.mirror_expansion import firewalls, mirrors
 from cluster.files.datacenter.expansion.plan import HostPlan
 from cluster.files.datacenter.schema import network_schema as shape
+from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.network_values import ADDRESS
-from cluster.files.datacenter.schema.schema import DatacenterFile, HostGroup
+from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.errors import InvalidInput
 from fusion.networks.addresses import first_address
 from fusion.networks.gateway import GATEWAY, gateway_group, gateway_uplink

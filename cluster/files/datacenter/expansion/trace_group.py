@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from cluster.files.datacenter.schema.schema import Flavour, VmGroup
+from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from cluster.files.traces.trace_set import TraceSet, workload_of
 from fusion.errors import InvalidInput
 from fusion.spec import Workload

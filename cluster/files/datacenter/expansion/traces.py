@@ -11,7 +11,7 @@ import numpy as np
 
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, from_set
 from cluster.files.datacenter.reading.text import read_text
-from cluster.files.datacenter.schema.schema import TracesLoad
+from cluster.files.datacenter.schema.workload_schema import TracesLoad
 from cluster.files.traces.formats import Format, is_planetlab, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.whole_percents import read_whole_percents

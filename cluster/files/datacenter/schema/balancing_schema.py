@@ -11,6 +11,7 @@ from cluster.files.datacenter.schema.mistakes import shown
 from cluster.files.datacenter.schema.present import present_date
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
 from cluster.files.datacenter.schema.values import Duration, Whole, listed, number
+from cluster.files.datacenter.schema.written import DateText
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import (
     HOURS,
@@ -71,43 +72,73 @@ def _date(value: object) -> datetime:
     raise InvalidInput(f"{shown(value)} is not a date; write now, or for example 2026-03-02 08:00")
 
 
-Automation = Annotated[Literal["off", "manual", "automatic"], Before(_automation)]
-Levels = Annotated[tuple[int, ...], Parsed(_levels)]
-Date = Annotated[datetime, Parsed(_date)]
+Automation = Annotated[Literal["off", "manual", "automatic"], Before(_automation, bool)]
+Levels = Annotated[tuple[int, ...], Parsed(_levels, Whole | list[Whole] | dict[str, Whole])]
+Date = Annotated[datetime, Parsed(_date, DateText)]
 Patterns = Annotated[list[Annotated[str, Limits(1)]], Before(listed), Limits(1)]
 
 
 class VmException(Entry):
     vms: Patterns
+    """Names of VMs, or patterns with wildcards such as `db-*`."""
     automation: Automation
+    """Automation level of these VMs."""
 
 
 class Balancing(Entry):
     automation: Automation = "automatic"
+    """`automatic` applies recommendations, `manual` leaves that to an operator, and `off` makes
+    none."""
     criterion: Literal["cpu", "memory", "both", "configured"] = "cpu"
+    """Load that is balanced: the measured `cpu` or `memory` use, `both`, or the `configured` vCPUs
+    and memory."""
     aggressiveness: Levels = _BALANCING.levels
+    """Migration threshold: 0 (off), 1 (only enforces rules), 3, 5, 7 or 9. It can vary by the hour
+    of the day, as in `{usual: 7, 8-18: 1}`, or be a list of 24 levels. Default: `5`."""
     interval: Duration = _BALANCING.interval_s
+    """Time between two rounds of planning."""
     exceptions: list[VmException] = []
+    """VMs with an automation level of their own."""
     overload: str = _BALANCING.overload
+    """Policy that decides which hosts are overloaded: `threshold`, `iqr`, `mad`,
+    `local-regression`, or your own as `path.py:Name`. See `fusion docs policies`."""
     selection: str = _BALANCING.selection
+    """Policy that decides which VMs leave an overloaded host: `minimum-migration-time`, `random`,
+    `maximum-correlation`, or your own."""
     destination: str = _BALANCING.destination
+    """Policy that decides where these VMs go: `balance`, `pack`, or your own."""
 
 
 class PowerManagement(Entry):
     automation: Automation = "automatic"
+    """`automatic` applies recommendations, `manual` leaves that to an operator, and `off` makes
+    none."""
     aggressiveness: Levels = _BALANCING.levels
+    """Readiness to switch hosts off, with the same values as `aggressiveness` of `drs`. Default:
+    `5`."""
     least_hosts: Annotated[Whole, Limits(1, 100_000)] = PowerSettings().least_hosts
+    """Number of hosts that always stay on."""
 
 
 class Rule(Entry):
     name: Annotated[str, Limits(1, 255)]
+    """Name of the rule."""
     kind: Literal["keep-together", "keep-apart", "vms-to-hosts"]
+    """`keep-together` is affinity, `keep-apart` is anti-affinity, and `vms-to-hosts` ties VMs to
+    certain hosts."""
     strength: Literal["must", "should", "must-not", "should-not"] = "must"
+    """Whether the rule is mandatory or a preference. `must-not` and `should-not` are only for
+    `vms-to-hosts`."""
     vms: Patterns
+    """Names of VMs, or patterns with wildcards such as `db-*`."""
     hosts: Annotated[list[Annotated[str, Limits(1)]], Before(listed)] = []
+    """Names or patterns of hosts. Required for `vms-to-hosts`, and only for that kind."""
     across: Literal["hosts", "racks"] = "hosts"
+    """For `keep-apart`: VMs run on different `hosts`, or in different `racks`. With the strength
+    `should`, more VMs than racks are spread evenly."""
     enabled: bool = True
+    """Whether the rule applies."""
 
 
-BalancingOrSwitch = Annotated[Balancing, Before(_switch)]
-PowerManagementOrSwitch = Annotated[PowerManagement, Before(_switch)]
+BalancingOrSwitch = Annotated[Balancing, Before(_switch, bool)]
+PowerManagementOrSwitch = Annotated[PowerManagement, Before(_switch, bool)]

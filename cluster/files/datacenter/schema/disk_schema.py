@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
-from cluster.files.datacenter.schema.readers import Before, Limits
+from cluster.files.datacenter.schema.readers import Before, Limits, one_of
 from cluster.files.datacenter.schema.values import ByteRate, Number, Proportion
 from fusion.errors import InvalidInput
 from fusion.storage.load_spec import BOOT_READ_SHARE, DISK_PROFILES, VolumeQos
@@ -21,21 +21,34 @@ _RateLimit = Annotated[ByteRate, Limits(LEAST_BYTES_S)]
 
 class DiskLoad(Entry):
     iops: _Operations = 0.0
+    """I/O operations per second while the guest works."""
     rate: ByteRate | None = None
+    """Bytes that the guest reads and writes per second. Default: 4KiB for each operation."""
     reads: Proportion = 0.5
+    """Share of reads in the operations and in the bytes."""
     follows: Literal["nothing", "cpu"] = "nothing"
+    """With `cpu`, `iops` and `rate` apply at full CPU load, and fall with that load."""
     boot_iops: _Operations = 0.0
+    """I/O operations per second while the guest boots."""
     boot_reads: Proportion = BOOT_READ_SHARE
+    """Share of reads while the guest boots."""
 
 
 class Qos(Entry):
     read_iops: _IopsLimit | None = None
+    """Limit of read operations per second."""
     write_iops: _IopsLimit | None = None
+    """Limit of write operations per second."""
     total_iops: _IopsLimit | None = None
+    """Limit of all operations per second."""
     read_rate: _RateLimit | None = None
+    """Limit of the bytes read per second, at least 8kB/s."""
     write_rate: _RateLimit | None = None
+    """Limit of the bytes written per second, at least 8kB/s."""
     total_rate: _RateLimit | None = None
+    """Limit of all bytes per second, at least 8kB/s."""
     weight: Annotated[Number, Limits(0.01, 100)] = VolumeQos().weight
+    """Weight of the volume when its array cannot serve all volumes."""
 
 
 def _profile(value: object) -> object:
@@ -60,4 +73,4 @@ def _profile(value: object) -> object:
     }
 
 
-DiskLoadOrProfile = Annotated[DiskLoad, Before(_profile)]
+DiskLoadOrProfile = Annotated[DiskLoad, Before(_profile, one_of(DISK_PROFILES))]

@@ -22,7 +22,8 @@ from cluster.files.datacenter.schema.readers import (
 
 class Entry:
     """Mapping whose keys a class declares: annotations are their types, and attributes their
-    defaults.
+    defaults. The docstring of a key describes it for editors and for the reference of keys, and
+    ends in a sentence ``Default: ….`` where the attribute does not show the default.
 
     Unknown keys and wrong types are flaws, unless a class has ``others``. A type is looked at when
     a file has its key; a name in it that the module of the class lacks is a module beside it, which
@@ -157,8 +158,15 @@ def like(written: object) -> Any:
     return _Unwritten(written)
 
 
-def entry_class(name: str, keys: Mapping[str, tuple[object, object]]) -> type[Entry]:
-    """Return a class with the types and defaults of ``keys``; ``...`` marks a required one."""
-    defaults = {key: default for key, (_, default) in keys.items() if default is not ...}
-    types = {key: kind for key, (kind, _) in keys.items()}
-    return type(name, (Entry,), {"__annotations__": types, "__module__": __name__, **defaults})
+def entry_class(name: str, keys: Mapping[str, tuple[object, object, str]]) -> type[Entry]:
+    """Return a class with the types, defaults and descriptions of ``keys``.
+
+    The default ``...`` marks a required key.
+    """
+    members = {
+        "__annotations__": {key: kind for key, (kind, _, _) in keys.items()},
+        "__module__": __name__,
+        "key_docstrings": {key: text for key, (_, _, text) in keys.items()},
+        **{key: default for key, (_, default, _) in keys.items() if default is not ...},
+    }
+    return type(name, (Entry,), members)

@@ -18,6 +18,7 @@ from cluster.files.datacenter.schema.values import (
     Whole,
     listed,
 )
+from cluster.files.datacenter.schema.written import DurationText
 from fusion.chaos.faults import parameters
 from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind
 from fusion.chaos.faults.plan import Between, plan_fields
@@ -50,30 +51,44 @@ def _distinct(values: list[str]) -> list[str]:
 
 class ConstantTime(Entry):
     kind: Literal["constant"]
+    """Always the same duration. A duration alone, such as `30s`, means the same."""
     value: Duration
+    """The duration."""
 
 
 class UniformTime(Entry):
     kind: Literal["uniform"]
+    """A duration that is evenly distributed between two bounds."""
     low: DurationOrZero
+    """Shortest duration."""
     high: Duration
+    """Longest duration."""
 
 
 class ExponentialTime(Entry):
     kind: Literal["exponential"]
+    """An exponential distribution, which means a constant failure rate."""
     mean: Duration
+    """Mean duration."""
 
 
 class WeibullTime(Entry):
     kind: Literal["weibull"]
+    """A Weibull distribution: `P(T > t) = exp(-(t / scale)^shape)`."""
     shape: Annotated[Number, Limits(above=0, most=100)]
+    """The failure rate rises with time for a shape above 1, and falls for a shape below 1."""
     scale: Duration
+    """Duration that 63 % of the values stay below."""
 
 
 class LogNormalTime(Entry):
     kind: Literal["lognormal"]
+    """A log-normal distribution, in which a few durations are very long. It is usual for
+    repairs."""
     median: Duration
+    """Duration that half of the values stay below."""
     sigma: Annotated[Number, Limits(0, 10)]
+    """Standard deviation of the logarithm of the duration."""
 
 
 Time = Annotated[
@@ -81,19 +96,53 @@ Time = Annotated[
         ConstantTime | UniformTime | ExponentialTime | WeibullTime | LogNormalTime,
         ChosenBy("kind"),
     ],
-    Before(_constant),
+    Before(_constant, DurationText),
 ]
 Links = Annotated[list[Link], Before(listed), Limits(1), After(_distinct)]
 Planes = Annotated[list[Plane], Before(listed), Limits(1), After(_distinct)]
 
-#: Types and defaults of the keys that do not depend on the kind; ``...`` marks a required one.
-_COMMON: dict[str, tuple[Any, Any]] = {
-    "after": (Time, ...),
-    "lasts": (Time, ...),
-    "between": (Links, [each.value for each in Between]),
-    "planes": (Planes, ["management", "storage", "migration", "service"]),
-    "one_way_share": (Proportion, 0.0),
-    "rack_share": (Proportion, 0.0),
+#: Types, defaults and descriptions of the keys that do not depend on the kind.
+COMMON: dict[str, tuple[Any, Any, str]] = {
+    "after": (Time, ..., "Time until the next fault begins: a duration, or its distribution."),
+    "lasts": (Time, ..., "Length of a fault: a duration, or its distribution."),
+    "between": (
+        Links,
+        [each.value for each in Between],
+        "For faults of links: the two ends, or a list from which they are drawn each time. The "
+        "gateway exists only with clients, `vrm-vrm` and `vrm-arbiter` only with a standby VRM, "
+        "and `array-array` and `array-arbiter` only with a standby of an array. Default: all.",
+    ),
+    "planes": (
+        Planes,
+        list(parameters.PLANES),
+        "For faults of links: the kinds of traffic that are affected. Default: all.",
+    ),
+    "one_way_share": (
+        Proportion,
+        0.0,
+        "For faults of links: share of the faults that affect one direction only.",
+    ),
+    "rack_share": (
+        Proportion,
+        0.0,
+        "Share of the faults that affect a whole rack. A fault of links then separates the rack "
+        "from the other end, or from all hosts outside the rack.",
+    ),
+}
+#: Descriptions of the keys that only some kinds have, also in experiments.
+PARAMETERS = {
+    "latency": "Extra time that each message takes.",
+    "jitter": "Mean of a random delay that is added to the latency.",
+    "loss": "Share of the calls that never arrive.",
+    "duplication": "Share of the calls that arrive twice.",
+    "bandwidth": "Bandwidth of each direction of each link.",
+    "down": "Time for which the link is down in each cycle.",
+    "up": "Time for which the link is up in each cycle.",
+    "percent": "Size of the effect, in per cent.",
+    "vlan": "The wrong VLAN that the ports get.",
+    "delay": "Time until the ports work.",
+    "rate": "Additional rate at which the guest writes or sends.",
+    "offset": "Time by which the clock is wrong.",
 }
 _TYPES: dict[parameters.Quantity, Any] = {
     parameters.SECONDS: DurationOrZero,
@@ -108,25 +157,35 @@ _TYPES: dict[parameters.Quantity, Any] = {
 }
 
 
+def effect_of(kind: FaultKind) -> str:
+    """Return the effect of ``kind`` as a sentence."""
+    return f"{kind.spec.effect[0].upper()}{kind.spec.effect[1:].rstrip('.')}."
+
+
 def _entry_of(kind: FaultKind) -> type[Entry]:
     """Return the class of the entries of ``kind``."""
     keys: dict[str, Any] = {}
     own = {key.field: key for key in kind.spec.keys}
     for field in plan_fields(kind):
-        if field in _COMMON:
-            keys[field] = _COMMON[field]
+        if field in COMMON:
+            keys[field] = COMMON[field]
             continue
         key = own[field]
         required = key.default is None or field in kind.spec.required
-        keys[key.name] = (_TYPES[key.quantity], ... if required else key.default)
+        default = ... if required else key.default
+        keys[key.name] = (_TYPES[key.quantity], default, PARAMETERS[key.name])
     return entry_class(kind.value, keys)
 
 
 #: Classes of the entries, by kind.
 ENTRIES = {kind: _entry_of(kind) for kind in PLANNED_KINDS}
 
-_Kinds: Any = entry_class("Kinds", {kind.value: (ENTRIES[kind], None) for kind in ENTRIES})
+_Kinds: Any = entry_class(
+    "Kinds", {kind.value: (ENTRIES[kind], None, effect_of(kind)) for kind in ENTRIES}
+)
 
 
 class Faults(_Kinds):  # type: ignore[misc]  # a class that is made at run time
     heal: DurationOrZero = 120.0
+    """Time without faults at the end of a run, in which the datacenter should recover and hosts
+    boot. Faults that would last longer end when it begins."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Annotated
 
 from cluster.files.datacenter.schema.entry import Entry
-from cluster.files.datacenter.schema.readers import Before
 from cluster.files.datacenter.schema.values import Duration, switch
 from fusion.availability.fault_tolerance.settings import PairSettings
 
@@ -14,9 +13,11 @@ _DEFAULT = PairSettings()
 
 class FaultTolerance(Entry):
     interval: Duration = _DEFAULT.interval_s
+    """Time between two checkpoints."""
     timeout: Duration = _DEFAULT.timeout_s
+    """Silence after which the standby takes over, at least two intervals."""
 
 
 FaultToleranceOrSwitch = Annotated[
-    FaultTolerance | None, Before(switch("setting", "{interval: 50ms, timeout: 500ms}"))
+    FaultTolerance | None, switch("setting", "{interval: 50ms, timeout: 500ms}")
 ]

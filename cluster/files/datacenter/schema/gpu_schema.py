@@ -14,8 +14,11 @@ _Count = Annotated[Whole, Limits(0, 64)]
 
 class Gpus(Entry):
     model: Annotated[str, Limits(1, 64)]
+    """Name of the GPU model, such as `a40`."""
     passthrough: _Count = 0
+    """Number of GPUs that are passed through to one VM each."""
     shared: _Count = 0
+    """Number of GPUs that VMs share."""
 
     def check(self) -> None:
         if not self.passthrough + self.shared:

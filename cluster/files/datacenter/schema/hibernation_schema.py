@@ -32,12 +32,20 @@ def _on_request(value: object) -> object:
     return {False: "no", True: "yes"}[value] if isinstance(value, bool) else value
 
 
-Times = Annotated[tuple[int, ...], Parsed(_times)]
+# Other readers of YAML take 20:00 for a number.
+Times = Annotated[tuple[int, ...], Parsed(_times, Annotated[list[str | int], Before(listed)])]
 
 
 class Hibernation(Entry):
     at: Times = ()
+    """Time at which the VMs hibernate: every day (`20:00`), on one day (`sat 9:00`) or on several
+    (`mon-fri 20:00`). Or a list of such times."""
     wake_at: Times = ()
+    """Times at which the VMs wake, in the same form."""
     idle: DurationOrZero = 0.0
+    """Time after which an idle VM hibernates, at least 1m. Default: never."""
     idle_load: PercentAboveZero = NO_PLAN.idle_percent
-    wake_on_request: Annotated[Literal["no", "yes", "always"], Before(_on_request)] = "no"
+    """Load below which a VM is idle."""
+    wake_on_request: Annotated[Literal["no", "yes", "always"], Before(_on_request, bool)] = "no"
+    """`yes` wakes a VM at the first request of a client, unless an operator has hibernated it.
+    `always` wakes it in any case."""

@@ -14,4 +14,4 @@ def _bounds(value: object) -> ScaleBounds | None:
 
 
 Guest = Annotated[Literal["linux", "windows", "other"], Before(lower)]
-AutoScale = Annotated[ScaleBounds | None, Parsed(_bounds)]
+AutoScale = Annotated[ScaleBounds | None, Parsed(_bounds, str | None)]

@@ -8,6 +8,7 @@ from typing import Annotated
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
 from cluster.files.datacenter.schema.values import Number, percent, switch
+from cluster.files.datacenter.schema.written import PercentText, ShareText, SizeText
 from fusion.base import plausible
 from fusion.errors import InvalidInput
 from fusion.spec import DEFAULT_MEMORY_RATIO, MOST_MEMORY_RATIO
@@ -47,8 +48,11 @@ def _ratio(value: object) -> object:
 
 
 class MemoryOvercommit(Entry):
-    ratio: Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio)] = DEFAULT_MEMORY_RATIO
+    ratio: Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio, PercentText)] = (
+        DEFAULT_MEMORY_RATIO
+    )
+    """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`."""
 
 
-OvercommitOrSwitch = Annotated[MemoryOvercommit | None, Before(switch("setting", "{ratio: 1.5}"))]
-MemoryReservation = Annotated[Reservation, Parsed(_reservation)]
+OvercommitOrSwitch = Annotated[MemoryOvercommit | None, switch("setting", "{ratio: 1.5}")]
+MemoryReservation = Annotated[Reservation, Parsed(_reservation, SizeText | ShareText)]

@@ -9,6 +9,7 @@ from typing import Annotated, Any
 from cluster.files.datacenter.schema.mistakes import shown
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
 from cluster.files.datacenter.schema.values import Rate, lower
+from cluster.files.datacenter.schema.written import RateText
 from fusion.errors import InvalidInput
 from fusion.networks.addresses import plain_address
 from fusion.networks.switching.vlans import tidy
@@ -113,15 +114,15 @@ def _suppression(default_kbps: int) -> Parsed:
             )
         return round(kbps)
 
-    return Parsed(validate)
+    return Parsed(validate, RateText | bool)
 
 
-Text = Annotated[str, Before(_text), Limits(1)]
-VlanList = Annotated[str, Before(_vlans), Limits(1)]
+Text = Annotated[str, Before(_text, int), Limits(1)]
+VlanList = Annotated[str, Before(_vlans, int | list[int | str]), Limits(1)]
 Network = Annotated[str, Before(_network), Limits(1)]
 AddressRange = Annotated[str, Before(_range), Limits(1)]
-Address = Annotated[str, Before(_address), Limits(1)]
-GatewayAddress = Annotated[str, Before(_gateway), Limits(1)]
+Address = Annotated[str, Before(_address, int), Limits(1)]
+GatewayAddress = Annotated[str, Before(_gateway, int | bool), Limits(1)]
 ArpSuppression = Annotated[int, _suppression(ARP_DEFAULT_KBPS)]
 IpSuppression = Annotated[int, _suppression(IP_DEFAULT_KBPS)]
 Bits = Rate  #: written as ``50Mbit``

@@ -11,6 +11,8 @@ from cluster.files.datacenter.schema.values import Whole
 from fusion.errors import InvalidInput
 from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
 
+_Numbers = int | str | list[int | str]
+
 
 def _numbers(value: object, most: int) -> tuple[int, ...]:
     parts = value if isinstance(value, list) else [value]
@@ -37,9 +39,12 @@ def _binding(value: object) -> object:
 
 
 class Numa(Entry):
-    nodes: Annotated[tuple[int, ...], Parsed(_nodes)] = ()
-    cpus: Annotated[tuple[int, ...], Parsed(_cpus)] = ()
+    nodes: Annotated[tuple[int, ...], Parsed(_nodes, _Numbers)] = ()
+    """NUMA nodes of the host to which the VM is bound, such as `0` or `0-1`."""
+    cpus: Annotated[tuple[int, ...], Parsed(_cpus, _Numbers)] = ()
+    """Physical CPUs to which the VM is bound, such as `0-3,8`."""
     virtual_nodes: Annotated[Whole, Limits(1, MOST_NODES)] | None = None
+    """Number of NUMA nodes that the guest sees. Default: chosen automatically."""
 
 
-NumaOrNodes = Annotated[Numa, Before(_binding)]
+NumaOrNodes = Annotated[Numa, Before(_binding, _Numbers | None)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from cluster.files.datacenter.schema.entry import Entry
-from cluster.files.datacenter.schema.readers import After, Before, Limits
+from cluster.files.datacenter.schema.readers import After, Limits
 from cluster.files.datacenter.schema.values import (
     Duration,
     Proportion,
@@ -27,10 +27,13 @@ def _time_slice(duration_s: float) -> float:
 
 class Scheduler(Entry):
     time_slice: Annotated[Duration, After(_time_slice)] = spec.TIME_SLICE_S
+    """Time for which a vCPU runs before another one gets its turn, from 1ms to 1s."""
     cache_loss: Proportion = spec.CACHE_LOSS
+    """Extra time that memory accesses take for a vCPU that changes between processors, and so loses
+    its caches."""
 
 
-SchedulerOrSwitch = Annotated[Scheduler | None, Before(switch("scheduler", "{time_slice: 30ms}"))]
+SchedulerOrSwitch = Annotated[Scheduler | None, switch("scheduler", "{time_slice: 30ms}")]
 NestedPagingCost = Proportion
 ThreadsPerCore = Annotated[Whole, Limits(1, 2)]
 

@@ -87,8 +87,10 @@ def _own_url(value: object) -> str:
     return words.check(f"http://${{ADDRESS}}:{found[1]}{found[2] or '/'}", words.OF_VMS)
 
 
-VmText = Annotated[str, Before(_text), After(lambda text: words.check(text, words.OF_VMS))]
-ClientText = Annotated[str, Before(_text), After(lambda text: words.check(text, words.OF_CLIENTS))]
+VmText = Annotated[str, Before(_text, int), After(lambda text: words.check(text, words.OF_VMS))]
+ClientText = Annotated[
+    str, Before(_text, int), After(lambda text: words.check(text, words.OF_CLIENTS))
+]
 VmCommand = Annotated[list[VmText], Before(_list), Limits(1), After(_named)]
 #: Command that runs among the clients.
 ClientCommand = Annotated[list[ClientText], Before(_list), Limits(1), After(_named)]
@@ -107,8 +109,11 @@ class Ready(Entry):
     """Sign that a program serves."""
 
     run: VmCommand | None = None
+    """A command that must exit with 0."""
     tcp: Annotated[Whole, Limits(1, 65535)] | None = None
-    http: Annotated[str, Parsed(_own_url)] | None = None
+    """A port that must accept connections."""
+    http: Annotated[str, Parsed(_own_url, int | str)] | None = None
+    """A port and a path that must answer, such as `8008/health`."""
 
     def check(self) -> None:
         _check_one_way(self, "{tcp: 2379}")
@@ -118,23 +123,41 @@ class Program(Entry):
     """Program of each VM of a group."""
 
     run: VmCommand
+    """The command as a list of words, since no shell reads it. It starts in the folder `${DATA}`. A
+    program with a relative path is searched beside the datacenter file."""
     ready: Ready | None = None
+    """Check that the program serves, tried inside the VM: one of `tcp`, `http` and `run`. Default:
+    ready once started."""
     restart: Literal["always", "on-failure", "never"] = "on-failure"
+    """Whether the program is restarted after it has ended by itself."""
     restart_delay: DurationOrZero = 1.0
+    """Time until that restart."""
     stop_timeout: DurationOrZero | None = None
+    """Time from SIGTERM to SIGKILL when the VM is shut down or rebooted. At most the `shutdown` of
+    the VM. Default: the shutdown time of the VM."""
     environment: dict[Annotated[str, After(_variable)], VmText] = {}
+    """Environment variables, in addition to those of the launch and to `VM`, `DATA`, `ADDRESS` and
+    `FOLDER`."""
     files: dict[Annotated[str, After(_path)], VmText] = {}
+    """Contents of files, by their paths inside `${DATA}`. Each file is written before a start if it
+    is missing."""
 
 
 class Probe(Entry):
     """Command, connection or request from among the clients."""
 
     name: Name
+    """Name of the probe. No other probe and no VM may have it."""
     run: ClientCommand | None = None
-    tcp: Annotated[str, Parsed(_target)] | None = None
-    http: Annotated[str, Parsed(_url)] | None = None
+    """A command that must exit with 0. A probe needs one of `run`, `tcp` and `http`."""
+    tcp: Annotated[str, Parsed(_target, str)] | None = None
+    """A `VM:PORT` that must accept a connection."""
+    http: Annotated[str, Parsed(_url, str)] | None = None
+    """A URL that must answer with a status below 400."""
     every: Duration = 1.0
+    """Time between two attempts, at least 10ms."""
     timeout: Duration = 1.0
+    """Time after which an attempt has failed."""
 
     def check(self) -> None:
         _check_one_way(self, "tcp: db-1:5432")

@@ -25,9 +25,13 @@ Reader = Callable[[Any], Any]
 
 @dataclass(frozen=True, slots=True)
 class Before:
-    """Changes a value before its type is checked."""
+    """Changes a value before its type is checked.
+
+    ``also`` is the type of the further values that are accepted that way, for the JSON Schema.
+    """
 
     change: Reader
+    also: Any = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,9 +43,18 @@ class After:
 
 @dataclass(frozen=True, slots=True)
 class Parsed:
-    """Reads a value in place of its type."""
+    """Reads a value in place of its type. ``written`` is the type that it has in the file."""
 
     read: Reader
+    written: Any = Any
+
+
+@dataclass(frozen=True, slots=True)
+class Matching:
+    """Regular expression that all valid texts match, with a ``hint`` for editors."""
+
+    pattern: str
+    hint: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,6 +136,11 @@ def _marked(kind: Any, first: object, *others: object) -> Reader:
             case Limits():
                 read = _within(read, mark)
     return read
+
+
+def one_of(words: Iterable[str]) -> Any:
+    """Return the type of one of ``words``, which a table has."""
+    return Literal[tuple(map(str, words))]
 
 
 def unchanged(value: object) -> object:

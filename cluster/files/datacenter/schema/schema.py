@@ -6,59 +6,34 @@ Values are checked separately here; ``checks`` has the rules for several entries
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Annotated, Any, Literal
+from typing import TYPE_CHECKING, Annotated, Literal
 
 from cluster.files.datacenter.schema.entry import Entry, like
-from cluster.files.datacenter.schema.mistakes import shown
-from cluster.files.datacenter.schema.readers import Before, ChosenBy, Limits, Parsed
+from cluster.files.datacenter.schema.host_schema import HostGroup
+from cluster.files.datacenter.schema.readers import Before, Limits
 from cluster.files.datacenter.schema.values import (
     MAX_COUNT,
-    CoreSpeed,
-    Count,
-    CpuLimit,
-    CpuReservation,
     Duration,
-    DurationOrZero,
-    GuestMemory,
-    HostMemory,
-    LinkRate,
-    MemoryOrZero,
     Name,
-    NamePattern,
     Number,
-    Percent,
     PercentAboveZero,
-    StepDuration,
     Whole,
     given,
-    listed,
-    lower,
-    number,
-    quantity,
 )
+from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from fusion import spec
 from fusion.base.calendar import DEFAULT_START
 from fusion.errors import InvalidInput
-from fusion.hosts.compute.power_classes import CLASSES, is_class
-from fusion.hosts.numa.rules import MOST_NODES
-from fusion.units import parse_offset
 
 if TYPE_CHECKING:  # files load what they have keys for
     from cluster.files.datacenter.schema import (
         alarm_schema,
         balancing_schema,
-        disk_schema,
         fault_schema,
-        fault_tolerance_schema,
-        gpu_schema,
         guest_cluster_schema,
-        hibernation_schema,
-        hot_plug_schema,
         memory_schema,
         migration_schema,
         network_schema,
-        numa_schema,
-        processor_schema,
         program_schema,
         service_schema,
         site_schema,
@@ -66,63 +41,6 @@ if TYPE_CHECKING:  # files load what they have keys for
         study_schema,
         traffic_schema,
     )
-
-
-def _dom0(value: object) -> object:
-    if value == "none":
-        return {"vcpus": 0, "memory": 0}
-    if not isinstance(value, dict):
-        raise InvalidInput("write none, or a mapping such as {vcpus: 2, memory: 3GiB}")
-    return value
-
-
-#: Number of points of a power curve, at 0, 10, …, 100 % load.
-POWER_POINTS = 11
-
-
-def _power(value: object) -> tuple[tuple[float, ...], ...] | str:
-    if isinstance(value, str) and is_class(value):
-        return value
-    if isinstance(value, str) and value.isalpha():
-        from fusion.base.names import suggestion
-
-        hint = suggestion(value, CLASSES, f"write {', '.join(CLASSES)}, or the watts")
-        raise InvalidInput(
-            f"{shown(value)} is not a CPU generation with a known power consumption; {hint}"
-        )
-    if isinstance(value, list) and value and all(isinstance(each, list) for each in value):
-        return tuple(_curve(each) for each in value)
-    return (_curve(value),)
-
-
-def _curve(value: object) -> tuple[float, ...]:
-    if not isinstance(value, list) or len(value) != POWER_POINTS:
-        raise InvalidInput(
-            f"{shown(value)} is not a power curve; write {POWER_POINTS} numbers, the watts at "
-            "0, 10, ..., 100 % load, or the class of the processors, such as icelake"
-        )
-    return tuple(_watts(each) for each in value)
-
-
-def _watts(value: object) -> float:
-    watts = number(value)
-    if isinstance(watts, bool) or not isinstance(watts, int | float) or not 0 <= watts < math.inf:
-        raise InvalidInput(f"{shown(value)} is not a number of watts; write 0 or more")
-    return float(watts)
-
-
-def _phase(value: object) -> object:
-    return value if value == "spread" else quantity(parse_offset)(value)
-
-
-def _virtualization(value: object) -> object:
-    if value != "hvm":
-        raise InvalidInput(
-            f"{shown(value)} is refused: only hardware-virtualised guests (hvm) exist, as "
-            "FusionCompute supports full virtualisation only (white paper 3.2.1); "
-            "write hvm or leave it out"
-        )
-    return value
 
 
 def _misses(value: object) -> object:
@@ -134,228 +52,162 @@ def _misses(value: object) -> object:
     return value
 
 
-#: Profile of VMs without ``memory_profile``.
-DEFAULT_PROFILE = "idle-linux"
-
-#: Clock speed of hosts without ``mhz``, and speed of network cards without ``link``.
-DEFAULT_MHZ, DEFAULT_LINK_BPS = 2600.0, 10e9
-
-DEFAULT_MIGRATION_BPS = spec.HostSpec("", "", "", 1, 1, 0.0, 0).migration_bps
-
-
 class Heartbeat(Entry):
     interval: Duration = 1.0
+    """Time between two reports of a host to the VRM."""
     misses: Annotated[Whole, Before(_misses), Limits(2, 1000)] = 3
+    """Number of missing reports after which a host counts as disconnected."""
     detector: Literal["fixed", "phi"] = "fixed"
+    """Failure detector: `fixed` counts missing reports, `phi` adapts to the observed delays. See
+    `fusion docs availability`."""
     phi: Annotated[Number, Limits(above=0, most=100)] = spec.DetectorSpec().phi
+    """Threshold of the detector `phi`: a host is suspected once its silence has a probability below
+    10^-phi."""
 
 
 class ClusterLimits(Entry):
     memory: PercentAboveZero = 100.0
+    """Share of a host's memory, without that of Dom0, that VMs may have."""
     vcpus_per_core: Annotated[Number, Limits(above=0)] = math.inf
+    """Number of vCPUs that VMs may have for each physical core. Default: no limit."""
 
 
 class Cluster(Entry):
     name: Name
+    """Name of the cluster."""
     placement: Literal["balance", "pack"] = "balance"
+    """`balance` spreads VMs over the hosts. `pack` fills one host after the other, as far as memory
+    and the expected CPU load allow. See `fusion docs policies`."""
     ha: bool = True
+    """High availability: the VMs of a failed host restart on other hosts. See
+    `fusion docs availability`."""
     drs: balancing_schema.BalancingOrSwitch = like({"automation": "off"})
+    """Load balancing by live migration (DRS): `true`, or its settings. See `fusion docs balancing`.
+    Default: `false`."""
     power_management: balancing_schema.PowerManagementOrSwitch = like({"automation": "off"})
+    """Switches off hosts that are not needed (DPM): `true`, or its settings. Default: `false`."""
     rules: list[balancing_schema.Rule] = []
+    """Affinity and anti-affinity rules: hosts that VMs must or should share, avoid or run on."""
     memory_overcommit: memory_schema.OvercommitOrSwitch = None
+    """Lets VMs have more memory than their hosts: `true`, or `{ratio: 2}` for twice as much.
+    Running VMs then take room on their datastore for swap files. See `fusion docs memory`. Default:
+    `false`."""
     host_numa: bool = True
+    """Hosts with several NUMA nodes keep each VM on its nodes. See `fusion docs numa`."""
     guest_numa: bool = False
+    """Guests see virtual NUMA nodes."""
     cpu_baseline: str = ""
+    """CPU generation that all VMs see, like an EVC mode. VMs then migrate to any host that has all
+    its features. Without a baseline, VMs migrate to hosts of the same generation, or of a later one
+    from the same vendor."""
     policy: str | None = None
+    """Your own placement policy or agent in place of `placement`, as `path.py:Name`. The path is
+    relative to the folder of this file, or else to the current folder. See
+    `fusion docs policies`."""
     admission: storage_schema.Admission = None
+    """Admission control: capacity that is kept free for the VMs of failed hosts (N+1). Default:
+    `none`."""
     isolation_response: Literal["leave-running", "stop"] = "leave-running"
+    """Action on the VMs of a host that is isolated from the network."""
     storage_fault: Literal["wait", "restart"] = "wait"
+    """VMs whose host has lost their storage pause when their lease ends. Then they `wait` for the
+    storage, or `restart` on another host."""
     restarts_per_host: Annotated[Whole, Limits(1, 1000)] = 8
+    """Number of VMs that boot on one host at a time after other hosts have failed."""
     protected_vms_per_host: Annotated[Whole, Limits(1, 1000)] = 4
+    """Number of fault-tolerant VMs that may have their primary or standby on one host. See
+    `fusion docs fault-tolerance`."""
     protected_vcpus_per_host: Annotated[Whole, Limits(1, 10_000)] = 8
+    """Total vCPUs of the fault-tolerant VMs on one host."""
     migration: migration_schema.Migration = like({})
+    """Settings of live migration (vMotion), which `fusion vm migrate` can override. See
+    `fusion docs migration`."""
     limits: ClusterLimits = ClusterLimits()
-
-
-class Flavour(Entry):
-    vcpus: Annotated[Whole, Limits(1, 1024)]
-    mhz: CoreSpeed = 0.0
-    memory: GuestMemory
-
-
-class Nic(Entry):
-    name: Name
-    link: LinkRate = DEFAULT_LINK_BPS
-    planes: Annotated[list[Literal["management", "storage", "migration"]], Before(listed)] = []
-
-
-class Dom0(Entry):
-    vcpus: Annotated[Whole, Limits(0, 1024)] = spec.Dom0().vcpus
-    memory: MemoryOrZero = spec.Dom0().memory_bytes
-
-
-class HostGroup(Entry):
-    name: NamePattern
-    cluster: Name | None = None
-    count: Count = 1
-    first: Annotated[Whole, Limits(0, 10**9)] = 1
-    rack: Name = "rack-1"
-    sockets: Annotated[Whole, Limits(1, 64)] = 1
-    cores: Annotated[Whole, Limits(1, 1024)]
-    mhz: Annotated[list[CoreSpeed], Before(listed), Limits(1)] = [DEFAULT_MHZ]
-    memory: HostMemory
-    numa_nodes: Annotated[Whole, Limits(1, MOST_NODES)] = 1
-    nics: list[Nic] = [Nic(name="eth0")]
-    dom0: Annotated[Dom0, Before(_dom0)] = Dom0()
-    cpu_generation: str = ""
-    power: Annotated[tuple[tuple[float, ...], ...] | str, Parsed(_power)] = ()
-    migration_network: migration_schema.MigrationNetwork = DEFAULT_MIGRATION_BPS
-    networks: Annotated[list[Name], Limits(1)] | None = None
-    boot: DurationOrZero = 0.0
-    start: bool = True
-    threads_per_core: processor_schema.ThreadsPerCore = 1
-    scheduler: processor_schema.SchedulerOrSwitch = None
-    nested_paging_cost: processor_schema.NestedPagingCost = 0.0
-    gpus: gpu_schema.Gpus | None = None
-
-
-class ConstantLoad(Entry):
-    kind: Literal["constant"] = "constant"
-    percent: Percent
-    assumed: bool = False  # nobody has measured it
-
-
-class SineLoad(Entry):
-    kind: Literal["sine"]
-    mean: Percent
-    amplitude: Percent
-    period: Duration
-    phase: Annotated[float | Literal["spread"], Parsed(_phase)] = 0.0
-
-
-class Level(Entry):
-    at: DurationOrZero
-    percent: Percent
-
-
-class StepLoad(Entry):
-    kind: Literal["step"]
-    levels: Annotated[list[Level], Limits(1)]
-
-
-class BurstsLoad(Entry):
-    kind: Literal["bursts"]
-    base: Percent
-    peak: Percent
-    mean_gap: StepDuration
-    mean_burst: StepDuration
-
-
-class TraceLoad(Entry):
-    kind: Literal["trace"]
-    file: Annotated[str, Limits(1)]
-    interval: StepDuration = 300.0
-    assumed_peak: Literal["together", "spread"] | None = None  # nobody has measured its time
-
-
-class TracesLoad(Entry):
-    kind: Literal["traces"]
-    folder: Annotated[str, Limits(1)]
-    interval: StepDuration = 300.0
-    format: Literal["planetlab", "bitbrains", "azure", "huawei-east-1", "csv"] | None = None
-    percent: Percent = 10.0
-    skip: DurationOrZero = 0.0
-    length: Duration | None = None
-
-
-Load = Annotated[
-    ConstantLoad | SineLoad | StepLoad | BurstsLoad | TraceLoad | TracesLoad,
-    ChosenBy("kind"),
-]
-
-
-class CpuQos(Entry):
-    limit: CpuLimit | None = None
-    shares: Annotated[Whole, Limits(1, 2**32 - 1)] | None = None
-    reservation: CpuReservation = 0.0
-    scheduling: Annotated[Literal["normal", "realtime"], Before(lower)] = "normal"
-
-
-class VmGroup(Entry):
-    name: NamePattern
-    cluster: Name | None = None
-    count: Count | None = None
-    first: Annotated[Whole, Limits(0, 10**9)] = 1
-    flavour: str | None = None
-    flavours: Annotated[list[str], Limits(1)] | None = None
-    vcpus: Annotated[Whole, Limits(1, 1024)] | None = None
-    mhz: CoreSpeed | None = None
-    memory: GuestMemory | None = None
-    workload: Load = ConstantLoad(percent=10.0, assumed=True)
-    cpu: CpuQos = CpuQos()
-    start: bool = True
-    boot: DurationOrZero = 10.0
-    shutdown: DurationOrZero = 5.0
-    virtualization: Annotated[Any, Parsed(_virtualization)] = "hvm"
-    volumes: Annotated[list[storage_schema.Volume], Limits(1, 64)] | None = None
-    ha: bool = True
-    restart_priority: Literal["high", "medium", "low"] = "medium"
-    memory_profile: str = DEFAULT_PROFILE
-    nics: list[network_schema.Vnic] = []
-    gpu: Annotated[str, Limits(1)] | None = None
-    gpu_shared: bool = False
-    gpu_load: Percent = 50.0
-    pinned_to: Name | None = None
-    initial_host: Annotated[list[Name], Before(listed), Limits(1)] | None = None
-    created_at: DurationOrZero = 0.0
-    deleted_at: Duration | None = None
-    disk: disk_schema.DiskLoadOrProfile | None = None
-    disk_device: Annotated[Literal["virtio", "emulated", "passthrough"], Before(lower)] = "virtio"
-    hibernation: hibernation_schema.Hibernation = like({})
-    fault_tolerance: fault_tolerance_schema.FaultToleranceOrSwitch = None
-    memory_reservation: memory_schema.MemoryReservation = like("0%")
-    numa: numa_schema.NumaOrNodes = like({})
-    guest: hot_plug_schema.Guest = "linux"
-    auto_scale: hot_plug_schema.AutoScale = None
-    on_guest_fault: Literal["restart", "stop", "leave", "failover"] = "restart"
-    program: Annotated[program_schema.Program | None, Before(given)] = None
+    """Limits on the use of each host. No VM starts on a host, or migrates to it, if it would exceed
+    them."""
 
 
 class Vrm(Entry):
     standby: bool = False
+    """Adds a standby VRM that takes over when the active one fails. See `fusion docs vrm-pair`."""
 
 
 class DatacenterFile(Entry):
     datacenter: Name
+    """Name of the datacenter. Default: the name of the file without its ending."""
     seed: Annotated[Whole, Limits(0, 2**63 - 1)] = 1
+    """Seed of everything that is random: the same seed gives the same bursts of load."""
     speed: Annotated[Number, Limits(above=0)] = 1.0
+    """Emulated seconds per second of wall time, as far as the machine keeps up. The option
+    `--speed` overrides it. See `fusion docs time`."""
     starts_at: balancing_schema.Date = DEFAULT_START
+    """Date and time at the launch, such as `2026-03-02 08:00`, or `now`. Times of day in settings
+    and in hibernation schedules refer to it. Default: a Monday, 00:00."""
     tick: Duration | None = None
+    """Interval at which the model advances while loads change continuously or VMs wait for
+    processors. At most `heartbeat.interval`. Default: the heartbeat interval."""
     heartbeat: Heartbeat = Heartbeat()
+    """Heartbeats of the hosts, and the detection of failed hosts."""
     vrm: Vrm = Vrm()
+    """The management server (VRM), which corresponds to vCenter."""
     hosts_per_actor: Annotated[Whole, Limits(1, MAX_COUNT)] = 1
+    """Number of hosts that share one process. Each keeps its identity, name, metrics and failures.
+    `hosts_per_process` and `hosts_per_actor` are the same key."""
     first_port: Annotated[Whole, Limits(1024, 65535)] | None = None
+    """First of the TCP ports that a launched datacenter listens on. Default: free ports below the
+    ephemeral range."""
     clusters: Annotated[list[Cluster], Limits(1)] = [Cluster(name="default")]
+    """Clusters of hosts, with their settings for HA, DRS and migration. A VM only runs on hosts of
+    its cluster. Default: one cluster named default."""
     flavours: dict[Name, Flavour] = {}
+    """Named sizes of VMs."""
     hosts: Annotated[list[HostGroup], Limits(1)]
+    """Hosts. An entry with `count` is a group of equal hosts."""
     vms: list[VmGroup] = []
+    """VMs. An entry with `count` is a group of equal VMs."""
     memory_profiles: dict[Name, migration_schema.MemoryProfile] = {}
+    """Your own profiles of the content and write rates of guest memory, in addition to the packaged
+    ones."""
     data_plane: migration_schema.DataPlane = like({})
+    """The real data that a launched datacenter moves during migrations."""
     storage: storage_schema.Storage = like({})
+    """Storage arrays with their datastores, and the leases by which hosts own volumes."""
     guest_clusters: list[guest_cluster_schema.GuestCluster] = []
+    """Groups of VMs that serve from one shared volume. See `fusion docs guest-clusters`."""
     clients: list[storage_schema.Client] = []
+    """Clients that write to VMs all the time, and so measure downtime and data loss."""
     networks: Annotated[network_schema.Networks | None, Before(given)] = None
+    """The distributed switch, with its port groups, VLANs and subnets. `networks: {}` is enough for
+    one open network. See `fusion docs network`."""
     security_groups: list[network_schema.SecurityGroup] = []
+    """Firewall rules for the network cards of VMs. This key also creates a distributed switch."""
     traffic: list[traffic_schema.Traffic] = []
+    """Requests and bulk transfers between VMs. See `fusion docs traffic`."""
     services: list[service_schema.Service] = []
+    """Groups of VMs that serve users together, with their availability objectives. See
+    `fusion docs services`."""
     probes: list[program_schema.Probe] = []
+    """Checks that are repeated against real programs, and run only with `--run-programs`. See
+    `fusion docs programs`."""
     client_environment: program_schema.ClientEnvironment = {}
+    """Environment variables for all commands that run among the clients, such as
+    `{PGHOST: db-1}`."""
     faults: Annotated[fault_schema.Faults | None, Before(given)] = None
+    """Kinds and frequencies of the random faults in simulated runs. A launched datacenter ignores
+    them."""
     failure_rates: Annotated[fault_schema.Faults | None, Before(given)] = None
+    """Kinds and frequencies of failures, for the yearly downtime that a survey forecasts. See
+    `fusion docs failure-rates`. Default: published figures."""
     alarms: alarm_schema.AlarmReceivers = like({})
+    """Receivers of alarms while the datacenter is launched, as for `fusion alarm forward`. See
+    `fusion docs alarms`."""
     study: Annotated[study_schema.Study | None, Before(given)] = None
+    """Settings that only `fusion study` uses: prices, energy and carbon. See
+    `fusion docs study`."""
     second_site: Annotated[site_schema.SecondSite | None, Before(given)] = None
+    """A second datacenter for disaster recovery. See `fusion docs sites`."""
     site_groups: list[site_schema.SiteGroup] = []
+    """Groups of VMs that are replicated to the second site."""
 
     @property
     def has_switch(self) -> bool:

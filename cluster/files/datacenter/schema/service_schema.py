@@ -18,21 +18,32 @@ def _joined(value: object) -> object:
     return ", ".join(value) if isinstance(value, list) and texts else value
 
 
-Names = Annotated[str, Before(_joined)]
+Names = Annotated[str, Before(_joined, list[str])]
 
 
 class Group(Entry):
     """VMs of which so many have to answer. Names may have wildcards, and there may be several."""
 
     any: Names | None = None
+    """VMs of which one must answer, as behind a load balancer. Names can have wildcards."""
     all: Names | None = None
+    """VMs that must all answer."""
     majority: Names | None = None
+    """VMs of which more than half must answer (a quorum). With `takeover`, one of them leads."""
     primary: Names | None = None
+    """VMs of which one leads and must answer, while the others stand by."""
     service: str | None = None
+    """Another service that must be up."""
     at_least: Annotated[Whole, Limits(1)] | None = None
+    """Number of the VMs in `of` that must answer."""
     of: Names | None = None
+    """The VMs to which `at_least` refers."""
     takeover: Duration | None = None
+    """Time for which users still ask a VM that has failed, before another VM takes over. Default:
+    no delay."""
     over: str = ""
+    """Name of an entry of `traffic`, whose requests show whether these VMs answer. Default: clients
+    ask the VMs directly."""
 
     @property
     def kinds(self) -> list[str]:
@@ -44,6 +55,10 @@ class Service(Entry):
     """A service, with the VMs that it needs, and those that it only wants."""
 
     name: Name
+    """Name of the service."""
     needs: Annotated[list[Group], Before(listed), Limits(1)]
+    """Groups of VMs without which the service is down."""
     wants: Annotated[list[Group], Before(listed)] = []
+    """Groups of VMs without which the service is only degraded."""
     objective: Proportion = 0.9995
+    """Availability objective (SLO): the share of the time for which the service should be up."""

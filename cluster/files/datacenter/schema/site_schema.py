@@ -25,17 +25,31 @@ class SecondSite(Entry):
     """
 
     file: Annotated[str, Limits(1)] | None = None
+    """In place of `name`: the datacenter file of the second site, beside this file, or a packaged
+    scenario."""
     name: Name | None = None
+    """Name of a second site that has the hosts and arrays of this one, and no VMs."""
     delay: DurationOrZero = LineSpec().delay_s
+    """Time that a message takes from one site to the other."""
     bandwidth: LinkRate = LineSpec().bandwidth_bps
+    """Bandwidth of the link between the sites, which all messages in one direction share."""
     loss: Proportion = 0.0
+    """Share of the calls that never arrive, and also of those that are never answered."""
 
 
 class SiteGroup(Entry):
     """VMs that are copied together. Names may have wildcards, and there may be several."""
 
     name: Name
+    """Name of the group."""
     vms: Names
+    """VMs that are copied at the same instant. Names can have wildcards. A VM belongs to one group
+    at most."""
     every: Duration = GroupSpec("", ()).every_s
+    """Greatest age of the last complete copy (the RPO), from 10s to 7 days."""
     order: Annotated[list[str], Before(listed)] = []
+    """Order in which the VMs start at the second site. VMs that it does not name start last.
+    Default: all at once."""
     port_groups: dict[Name, Name] = {}
+    """Port groups of the second site that replace those of this site, such as `{web: web-lyon}`.
+    Default: the same names."""

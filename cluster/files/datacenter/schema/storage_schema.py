@@ -29,13 +29,18 @@ DEFAULT_VOLUME_BYTES = spec.DEFAULT_VOLUME_BYTES
 
 class Device(Entry):
     name: Name
+    """Name of the device (LUN)."""
     size: Capacity
+    """Size of the device."""
 
 
 class Datastore(Entry):
     name: Name
+    """Name of the datastore."""
     capacity: Capacity | None = None
+    """Capacity of the datastore. Default: required, unless it has devices."""
     devices: Annotated[list[Name], Before(listed), Limits(1)] = []
+    """In place of `capacity`: names of the devices of the array that the datastore consists of."""
 
     def check(self) -> None:
         if self.capacity is None and not self.devices:
@@ -48,44 +53,70 @@ class Datastore(Entry):
 
 class Array(Entry):
     name: Name = "san-1"
+    """Name of the storage array."""
     iops: Annotated[Number, Limits(above=0)] = spec.ArraySpec("", ()).iops
+    """Highest number of I/O operations per second."""
     service_time: Duration = spec.ArraySpec("", ()).service_s
+    """Mean time of an operation, without waiting."""
     standby: bool | None = None
+    """Adds a standby node to this array. Default: the setting of the whole storage."""
     devices: Annotated[list[Device], Limits(0, 4_096)] = []
+    """Devices (LUNs) on which datastores are created or extended. See `fusion docs datastores`."""
     datastores: Annotated[list[Datastore], Limits(1)]
+    """Datastores of the array."""
 
 
 class Storage(Entry):
     lease: Duration | None = None
+    """Time for which a host may use its volumes after its last renewal, at least three renewals.
+    See `fusion docs availability`. Default: three renewals."""
     renewal: Duration | None = None
+    """Interval at which hosts renew their leases. Default: three heartbeats."""
     standby: bool = False
+    """Gives each array a second node that has all data, and takes over when the first node fails.
+    An array's own `standby` has priority. See `fusion docs array-pairs`."""
     arrays: Annotated[list[Array], Limits(1)] = [
         Array(datastores=[Datastore(name="ds-1", capacity=1024 * 1024 * GIB)])
     ]
+    """Shared storage arrays. Default: one array san-1 with the datastore ds-1 of 1PiB."""
 
 
 class Volume(Entry):
     size: VolumeSize
+    """Size of the virtual disk, such as `40GiB`."""
     datastore: Name | None = None
+    """Datastore of the volume. Default: the first of the file."""
     thin: bool = True
+    """A thin volume takes only the room that has been written. A thick one takes its whole size at
+    once."""
     qos: Qos = Qos()
+    """I/O limits and weight of the volume."""
     disk: DiskLoadOrProfile | None = None
+    """I/O load on this volume, in the same form as the `disk` of a VM."""
 
 
 class SlotAdmission(Entry):
     policy: Literal["slots"]
+    """Keeps enough slots for all running VMs, even without the hosts that have the most slots. A
+    slot is as large as the largest VM."""
     tolerated_hosts: Annotated[Whole, Limits(1, 100_000)] = 1
+    """Number of host failures to tolerate."""
 
 
 class PercentageAdmission(Entry):
     policy: Literal["percentage"]
+    """Keeps a share of all processors and of all memory free."""
     cpu: Percent = 25.0
+    """Share of the CPU capacity that is kept free."""
     memory: Percent = 25.0
+    """Share of the memory that is kept free."""
 
 
 class SpareHostsAdmission(Entry):
     policy: Literal["spare-hosts"]
+    """Keeps whole hosts free, which only get the VMs of failed hosts."""
     hosts: Annotated[list[Name], Before(listed), Limits(1)]
+    """Names of the spare hosts."""
 
 
 def _admission(value: object) -> object:
@@ -101,7 +132,7 @@ def _admission(value: object) -> object:
 
 Admission = Annotated[
     Annotated[SlotAdmission | PercentageAdmission | SpareHostsAdmission, ChosenBy("policy")] | None,
-    Before(_admission),
+    Before(_admission, Literal["none"]),
 ]
 
 
@@ -117,15 +148,29 @@ def _volume(written: object) -> str:
 
 class Client(Entry):
     name: Name = "client"
+    """First part of the names of the clients, as in `client-web-01`."""
     vms: Annotated[list[str], Before(listed), Limits(1)] = []
+    """VMs by name, groups by their pattern, or `all`. Each VM gets one client. Default: required,
+    unless guest_cluster is given."""
     guest_cluster: Name | None = None
+    """In place of `vms`: the guest cluster that one client writes to."""
     every: Duration = spec.ClientSpec("", "").every_s
+    """Time between two entries."""
     time_limit: Duration = spec.ClientSpec("", "").time_limit_s
+    """Time limit for an answer. Without an answer, the entry is sent again at the next interval."""
     size: Size = spec.ClientSpec("", "").size_bytes
+    """Size of an entry on the volume."""
     durability: Literal["ram", "disk"] = "disk"
+    """An entry is acknowledged once it is on the volume (`disk`), or in the guest's memory
+    (`ram`)."""
     port: Annotated[Whole, Limits(1, 65535)] = spec.SERVICE_PORT
-    volume: Annotated[str, Before(_volume)] = ""  # index or name; empty: the first
+    """TCP port of the VM, which matters for security groups."""
+    volume: Annotated[str, Before(_volume, int)] = ""
+    """Volume of the VM that keeps the entries, by index or by name. A volume with a name may be
+    attached later. See `fusion docs volumes`. Default: `0`."""
     overwrites: bool = False
+    """Each entry replaces the last one on the volume, as when a database updates a row. Then only
+    the last entry can be lost."""
 
     def check(self) -> None:
         if bool(self.vms) == (self.guest_cluster is not None):

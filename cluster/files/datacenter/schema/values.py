@@ -7,7 +7,18 @@ from collections.abc import Callable
 from typing import Annotated, Any
 
 from cluster.files.datacenter.schema.mistakes import shown
-from cluster.files.datacenter.schema.readers import After, Before, Limits, Parsed
+from cluster.files.datacenter.schema.readers import After, Before, Limits, Matching, Parsed
+from cluster.files.datacenter.schema.written import (
+    ByteRateText,
+    DurationText,
+    FrequencyText,
+    NumberText,
+    PercentText,
+    RateText,
+    ShareText,
+    SizeText,
+    WholeText,
+)
 from fusion.base import plausible
 from fusion.errors import InvalidInput
 from fusion.spec import LEAST_STEP_S
@@ -118,33 +129,44 @@ def listed(value: object) -> list[Any]:
     return value if isinstance(value, list) else [value]
 
 
-Name = Annotated[str, After(_name)]
-NamePattern = Annotated[str, After(_pattern)]
-Whole = Annotated[int, Before(number)]
-Number = Annotated[float, Before(number)]
+def _plausible(kind: plausible.Plausible, written: Any) -> Parsed:
+    """Return the mark of a quantity above 0. Editors mark a plain number that lacks its unit."""
+    limits = Limits(kind.least, kind.most)
+    return Parsed(quantity(kind.parsed, positive=True), Annotated[written, limits])
+
+
+_NAME_HINT = "Use letters, digits, - _ . and start with a letter or digit."
+_PATTERN_HINT = 'Write a name, or a pattern such as "web-{:02d}" together with count.'
+
+Name = Annotated[str, After(_name), Matching(NAME.pattern, _NAME_HINT)]
+NamePattern = Annotated[
+    str, After(_pattern), Matching(f"{NAME.pattern}|{_PATTERN.pattern}", _PATTERN_HINT)
+]
+Whole = Annotated[int, Before(number, WholeText)]
+Number = Annotated[float, Before(number, NumberText)]
 Count = Annotated[Whole, Limits(1, MAX_COUNT)]
-Percent = Annotated[float, Before(percent), Limits(0, 100)]
-PercentAboveZero = Annotated[float, Before(percent), Limits(above=0, most=100)]
-Size = Annotated[int, Parsed(quantity(parse_size, positive=True))]
-GuestMemory = Annotated[int, Parsed(quantity(plausible.GUEST_MEMORY.parsed, positive=True))]
-HostMemory = Annotated[int, Parsed(quantity(plausible.HOST_MEMORY.parsed, positive=True))]
-MemoryOrZero = Annotated[int, Parsed(quantity(plausible.GUEST_MEMORY.parsed))]
-VolumeSize = Annotated[int, Parsed(quantity(plausible.VOLUME.parsed, positive=True))]
-Capacity = Annotated[int, Parsed(quantity(plausible.DATASTORE.parsed, positive=True))]
-Duration = Annotated[float, Parsed(quantity(parse_duration, positive=True))]
-DurationOrZero = Annotated[float, Parsed(quantity(parse_duration))]
+Percent = Annotated[float, Before(percent, PercentText), Limits(0, 100)]
+PercentAboveZero = Annotated[float, Before(percent, PercentText), Limits(above=0, most=100)]
+Size = Annotated[int, Parsed(quantity(parse_size, positive=True), SizeText)]
+GuestMemory = Annotated[int, _plausible(plausible.GUEST_MEMORY, SizeText)]
+HostMemory = Annotated[int, _plausible(plausible.HOST_MEMORY, SizeText)]
+MemoryOrZero = Annotated[int, Parsed(quantity(plausible.GUEST_MEMORY.parsed), SizeText)]
+VolumeSize = Annotated[int, _plausible(plausible.VOLUME, SizeText)]
+Capacity = Annotated[int, _plausible(plausible.DATASTORE, SizeText)]
+Duration = Annotated[float, Parsed(quantity(parse_duration, positive=True), DurationText)]
+DurationOrZero = Annotated[float, Parsed(quantity(parse_duration), DurationText)]
 StepDuration = Annotated[Duration, After(_step)]
-CoreSpeed = Annotated[float, Parsed(quantity(plausible.CORE.parsed, positive=True))]
-CpuLimit = Annotated[float, Parsed(quantity(plausible.CPU_LIMIT.parsed, positive=True))]
-CpuReservation = Annotated[float, Parsed(quantity(plausible.CPU_LIMIT.parsed))]
-Rate = Annotated[float, Parsed(quantity(parse_rate, positive=True))]
-LinkRate = Annotated[float, Parsed(quantity(plausible.LINK.parsed, positive=True))]
-Proportion = Annotated[float, Parsed(quantity(parse_share))]
-ByteRate = Annotated[float, Parsed(quantity(plausible.WRITES.parsed, positive=True))]
+CoreSpeed = Annotated[float, _plausible(plausible.CORE, FrequencyText)]
+CpuLimit = Annotated[float, _plausible(plausible.CPU_LIMIT, FrequencyText)]
+CpuReservation = Annotated[float, Parsed(quantity(plausible.CPU_LIMIT.parsed), FrequencyText)]
+Rate = Annotated[float, Parsed(quantity(parse_rate, positive=True), RateText)]
+LinkRate = Annotated[float, _plausible(plausible.LINK, RateText)]
+Proportion = Annotated[float, Parsed(quantity(parse_share), ShareText)]
+ByteRate = Annotated[float, _plausible(plausible.WRITES, ByteRateText)]
 
 
-def switch(noun: str, example: str) -> Callable[[object], object]:
-    """Return a validator of settings that ``true`` switches on with their defaults.
+def switch(noun: str, example: str) -> Before:
+    """Return the mark of settings that ``true`` switches on with their defaults.
 
     ``noun`` and ``example`` are for the message that refuses other values.
     """
@@ -158,4 +180,4 @@ def switch(noun: str, example: str) -> Callable[[object], object]:
             raise InvalidInput(f"{shown(value)} is not a {noun}; write true, false or {example}")
         return value
 
-    return mapping
+    return Before(mapping, bool)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+from typing import Annotated
 
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
+from cluster.files.datacenter.schema.readers import Matching
 from fusion.chaos.experiment.figures import FIGURES, Figure
 from fusion.chaos.experiment.spec import Comparison, Condition
 from fusion.errors import InvalidInput
@@ -24,6 +26,13 @@ _CONDITION = re.compile(
 )
 _COUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]{0,15})?)\s*([A-Za-z]*)")
 
+WrittenCondition = Annotated[
+    str,
+    Matching(
+        rf"\s*(?:{'|'.join(FIGURES)})(?:\s+of\s+[^\s<>=≤≥]+)?\s*[<>=≤≥]{{1,2}}\s*[^\s<>=≤≥].*\s*",
+        "Write a known figure, a comparison and a limit, such as vms_running_share >= 95%.",
+    ),
+]
 
 #: Usual names of figures, which look like those of others.
 _USUAL = {

@@ -76,7 +76,7 @@ def test_numbers_are_strict(value: object) -> None:
 
 
 def test_a_value_is_shown_as_it_was_written() -> None:
-    kind = entry_class("Door", {"width": (Annotated[int, Before(int), Limits(5)], ...)})
+    kind = entry_class("Door", {"width": (Annotated[int, Before(int), Limits(5)], ..., "")})
     with pytest.raises(Unreadable) as refused:
         kind.read({"width": "3"})
     assert refused.value.flaws == (Flaw("least", "3", {"limit": 5}, ("width",)),)

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from cluster.files.datacenter import load
-from cluster.files.datacenter.schema.schema import TracesLoad
+from cluster.files.datacenter.schema.workload_schema import TracesLoad
 from cluster.files.traces.formats import Format
 from tests.cluster.files.traces.files import bitbrains
 

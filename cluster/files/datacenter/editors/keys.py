@@ -1,0 +1,102 @@
+"""Descriptions and defaults of keys, from their declarations.
+
+Python discards the docstrings of attributes, so they cost nothing while files are read. They are
+taken from the source here.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import re
+import sys
+from collections.abc import Iterator, Mapping
+from functools import cache
+from itertools import pairwise
+from typing import Any, NamedTuple, get_args
+
+import yaml
+
+from cluster.files.datacenter.editors.quantities import QUANTITIES, Quantity
+from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.readers import Before, Parsed
+
+REQUIRED = "required"
+#: Default of a key whose value is a mapping, which is as if it were written empty.
+OF_ITS_KEYS = "the defaults of its keys"
+
+
+class Key(NamedTuple):
+    """Key with its description in Markdown. ``default`` is in words, or in backticks as YAML."""
+
+    name: str
+    type: Any
+    description: str
+    default: str
+
+    @property
+    def written_default(self) -> Any:
+        """The default as a value in a file; ``None`` if it has only words."""
+        found = re.fullmatch("`([^`]+)`", self.default)
+        if found is None:
+            return None
+        return found[1] if found[1] in ("no", "off") else yaml.safe_load(found[1])
+
+
+def keys_of(entry: type[Entry]) -> Iterator[Key]:
+    """Yield the keys of ``entry``. Raises ``KeyError`` if one has no docstring."""
+    docstrings: dict[str, str] = {}
+    for each in reversed(entry.__mro__):
+        own = _docstrings(each.__module__).get(each.__name__, {})
+        docstrings |= vars(each).get("key_docstrings", own)
+    for name in entry.key_names():
+        description, _, default = docstrings[name].partition(" Default: ")
+        default = default.removesuffix(".") or _default(entry, name)
+        yield Key(name, entry.type_of(name), description, default)
+
+
+@cache
+def _docstrings(module: str) -> Mapping[str, Mapping[str, str]]:
+    """Return the docstrings of attributes by the names of their classes."""
+    if module == "builtins":
+        return {}
+    return {
+        each.name: {
+            ast.unparse(key.target): " ".join(str(after.value.value).split())
+            for key, after in pairwise(each.body)
+            if isinstance(key, ast.AnnAssign)
+            and isinstance(after, ast.Expr)
+            and isinstance(after.value, ast.Constant)
+        }
+        for each in ast.parse(inspect.getsource(sys.modules[module])).body
+        if isinstance(each, ast.ClassDef)
+    }
+
+
+def _default(entry: type[Entry], name: str) -> str:
+    if name in entry.required_keys():
+        return REQUIRED
+    value = getattr(entry, name)
+    if isinstance(value, Entry):
+        return OF_ITS_KEYS
+    if value in (None, "", (), [], {}):
+        return "none"
+    quantity = next(_quantities(entry.type_of(name)), None)
+    parts = [_written(each, quantity) for each in (value if isinstance(value, list) else [value])]
+    return f"`{parts[0]}`" if len(parts) == 1 else f"`[{', '.join(parts)}]`"
+
+
+def _written(value: Any, quantity: Quantity | None) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(value if quantity is None or isinstance(value, str) else quantity.write(value))
+
+
+def _quantities(kind: Any) -> Iterator[Quantity]:
+    """Yield the quantities that the marks of a type name."""
+    if kind in QUANTITIES:
+        yield QUANTITIES[kind]
+    elif isinstance(kind, Before | Parsed):
+        yield from _quantities(kind.also if isinstance(kind, Before) else kind.written)
+    for part in get_args(kind):
+        yield from _quantities(part)
