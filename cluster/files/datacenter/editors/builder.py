@@ -41,7 +41,7 @@ class Builder:
         """Return the schema of files that are an ``entry``."""
         top = self._keys(entry)
         draft = "http://json-schema.org/draft-07/schema#"
-        return {"$schema": draft, "title": title, **top, "definitions": self.definitions}
+        return {"$schema": draft, **top, "title": title, "definitions": self.definitions}
 
     def definition(self, entry: type[Entry]) -> Schema:
         """Return the definition of ``entry``, to which the caller may add rules."""
@@ -98,7 +98,9 @@ class Builder:
 
     def _keys(self, entry: type[Entry]) -> Schema:
         keys = list(keys_of(entry))
+        shown = [key.name for key in keys[:3]] + ["..."] * (len(keys) > 3)
         found: Schema = {
+            "title": f"{{{', '.join(shown)}}}",  # editors name it as the expected type
             "type": "object",
             "properties": {key.name: self.described(key) for key in keys},
             "required": [key.name for key in keys if key.default == REQUIRED],
@@ -129,7 +131,7 @@ class Builder:
     def _widened(self, found: Schema, mark: Before) -> Schema:
         """Return ``found`` with the values that ``mark`` makes acceptable."""
         if mark.change is values.listed:
-            return either(found, found["items"])
+            return either(found["items"], found)
         if mark.change is values.lower:
             return _in_any_case(found)
         if mark.change in (network_values.words, network_values.lower_words):
