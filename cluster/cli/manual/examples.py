@@ -8,11 +8,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from importlib import resources
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from cluster.cli.manual.pages import root
-from cluster.cli.schema import FileKind, schema_text
 from fusion.base.names import closest
 from fusion.errors import NotFound, Refused
+
+if TYPE_CHECKING:
+    from cluster.cli.schema import FileKind
 
 #: Headings of the kinds of examples, in the order of the list.
 HEADINGS = {
@@ -112,6 +115,8 @@ def copy(example: Example, folder: Path) -> tuple[Path, list[str]]:
 
     Return the path of the copy, and notes on the other files. Raises ``Refused``.
     """
+    from cluster.cli.schema import schema_text  # it imports typer, which completion does without
+
     target, text = folder / example.file.name, example.text
     if target.exists() or target.is_symlink():
         raise Refused(f"{target} exists already, and is kept; name another folder")
