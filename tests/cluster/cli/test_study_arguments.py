@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import shlex
-import shutil
 from pathlib import Path
 
 import pytest
@@ -35,9 +34,8 @@ def test_commands_in_the_documentation(
     read: list[StudyArguments] = []
     monkeypatch.setattr(command, "carry_out", read.append)
     monkeypatch.chdir(tmp_path)
-    for stem in re.findall(r"(\w+)\.py:", line):
-        for file in DOCS.parent.glob(f"examples/*/{stem}.*"):
-            shutil.copy(file, tmp_path)
+    for name in re.findall(r"(\w+\.py):", line):
+        assert fusion("example", name).code == 0
     assert fusion(*shlex.split(line, comments=True)[1:]).code == 0
     (arguments,) = read
     assert arguments.source in scenarios() or arguments.source.endswith(".yaml")
