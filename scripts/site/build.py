@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -48,6 +49,14 @@ def write_assets(folder: Path) -> None:
     (folder / "search-index.js").write_text(text, encoding="utf-8")
 
 
+def unescape_bars(page: Path) -> None:
+    """Remove the backslash before a bar in code in a table, as GitHub does."""
+    html = page.read_text(encoding="utf-8")
+    page.write_text(
+        re.sub(r"<td\b.*</td>", lambda cell: cell[0].replace("\\|", "|"), html), "utf-8"
+    )
+
+
 def main() -> int:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
@@ -60,6 +69,8 @@ def main() -> int:
             return code
         shutil.rmtree(SITE, ignore_errors=True)
         shutil.copytree(folder / "site", SITE)
+    for page in SITE.rglob("*.html"):
+        unescape_bars(page)
     print(f"Open {SITE / 'index.html'} in a browser, or serve the site on http://127.0.0.1:8000:")
     print(f"    python3 -m http.server --bind 127.0.0.1 --directory {SITE}")
     return 0

@@ -5,8 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from rich.console import Console
 
 from cluster.cli.manual import markup, pages, terms
+from cluster.cli.manual.rendering import Page
 from cluster.cli.manual.search import Index
 from fusion.errors import NotFound
 from tests.support.cli_output import Fusion
@@ -45,6 +47,13 @@ def test_a_section_ends_where_the_next_one_begins(
     monkeypatch.setattr(pages, "root", lambda: tmp_path)
     assert fusion("docs", "a#its-one").out == page[4:-7]
     assert "did you mean a#its-one?" in fusion("docs", "a#it-one").err
+
+
+def test_a_narrow_terminal_cuts_no_name_in_a_table() -> None:
+    console = Console(width=30, color_system=None)
+    with console.capture() as shown:
+        console.print(Page(f"| name | meaning |\n|---|---|\n| `{'x' * 50}` | a long name |"))
+    assert shown.get().count("x") == 50
 
 
 def test_a_page_of_commands_hides_no_written_page(fusion: Fusion) -> None:

@@ -173,9 +173,9 @@ def _print_list(rows: Iterable[tuple[str, str]]) -> None:
 
 def _show(text: str) -> None:
     """Show Markdown on the terminal, with the user's pager if it is long."""
-    from rich.markdown import Markdown
+    from cluster.cli.manual.rendering import Page
 
     console = output.console()
     os.environ.setdefault("LESS", "FRX")  # colours, and no pager for a short text
     with console.pager(styles=True):
-        console.print(Markdown(text, hyperlinks=False))
+        console.print(Page(text, hyperlinks=False))
