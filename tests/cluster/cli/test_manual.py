@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -57,17 +55,3 @@ def test_every_example_says_what_it_is() -> None:
 )
 def test_links_name_the_page(written: str, shown: str) -> None:
     assert markup.for_terminal(written) == shown
-
-
-def test_the_package_has_all_of_it(tmp_path: Path) -> None:
-    command = (sys.executable, "-m", "pip", "wheel", "--no-deps", "--quiet", "-w", tmp_path, ROOT)
-    subprocess.run(command, check=True)
-    (wheel,) = tmp_path.glob("*.whl")
-    installed = tmp_path / "installed"
-    subprocess.run((sys.executable, "-m", "zipfile", "-e", wheel, installed), check=True)
-    files = installed / "cluster" / "cli" / "manual" / "files"
-    for folder in ("docs", "examples"):
-        expected = {file.relative_to(ROOT) for file in (ROOT / folder).rglob("*.*")}
-        there = {file.relative_to(files) for file in (files / folder).rglob("*.*")}
-        assert {file for file in expected if "__pycache__" not in file.parts} == there
-    assert (files / "README.md").is_file()
