@@ -125,8 +125,8 @@ COMMON: dict[str, tuple[Any, Any, str]] = {
     "rack_share": (
         Proportion,
         0.0,
-        "Share of the faults that affect a whole rack. A fault of links then separates the rack "
-        "from the other end, or from all hosts outside the rack.",
+        "For `host_crash` and faults of links: share of the faults that affect a whole rack. A "
+        "fault of links then lies between the rack and the other end, or all hosts outside it.",
     ),
 }
 #: Descriptions of the keys that only some kinds have, also in experiments.

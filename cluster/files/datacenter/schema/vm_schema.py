@@ -44,7 +44,7 @@ def _virtualization(value: object) -> object:
     if value != "hvm":
         raise InvalidInput(
             f"{shown(value)} is refused: only hardware-virtualised guests (hvm) exist, as "
-            "FusionCompute supports full virtualisation only (white paper 3.2.1); "
+            "FusionCompute supports full virtualisation only; "
             "write hvm or leave it out"
         )
     return value

@@ -87,7 +87,7 @@ class TraceLoad(Entry):
     """Time for which a sample holds."""
     assumed_peak: Literal["together", "spread"] | None = None
     """Marks a peak whose time was not measured: the peaks of VMs are assumed to come `together`, or
-    to be `spread`. See `fusion docs import`."""
+    to be `spread`. See `fusion docs import-formats`."""
 
 
 class TracesLoad(Entry):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from cluster.files.datacenter.expansion.plan import Mistakes
@@ -232,7 +232,7 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     given: dict[str, Any] = {}
     for key, value in written.items():
         if key not in readers:
-            hint = did_you_mean(key, [*FaultEntry.key_names(), *readers], f"possible for {kind}")
+            hint = _meant_key(key, [*FaultEntry.key_names(), *readers], kind)
             mistakes.add(f"{place}.{key}", f"unknown key; {hint}")
             continue
         field, parse = readers[key]
@@ -246,6 +246,14 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
             example = f"write for example {each.name}: {each.example}"
             mistakes.add(f"{place}.{each.name}", f"missing; {kind} needs it: {example}")
     return None if missing or spec.parameters is None else spec.parameters(**given)
+
+
+def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
+    """Return the end of a sentence about an unknown key of a fault."""
+    if key in SelectorEntry.key_names():
+        return f"it belongs in faults[].targets.{key}"
+    meant = {"for": "lasts", "duration": "lasts", "host": "targets", "vm": "targets"}.get(key, key)
+    return did_you_mean(meant, possible, f"possible for {kind}")
 
 
 def _direction(written: object) -> Direction:

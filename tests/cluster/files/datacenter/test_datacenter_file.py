@@ -635,7 +635,7 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         (
             "virtualization: pv",
             "virtualization: 'pv' is refused: only hardware-virtualised guests (hvm) exist, as "
-            "FusionCompute supports full virtualisation only (white paper 3.2.1)",
+            "FusionCompute supports full virtualisation only",
         ),
     ],
 )

@@ -142,3 +142,17 @@ def test_a_replaced_value_has_no_line() -> None:
 def test_habits_of_other_platforms_get_a_remedy(more: str, hint: str) -> None:
     (found,) = messages(HOSTS + more)
     assert found.endswith(hint)
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "hint"),
+    [
+        ("targets: h", "targets: h, rack: a", "it belongs in faults[].targets.rack"),
+        ("targets: h", "targets: h, duration: 9s", "did you mean lasts?"),
+        ("1m", "1m\nstorage: {}", "it belongs in the datacenter file"),
+        ("1m", "1m\ntolerance: 5s", "it belongs in hypotheses[].tolerance"),
+    ],
+)
+def test_a_misplaced_key_of_an_experiment_gets_its_place(right: str, wrong: str, hint: str) -> None:
+    (found,) = messages(HOSTS, experiment=EXPERIMENT.replace(right, wrong))
+    assert f"unknown key; {hint}" in found
