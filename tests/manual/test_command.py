@@ -10,7 +10,6 @@ from rich.console import Console
 from cluster.cli.manual import markup, pages, terms
 from cluster.cli.manual.rendering import Page
 from cluster.cli.manual.search import Index
-from fusion.errors import NotFound
 from tests.support.cli_output import Fusion
 
 HERE = Path(__file__).parent
@@ -62,26 +61,31 @@ def test_a_page_of_commands_hides_no_written_page(fusion: Fusion) -> None:
     assert pages.pages()["chaos"].parent.name == "guides"
 
 
-def test_every_released_page_and_section_is_found() -> None:
-    missing = []
-    for line in (HERE.parent / "released/data/pages.txt").read_text("utf-8").splitlines():
-        page, *anchors = line.split()
-        for reference in (page, *(f"{page}#{anchor}" for anchor in anchors)):
-            try:
-                pages.read(reference)
-            except NotFound:
-                missing.append(reference)
-    assert missing == [], "add their new places to cluster/cli/manual/moved_sections.txt"
-
-
-def test_a_moved_section_exists_only_at_its_new_place() -> None:
-    present = {
+@pytest.fixture(scope="module")
+def places() -> set[str]:
+    return {
         place
         for name, file in pages.pages().items()
         for place in (name, *(f"{name}#{each}" for each in markup.anchors(file.read_text("utf-8"))))
     }
+
+
+def test_every_released_page_and_section_is_found(places: set[str]) -> None:
+    lines = (HERE.parent / "released/data/pages.txt").read_text("utf-8").splitlines()
+    rows = [line.split() for line in lines]
+    released = {row[0] for row in rows} | {f"{row[0]}#{each}" for row in rows for each in row[1:]}
+    missing = sorted(released - places - set(pages.moved_sections()))
+    assert missing == [], "add their new places to cluster/cli/manual/moved_sections.txt"
+
+
+def test_a_moved_section_exists_only_at_its_new_place(places: set[str]) -> None:
     moved = pages.moved_sections()
-    assert [old for old, new in moved.items() if old in present or new not in present] == []
+    assert [old for old, new in moved.items() if old in places or new not in places] == []
+
+
+def test_a_moved_section_is_shown_by_its_old_name(fusion: Fusion) -> None:
+    said = fusion("docs", "docs/migration.md#Emptying-a-host")
+    assert (said.code, said.out) == (0, pages.read("migration#maintenance-mode"))
 
 
 def test_the_right_page_is_among_the_first_three(index: Index) -> None:
@@ -148,5 +152,5 @@ def test_forms_of_a_word_have_one_stem(forms: str) -> None:
 
 
 def test_synonyms_lead_to_words_of_the_manual(index: Index) -> None:
-    known = index.exported()["scores"]
-    assert {each for ours in terms.synonyms().values() for each in ours} - set(known) == set()
+    ours = {each for others in terms.synonyms().values() for each in others}
+    assert [term for term in ours if not index.has(term)] == []

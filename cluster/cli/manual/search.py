@@ -158,15 +158,20 @@ class Index:
 
     def unknown(self, question: str) -> dict[str, str | None]:
         """Return the words of ``question`` that no page has, each with a close word if any."""
-        missing = [word for word in terms.words(question) if not self._knows(terms.stem(word))]
+        stems = {word: terms.stem(word) for word in terms.words(question)}
+        missing = [
+            word
+            for word, stem in stems.items()
+            if stem not in terms.synonyms() and not self.has(stem)
+        ]
         known = self._vocabulary() if missing else []
         return {
             word: next(iter(difflib.get_close_matches(word, known, n=1, cutoff=0.8)), None)
             for word in missing
         }
 
-    def _knows(self, term: str) -> bool:
-        return term in terms.synonyms() or any(_has(page, term) for page in self._pages.values())
+    def has(self, term: str) -> bool:
+        return any(_has(page, term) for page in self._pages.values())
 
     def _vocabulary(self) -> list[str]:
         """Return all words, the commonest first."""
