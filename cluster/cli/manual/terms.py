@@ -16,7 +16,7 @@ WORD = r"\bi/o\b|[a-z0-9]+(?:\+[0-9])?"
 
 _STOP_WORDS = """
 a about after all also am an and another any are as at be because been before being both but by can
-could d did do does doesn doing don each else for from get gets getting got had happen happens has
+could d did do does doesn doing don each else for from got had happen happens has
 have having here how i if in into is isn it its just let like ll m me might must my need needs no
 not of on only onto or other our please possible s should so some such t than that the their them
 then there these they this those to too us use used using ve very via want was way we were what
@@ -62,7 +62,8 @@ def stems(text: str) -> list[str]:
 WEAK_TERMS = frozenset(
     stems(
         "vSphere VMware Proxmox PVE new old existing different specific same between two many much "
-        "long high low make put set take run go work show see find check give know enable configure"
+        "long high low get make put set take run go work show see find check give know enable "
+        "configure"
     )
 )
 
