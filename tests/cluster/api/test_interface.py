@@ -27,7 +27,7 @@ CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(c
 
 #: Commands that do nothing to a running datacenter, or work with its files.
 WITHOUT_COUNTERPART = (
-    r"(study|import|docs|example|collect|audit|sim|replay|validate|traces|observe)\b.*"
+    r"(study|import|docs|example|schema|collect|audit|sim|replay|validate|traces|observe)\b.*"
     r"|chaos (run|random|survey|compare|list)|state export"
 )
 
