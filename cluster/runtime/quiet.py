@@ -51,13 +51,15 @@ class Outlook:
 class Skip:
     """Time from ``at_s`` that is left out. All regular work took place in the ``calm_s`` before.
 
-    ``messages`` are those that each link would have carried, if they were counted.
+    ``messages`` are those that each link would have carried, and ``operations`` those that each
+    array would have served, if they were counted.
     """
 
     at_s: float
     lasting_s: float
     calm_s: float
     messages: tuple[int, ...] = ()
+    operations: tuple[int, ...] = ()
 
     def moved(self, instants_s: Instants) -> Instants:
         """Return instants of the calendar after the skip: those of regular work move with it."""

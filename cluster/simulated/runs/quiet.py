@@ -49,7 +49,8 @@ class QuietTime:
         self._world = world
         self._end_s = end_s
         self._counts_messages = end_s <= COUNTED_S
-        self._messages = MessageCounts(world.wires)
+        self._messages = MessageCounts(world.wires.messages)
+        self._operations = MessageCounts(world.storage.operations)
         self._signs: object = None
         self._changed_s = self._seen_s = self._due_s = self._landed_s = world.loop.now_s
         self._why = CHANGES
@@ -73,8 +74,10 @@ class QuietTime:
         if signs != self._signs:
             self._signs, self._changed_s, self._due_s = signs, now_s, now_s
             self._messages.clear()
+            self._operations.clear()
         if self._counts_messages and now_s >= self._changed_s + self._settling_s:
             self._messages.read(now_s)
+            self._operations.read(now_s)
         if now_s < self._due_s:
             return None
         outlook = self._judge(now_s - self._changed_s)
@@ -93,6 +96,7 @@ class QuietTime:
         self._seen_s = self._due_s = self._landed_s = skip.at_s + skip.lasting_s
         self._skipped_s += skip.lasting_s
         self._messages.clear()
+        self._operations.clear()
         skip_time(self._world, skip, sampled)
 
     def _plan(self, outlook: Outlook, calm_s: float) -> Skip | None:
@@ -105,12 +109,12 @@ class QuietTime:
             outlook.refuse(f"regular work repeats only every {format_duration(period_s)}")
         if outlook.obstacle or outlook.is_early or periods <= 0:
             return None
-        messages = self._messages.in_period(now_s, period_s)
+        messages = self._messages.in_periods(now_s, period_s, periods)
         is_patient = period_s <= PERIODS * calm_s and self._watched_s < PERIODS * period_s
-        if messages is None and self._counts_messages and is_patient:
+        if not messages and self._counts_messages and is_patient:
             return None
-        skipped = tuple(periods * count for count in messages or ())
-        return Skip(now_s, float(periods * period_s), calm_s, skipped)
+        operations = self._operations.in_periods(now_s, period_s, periods)
+        return Skip(now_s, float(periods * period_s), calm_s, messages, operations)
 
     @property
     def _heartbeat_s(self) -> float:

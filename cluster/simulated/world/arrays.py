@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
+from typing import Any
 
 import numpy as np
 
@@ -22,6 +23,16 @@ from cluster.simulated.world.process import SimulatedProcess
 from fusion.base import seeds
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
+
+
+class _ServiceTimes(np.random.Generator):
+    """Generator of an array, which counts its service times."""
+
+    drawn = 0
+
+    def exponential(self, scale: Any = 1.0, size: Any = None) -> Any:
+        self.drawn += 1 if size is None else size
+        return super().exponential(scale, size)
 
 
 class SimulatedArrays:
@@ -58,7 +69,7 @@ class SimulatedArrays:
         self.became_active = Event[[str]]()
         self._processes: dict[str, SimulatedProcess] = {}
         self._starts: Counter[str] = Counter()
-        self._generators: dict[str, np.random.Generator] = {}  # of the last incarnations
+        self._generators: dict[str, _ServiceTimes] = {}  # of the last incarnations
 
     def pair_of(self, node: str) -> SimulatedPair[StorageArray]:
         return next(pair for pair in self.pairs.values() if node in pair.names)
@@ -90,6 +101,15 @@ class SimulatedArrays:
         self._seed = seed
         for name, generator in self._generators.items():
             generator.bit_generator.state = self._generator(name).bit_generator.state
+
+    def operations(self) -> list[int]:
+        """Return the number of service times that each array has drawn since its start."""
+        return [generator.drawn for generator in self._generators.values()]
+
+    def skip_service_times(self, operations: Sequence[int]) -> None:
+        """Use up the service times of a number of ``operations`` on each array."""
+        for generator, count in zip(self._generators.values(), operations, strict=False):
+            generator.exponential(size=count)
 
     def _make_single(self, process: SimulatedProcess) -> StorageArray:
         name = process.name
@@ -141,8 +161,8 @@ class SimulatedArrays:
 
     def _next_generator(self, name: str) -> np.random.Generator:
         self._starts[name] += 1
-        generator = self._generators[name] = self._generator(name)
-        return generator
+        self._generators[name] = _ServiceTimes(self._generator(name).bit_generator)
+        return self._generators[name]
 
     def _generator(self, name: str) -> np.random.Generator:
         return seeds.generator(self._seed, "array", name, str(self._starts[name]))

@@ -28,6 +28,7 @@ def skip_time(
     loop.delay_timers(skip.lasting_s, lambda timer: not is_dated(world, timer, skip.calm_s))
     world.fabric.skip(skip.lasting_s)
     world.wires.skip_delays(skip.messages)
+    world.storage.skip_service_times(skip.operations)
     for role in (world.living_vrm, world.living_gateway, *agents):
         if role is not None:
             role.skip(skip)

@@ -34,6 +34,7 @@ from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import agent_pb2, storage_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
+from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.interruption import Interruption
 from fusion.availability.fault_tolerance.overhead import PRESENT
 from fusion.availability.fault_tolerance.primary import Change, Phase, PrimaryStateMachine
@@ -339,11 +340,7 @@ class Primary:
         """End the pair: make the VM this host's alone, unless its standby was faster."""
         change = self._course.change_to_alone()
         if change is not None:
-            copies, spec = self._context.copies, self.request.copying.spec
-            while copies.has(self.copy) and not await reaches_arrays(
-                self._context, self.copy.vm, spec
-            ):
-                await self._pause()
+            await self._wait_for_arrays()
             await self._request(change)
         elif not self._course.phase.ended:
             self._course.end_copying()
@@ -389,8 +386,14 @@ class Primary:
             for array, until_s in leases.items():
                 self.copy.extend_lease(array, until_s)
 
-    async def _pause(self) -> None:
-        await self._clock.sleep(RETRY_GAP * self._context.surroundings.renewal_s)
+    async def _wait_for_arrays(self) -> None:
+        """Return when all arrays of the VM answer, or the VM is gone from here."""
+        context, gap_s = self._context, RETRY_GAP * self._context.surroundings.renewal_s
+        while context.copies.has(self.copy):
+            asked_s = self._clock.now()
+            if await reaches_arrays(context, self.copy.vm, self.request.copying.spec):
+                return
+            await self._clock.sleep(rest_of_interval_s(self._clock, asked_s, gap_s))
 
     def _end(self, reason: str) -> None:
         copy, phase = self.copy, self._course.phase

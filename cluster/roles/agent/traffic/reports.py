@@ -8,7 +8,7 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.rpc.request_results import results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import TrafficReportsStub
-from cluster.runtime.clock import calendar_s
+from cluster.runtime.clock import calendar_s, rest_of_interval_s
 from cluster.runtime.network import Stubs
 from cluster.runtime.parties import VRM
 from fusion.arrays import Ints
@@ -31,9 +31,11 @@ class ResultReports:
         """Report at regular intervals, until cancelled."""
         if not self._context.requests:
             return
-        interval_s = INTERVALS * self._context.interval_s
+        clock, interval_s = self._context.clock, INTERVALS * self._context.interval_s
+        began_s = clock.now()
         while True:
-            await self._context.clock.sleep(interval_s)
+            await clock.sleep(rest_of_interval_s(clock, began_s, interval_s))
+            began_s = clock.now()
             rows = self._results.take_changed()
             if len(rows) and not await self._report(rows, interval_s):
                 self._results.put_back(rows)
