@@ -168,7 +168,7 @@ class Migration(Entry):
     rate: MigrationRate | None = None
     """An adaptive transfer rate."""
     per_host: Annotated[Whole, Limits(1, 1000)] = _SETTINGS.per_host
-    """Number of simultaneous migrations into a host, and out of it. Further migrations wait."""
+    """Simultaneous migrations of a host, incoming and outgoing together. Further ones wait."""
     per_cluster: Annotated[Whole, Limits(1, 100_000)] | None = None
     """Number of simultaneous migrations in the cluster. Default: no limit."""
 
