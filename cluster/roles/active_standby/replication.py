@@ -15,7 +15,7 @@ from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
-from cluster.runtime.clock import Clock, rest_of_interval_s
+from cluster.runtime.clock import ROUNDING_S, Clock, rest_of_interval_s
 from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
@@ -45,7 +45,7 @@ class _Attempts:
         """
         if self._failed_s is None:
             self._failed_s = now_s
-        if start == self._start and now_s < self._failed_s + self._pause_s:
+        if start == self._start and now_s + ROUNDING_S < self._failed_s + self._pause_s:
             return False
         self._pause_s = active_standby.next_pause_s(self._pause_s, self._interval_s, self._lease_s)
         self._start, self._failed_s = start, None
@@ -164,11 +164,15 @@ class Replication:
             else:
                 await self._update_standby()
 
+    def _age_s(self, instant_s: float) -> float:
+        """Return the time since an instant. Limits are multiples of the interval: it rounds up."""
+        return self._clock.now() - instant_s + ROUNDING_S
+
     def _note_role(self, role: PairRole) -> None:
         now_s, paired = self._clock.now(), role is PairRole.PAIRED
         if paired != self._paired:
             self._paired, self._paired_changed_s = paired, now_s
-        lasted_s = now_s - self._paired_changed_s
+        lasted_s = self._age_s(self._paired_changed_s)
         if paired:
             self._attempts.note_paired(lasted_s)
         # An earlier run may have raised the alarm, so each run reports its first standby.
@@ -179,7 +183,7 @@ class Replication:
     async def _find_standby(self) -> None:
         """Wait for the other node to answer, copy the database, and then make it the standby."""
         # Records collect behind a copy, so that is not kept for a node that has fallen silent.
-        if self._copy is None or self._clock.now() - self._part_answered_s >= self._lease_s:
+        if self._copy is None or self._age_s(self._part_answered_s) >= self._lease_s:
             self._drop_copy()
         sent_s = self._clock.now()
         reply = await self._send(
@@ -241,7 +245,7 @@ class Replication:
                 copy.next_part(), timeout=self._interval_s
             )
         except grpc.aio.AioRpcError:
-            if self._clock.now() - self._part_answered_s >= self._lease_s / 2:
+            if self._age_s(self._part_answered_s) >= self._lease_s / 2:
                 self._drop_copy()
             await self._clock.sleep(self._interval_s / 4)
         else:
@@ -326,7 +330,7 @@ class Replication:
         node_state = self._node_states.node_state
         if node_state.asked is not None:
             return
-        silent = self._clock.now() - self._answered_s >= self._lease_s / 2
+        silent = self._age_s(self._answered_s) >= self._lease_s / 2
         if silent and node_state.role is PairRole.PAIRED:
             self._node_states.set(active_standby.ask(node_state, Change.ALONE))
         elif silent and node_state.role is PairRole.ARMING:
