@@ -142,7 +142,7 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
         (["host_crash", "cna-1"], {"loss": 0.5}, "host_crash has no loss; leave it out"),
         (["host_crash", "cna-1"], {"duration": True}, "duration: "),
         (["host_crash", "cna-1"], {"duration": 0}, "duration: write a time above 0"),
-        (["reboot", "cna-1"], {"duration": 5}, "duration: reboot has none"),
+        (["reboot", "cna-1"], {"duration": 5}, "duration: reboot has no duration"),
         (["slow_link", "cna-1"], {}, "slow_link impairs nothing"),
         (["slow_link", "cna-1"], {"latency": float("nan")}, "latency: "),
         (["slow_host", "cna-1"], {"percent": float("nan")}, "percent: "),
