@@ -170,12 +170,12 @@ _NEW_STATE = (
 
 # Hosts
 ALARMS.register(
-    "host.disconnected", ERROR, "the VRM receives no reports from a host", cleared_by=_HOST_BACK
+    "host.disconnected", ERROR, "the VRM receives no heartbeats from a host", cleared_by=_HOST_BACK
 )
 ALARMS.register(
     "host.isolated",
     ERROR,
-    "a host is cut off from the VRM, and renews its leases",
+    "a host is cut off from the VRM, but still renews its storage leases",
     source=f"{VRM}, {AGENT}",
     level=Level.CRITICAL,
     cleared_by=("host.rejoined", *_HOST_BACK),
@@ -217,7 +217,7 @@ ALARMS.register(
 ALARMS.register(
     "host.swapping",
     ERROR,
-    "the VMs of a host need more memory than it has, so that it swaps pages out",
+    "the VMs of a host need more memory than the host has, so it swaps",
     source=AGENT,
     cleared_by=("host.swapping", *_NEW_HOST),
 )
@@ -262,20 +262,20 @@ ALARMS.register("vm.stray", ERROR, "a host holds a VM that is not in the invento
 ALARMS.register(
     "vm.failover.waits",
     WARNING,
-    "a lost VM cannot be fenced, or finds no room, for now",
+    "a failed VM cannot be fenced yet, or no host has room for it",
     cleared_by=("vm.failover.placed", "vm.failover.running"),
 )
 ALARMS.register(
     "vm.failover.gave-up",
     WARNING,
-    "a lost VM is not restarted",
+    "a failed VM is not restarted",
     cleared_by=("vm.start", "vm.failover.running"),
 )
 
 ALARMS.register(
     "cluster.reserve",
     WARNING,
-    "a cluster keeps less room for failures than its admission control demands",
+    "a cluster has less failover capacity than its admission control requires",
     cleared_by=("cluster.reserve",),
 )
 
@@ -283,14 +283,14 @@ ALARMS.register(
 ALARMS.register(
     "service.down",
     ERROR,
-    "users of a service have no answers, and no takeover will end that soon",
+    "a service is down for its users, and no takeover will end the outage soon",
     level=Level.CRITICAL,
     cleared_by=("service.down",),
 )
 ALARMS.register(
     "service.degraded",
     WARNING,
-    "a service lacks something that it wants, but does not need",
+    "a service lacks an optional dependency",
     cleared_by=("service.degraded",),
 )
 
@@ -305,7 +305,7 @@ ALARMS.register(
 ALARMS.register(
     "guest-cluster.no-writes",
     ERROR,
-    "a guest cluster takes no entries, since its volume has no room or does not answer",
+    "a guest cluster accepts no writes, since its volume has no room or does not answer",
     level=Level.CRITICAL,
     cleared_by=("guest-cluster.no-writes",),
 )
@@ -323,10 +323,10 @@ for _kind, _meaning, _cleared_by in (
     ("host.power-on", "a request to switch a host on failed", ("host.registered",)),
     ("host.power-off", "a request to switch a host off failed", ("host.power-on",)),
     ("host.reboot", "a request to reboot a host failed", ("host.registered",)),
-    ("host.enter-maintenance", "a host could not be emptied", ("host.exit-maintenance",)),
+    ("host.enter-maintenance", "a host could not be evacuated", ("host.exit-maintenance",)),
     (
         "host.exit-maintenance",
-        "a host could not be taken into use again",
+        "a host could not leave maintenance mode",
         ("host.enter-maintenance",),
     ),
 ):
@@ -371,9 +371,13 @@ for _kind, _meaning, *_others in (
     ("volume.attach", "a volume could not be attached to a VM", "volume.remove"),
     ("volume.detach", "a volume could not be detached from its VM", "volume.remove"),
     ("volume.resize", "a volume could not be enlarged", "volume.remove"),
-    ("volume.limit", "a volume did not get other load limits", "volume.remove"),
-    ("volume.load", "a volume did not get another disk load", "volume.remove"),
-    ("volume.copy", "a volume did not get the content of another one", "volume.remove"),
+    (
+        "volume.limit",
+        "the IOPS or throughput limits of a volume could not be changed",
+        "volume.remove",
+    ),
+    ("volume.load", "the disk load of a volume could not be changed", "volume.remove"),
+    ("volume.copy", "a volume could not be copied to another volume", "volume.remove"),
     ("volume.migrate", "a volume could not be moved to another datastore", "volume.remove"),
     ("datastore.expand", "a datastore could not be expanded", "datastore.delete"),
     ("datastore.delete", "a datastore could not be deleted"),
@@ -390,7 +394,7 @@ ALARMS.register("vm.migrate", ERROR, "a live migration failed")
 ALARMS.register(
     "vm.unprotected",
     WARNING,
-    "a VM that is to be protected has no standby for now",
+    "a VM with fault tolerance currently has no standby",
     cleared_by=("vm.protected", "vm.unprotect", "vm.stop"),
 )
 ALARMS.register("vrm.alone", WARNING, "the VRM has no standby for now", cleared_by=("vrm.standby",))
@@ -437,7 +441,7 @@ ALARMS.register(
 ALARMS.register(
     "cluster.policy",
     WARNING,
-    "the policy of a user fails to decide for a cluster",
+    "a custom policy of a cluster fails",
     cleared_by=("cluster.policy",),
 )
 
@@ -479,7 +483,7 @@ ALARMS.register(
 ALARMS.register(
     "array.load",
     WARNING,
-    "guests want more operations of an array than it serves",
+    "guests demand more IOPS than an array serves",
     source=AGENT,
     cleared_by=("array.load",),
 )
@@ -500,14 +504,16 @@ ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs remain for now
 ALARMS.register("datacenter.resume", ERROR, "VMs did not start again at a resume")
 ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume may be missing")
 ALARMS.register("vrm.restarted", WARNING, "the VRM was restarted")
-ALARMS.register("vrm.takeover", WARNING, "the standby VRM has taken over from one that fell silent")
+ALARMS.register(
+    "vrm.takeover", WARNING, "the standby VRM has taken over from a node that stopped responding"
+)
 
 # Measured: thresholds raise and clear them, and decide on their level.
 for _kind, _meaning, _number in (
-    ("cluster.cpu-usage", "the hosts of a cluster use much of their CPU", "15.1000025"),
-    ("cluster.memory-usage", "the hosts of a cluster use much of their memory", ""),
-    ("host.cpu-usage", "a host uses much of its CPU", ""),
-    ("host.memory-usage", "a host uses much of its memory", ""),
-    ("vm.cpu-usage", "a VM uses much of its CPU", ""),
+    ("cluster.cpu-usage", "the CPU usage of a cluster is high", "15.1000025"),
+    ("cluster.memory-usage", "the memory usage of a cluster is high", ""),
+    ("host.cpu-usage", "the CPU usage of a host is high", ""),
+    ("host.memory-usage", "the memory usage of a host is high", ""),
+    ("vm.cpu-usage", "the CPU usage of a VM is high", ""),
 ):
     ALARMS.register(_kind, WARNING, _meaning, cleared_by=(_kind,), number=_number, measured=True)
