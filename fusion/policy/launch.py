@@ -266,10 +266,10 @@ def _obstacle(request: PlacementRequest, hosts: HostsSnapshot, row: int) -> str:
     if not hosts.in_use[row]:
         return "is kept back"
     if request.allowed is not None and not request.allowed[row]:
-        return f"may not have it ({request.bound})"
+        return f"may not run it ({request.bound})"
     rule = broken_rule(request, hosts, row)
     if rule is not None:
-        return f"may not have it ({sentence(rule)})"
+        return f"may not run it ({sentence(rule)})"
     if hosts.cores[row] < request.vcpus:
         return f"has {hosts.cores[row]} CPUs, and it has {request.vcpus} vCPUs"
     for amount in AMOUNTS:

@@ -22,14 +22,14 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     if request.allowed is not None:
         others = int((left & ~request.allowed).sum())
         if others:
-            reasons.append(f"{others} may not have it ({request.bound})")
+            reasons.append(f"{others} may not run it ({request.bound})")
         left = left & request.allowed
     if hosts.tenancy is not None:
         for rule in request.rules:
             forbidden = left & hosts.tenancy.forbidden((rule,), request.host_row)
             if some(forbidden):
                 named = sentence(hosts.tenancy.rules[rule])
-                reasons.append(f"{int(forbidden.sum())} may not have it ({named})")
+                reasons.append(f"{int(forbidden.sum())} may not run it ({named})")
                 left = left & ~forbidden
     in_use = left & hosts.in_use
     count = np.bincount(hosts.state[left], minlength=len(HOST_STATES)).tolist()
@@ -49,7 +49,7 @@ def _shortages(request: PlacementRequest, hosts: HostsSnapshot, left: Mask) -> I
     short = left & (hosts.cores < request.vcpus)
     if some(short):
         most = int(hosts.cores[short].max())
-        yield _lacking(short, "CPUs", f"at most {most}, {request.vcpus} wanted")
+        yield _lacking(short, "CPUs", f"at most {most}, {request.vcpus} needed")
     left = left & ~short
     for amount in AMOUNTS:
         need, there = amount.need(request), amount.left(hosts)

@@ -77,7 +77,7 @@ class Supervised:
         row = hosts.names.index(answer.host)
         if not possible(request, hosts)[row]:
             rule = broken_rule(request, hosts, row)
-            why = f"may not have VM {request.vm} ({sentence(rule)})" if rule is not None else ""
+            why = f"may not run VM {request.vm} ({sentence(rule)})" if rule is not None else ""
             why = why or f"cannot take VM {request.vm} now"
             return self._rejected(f"chose host {answer.host}, which {why}", request, hosts)
         self.report("")

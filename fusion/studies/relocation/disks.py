@@ -50,7 +50,7 @@ class DiskSpace:
                 most, wanted = distinct_sizes(max(int(self._free.max()), 0), needed)
                 self._free, self._provisioned = before
                 what = [*["thick volume"] * (not volume.thin), *["swap file"] * bool(swap)]
-                sizes = f"at most {most}, {wanted} wanted"
+                sizes = f"at most {most} free, {wanted} needed"
                 return f"no datastore has room for its {' and '.join(what)} ({sizes})"
             self._free[row] -= needed
             self._provisioned[row] += volume.size_bytes

@@ -164,7 +164,7 @@ def test_a_removal_keeps_pins_and_the_reserve_for_failures() -> None:
             dc.hosts[name].enter_maintenance()
         with pytest.raises(Refused, match="pinned to host cna-3"):
             dc.hosts["cna-3"].remove()
-        with pytest.raises(Refused, match="would not keep enough room"):
+        with pytest.raises(Refused, match="would not keep enough failover capacity"):
             dc.hosts["cna-2"].remove()
         dc.hosts.add("new")
         dc.hosts["cna-2"].remove()

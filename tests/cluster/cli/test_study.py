@@ -40,7 +40,7 @@ def test_a_lost_host_leaves_a_large_vm_without_room(estate: str, fusion: Fusion)
         (reason,) = loss["left_out"]
         assert (loss["vms"], loss["without_host"], len(reason["vms"])) == (2, 1, 1)
         assert reason["vms"][0].startswith("large-")
-        assert "3 lack memory (largest free 3 GiB, 8 GiB wanted)" in reason["why"]
+        assert "3 lack memory (at most 3 GiB free, 8 GiB needed)" in reason["why"]
 
 
 def test_vms_without_availability_are_started_by_hand(estate: str, fusion: Fusion) -> None:
@@ -91,7 +91,7 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
     assert f"report: {folder / 'report.html'}" in said
     page = (folder / "report.html").read_text(encoding="utf-8")
     assert "4 of 4 leave VMs out" in page
-    assert "3 lack memory (largest free 3 GiB, 8 GiB wanted)" in page
+    assert "3 lack memory (at most 3 GiB free, 8 GiB needed)" in page
     assert "8 vCPUs could be reclaimed" in page
     lines = {file.stem: file.read_text("utf-8").count("\n") for file in folder.glob("*.csv")}
     assert lines == {

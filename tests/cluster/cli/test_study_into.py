@@ -78,7 +78,7 @@ def test_vms_that_do_not_fit_are_named_with_the_reason(ask) -> None:
     assert told[0] == "6 of 15 VMs do not fit on the only host of new"
     remedy = "with 1 more host like new-1, all VMs fit (2 to tolerate a host failure)"
     assert told[1] == f"  default: limited by memory; {remedy}"
-    assert "1 lacks memory (largest free 0 B, 8 GiB wanted)" in told[2]
+    assert "1 lacks memory (at most 0 B free, 8 GiB needed)" in told[2]
 
 
 def test_vms_that_are_larger_than_any_host(ask) -> None:

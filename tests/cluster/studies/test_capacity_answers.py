@@ -173,7 +173,7 @@ hosts: [{name: "h{}", count: 2, cores: 10, mhz: 1000, memory: 64GiB, dom0: none}
 vms: [{name: "vm-{}", count: 2, vcpus: 4, mhz: 1000, memory: 1GiB, cpu: {reservation: 4000}}]
 """,
             2,
-            "2 lack unreserved CPU (at most 2000 MHz, 4000 MHz wanted)",
+            "2 lack unreserved CPU (at most 2000 MHz, 4000 MHz needed)",
         ),
         (
             """
@@ -183,7 +183,7 @@ vms:
   - {name: more, vcpus: 1, mhz: 1000, memory: 24GiB, start: false}
 """,
             0,
-            "2 lack memory (largest free 8 GiB, 24 GiB wanted)",
+            "2 lack memory (at most 8 GiB free, 24 GiB needed)",
         ),
         (
             """
@@ -200,7 +200,7 @@ hosts: [{name: "h{}", count: 2, cores: 16, mhz: 2000, memory: 16GiB, dom0: none}
 vms: [{name: "vm-{}", count: 2, vcpus: 1, mhz: 1000, memory: 4GiB}]
 """,
             6,
-            "2 lack memory (largest free 0 B, 4 GiB wanted)",
+            "2 lack memory (at most 0 B free, 4 GiB needed)",
         ),
         (
             """
@@ -208,7 +208,7 @@ hosts: [{name: h, cores: 16, mhz: 2000, memory: 17404MiB, dom0: none}]
 vms: [{name: a, vcpus: 1, mhz: 1000, memory: 1GiB}, {name: b, vcpus: 1, mhz: 1000, memory: 16GiB}]
 """,
             0,
-            "(largest free 15.996 GiB, 16 GiB wanted)",
+            "(at most 15.996 GiB free, 16 GiB needed)",
         ),
     ],
     ids=[

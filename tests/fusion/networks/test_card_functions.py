@@ -38,7 +38,7 @@ def test_no_more_vms_than_functions() -> None:
             [PER_CARD, PER_CARD + 1],
         )
         assert placed[-2] is None
-        assert "2 lack free SR-IOV functions (at most 0, 1 wanted)" in decisions[-2].why
+        assert "2 lack free SR-IOV functions (at most 0, 1 needed)" in decisions[-2].why
 
 
 def test_a_migration_needs_free_functions() -> None:

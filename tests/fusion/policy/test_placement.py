@@ -118,18 +118,18 @@ def test_a_vm_stays_within_its_cluster() -> None:
             ),
             request(gib=4),
             "no host of cluster production fits: "
-            "3 lack memory (largest free 2 GiB, 4 GiB wanted), 1 is disconnected",
+            "3 lack memory (at most 2 GiB free, 4 GiB needed), 1 is disconnected",
         ),
         (
             snapshot(2, cores=2),
             request(vcpus=8),
-            "no host of cluster production fits: 2 lack CPUs (at most 2, 8 wanted)",
+            "no host of cluster production fits: 2 lack CPUs (at most 2, 8 needed)",
         ),
         (
             snapshot(1, reserved_mhz=[9000.0]),
             request(reservation_mhz=1500.0),
             "no host of cluster production fits: "
-            "1 lacks unreserved CPU (at most 1000 MHz, 1500 MHz wanted)",
+            "1 lacks unreserved CPU (at most 1000 MHz, 1500 MHz needed)",
         ),
         (
             snapshot(2, states=[HostState.MAINTENANCE, HostState.MAINTENANCE]),
@@ -159,7 +159,7 @@ def test_a_vm_that_is_bound_goes_nowhere_else() -> None:
     hosts.memory_committed_bytes[2] = hosts.memory_bytes[2]
     decision = POLICIES[Placement.BALANCE].place(bound, hosts)
     assert decision.host is None
-    assert decision.why.endswith("2 may not have it (it is pinned to cna-3)")
+    assert decision.why.endswith("2 may not run it (it is pinned to cna-3)")
     assert "1 lacks memory" in decision.why
 
 
@@ -167,7 +167,7 @@ def test_a_batch_counts_each_vm_before_the_next_and_leaves_the_snapshot_alone() 
     hosts = snapshot(2, gib=4)
     decisions = place_all([request(gib=3)] * 3, hosts, BALANCE)
     assert [decision.host for decision in decisions] == ["cna-1", "cna-2", None]
-    assert "2 lack memory (largest free 1 GiB" in decisions[2].why
+    assert "2 lack memory (at most 1 GiB free" in decisions[2].why
     assert not hosts.memory_committed_bytes.any()
 
 

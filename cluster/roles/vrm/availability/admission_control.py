@@ -150,4 +150,4 @@ def _keeps_room(cluster: ClusterSpec) -> bool:
 
 
 def _sentence(cluster: ClusterSpec, reason: str) -> str:
-    return f"cluster {cluster.name} would not keep enough room for failures: {reason}"
+    return f"cluster {cluster.name} would not keep enough failover capacity: {reason}"

@@ -87,7 +87,7 @@ class StandbyHosts:
     def bring_reserve(self, vm: Vm, hosts: Sequence[Host]) -> None:
         """Request ``hosts``, without which ``vm`` leaves too little room for failures."""
         for host in hosts:
-            self._bring(host, [vm], "its cluster has to keep room for failures")
+            self._bring(host, [vm], "its cluster has to keep failover capacity")
 
     def _request_of(self, vm: Vm, among: Bools | None) -> PlacementRequest:
         """Return what ``vm`` needs. A mask of hosts takes account of its rules already."""

@@ -219,7 +219,7 @@ class RuleStore:
                     vm,
                     Severity.WARNING,
                     "vm.rule-yielded",
-                    f"VM {vm.title} gets {host.name} in spite of {sentence(rule)}",
+                    f"VM {vm.title} is placed on {host.name} despite {sentence(rule)}",
                     host=host,
                 )
             tenancy.add(places, host.row)

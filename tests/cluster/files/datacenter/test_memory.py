@@ -58,7 +58,7 @@ def test_a_vm_reserves_nothing_or_most_of_its_memory(
 def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
     [crowded_out] = vms_without_room(loaded(tmp_path, "true", "memory_reservation: 100%", count=6))
     assert crowded_out.vms == ("v-5", "v-6")
-    assert "lacks unreserved memory (at most 0 B, 2 GiB wanted)" in crowded_out.why
+    assert "lacks unreserved memory (at most 0 B, 2 GiB needed)" in crowded_out.why
     assert vms_without_room(loaded(tmp_path, count=6)) == ()
 
 

@@ -65,7 +65,7 @@ def test_a_group_that_does_not_fit_runs_as_far_as_it_does_and_says_why() -> None
             assert task.status == vrm_pb2.TASK_STATUS_FAILED
             assert task.reason == (
                 "3 of 5 VMs did not start (db-2 and 2 more: no host of cluster production fits: "
-                "2 lack memory (largest free 6 GiB, 10 GiB wanted))"
+                "2 lack memory (at most 6 GiB free, 10 GiB needed))"
             )
             states = Counter(each.state for each in (await world.vms()).values())
             assert states == {RUNNING: 2, STOPPED: 3}

@@ -19,7 +19,7 @@ from fusion.chaos.experiment.evidence import ObservedFailover
 from fusion.spec import Datacenter
 
 PLACEMENT = {"db": "h1", "web-1": "h2", "web-2": "h2", "batch": "h1"}
-NO_MEMORY = "no host of cluster default fits: 2 lack memory (largest free 1 GiB, 4 GiB wanted)"
+NO_MEMORY = "no host of cluster default fits: 2 lack memory (at most 1 GiB free, 4 GiB needed)"
 
 
 @pytest.fixture(scope="module")
@@ -87,10 +87,10 @@ def test_an_array_that_loses_both_nodes(datacenter: Datacenter) -> None:
 
 
 def test_a_host_without_another_one_for_its_vm(datacenter: Datacenter) -> None:
-    waits = "no host of cluster default fits: 1 is faulty, 2 may not have it (it is pinned to h1)"
+    waits = "no host of cluster default fits: 1 is faulty, 2 may not run it (it is pinned to h1)"
     found = reason(datacenter, "data", "all db", "host h1 dies", waits=waits)
     assert (found.sort, found.about) == (Sort.NO_HOST, "all db")
-    assert found.text == "no other host may run db: 2 may not have it (it is pinned to h1)"
+    assert found.text == "no other host may run db: 2 may not run it (it is pinned to h1)"
 
 
 def test_no_room_since_a_vm_with_a_higher_priority_took_it(datacenter: Datacenter) -> None:

@@ -94,7 +94,7 @@ def test_the_important_ones_get_the_last_room() -> None:
     assert placed([first, second]) == [(2, "cna-1"), (3, "cna-1")]
     assert (third.waiting, third.host) == (waiting[0], None)
     assert third.why == (
-        "no host of cluster production fits: 1 lacks memory (largest free 0 B, 4 GiB wanted)"
+        "no host of cluster production fits: 1 lacks memory (at most 0 B free, 4 GiB needed)"
     )
 
 

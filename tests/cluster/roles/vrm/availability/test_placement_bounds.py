@@ -60,7 +60,7 @@ def test_a_vm_whose_host_is_full_says_that_it_may_not_go_elsewhere() -> None:
             await world.launched()
             await world.end(await create(world, name="large", memory_bytes=15 << 30))
             ended = await world.end(await create(world, pinned_to="cna-01"))
-            assert "2 may not have it (it is pinned to cna-01)" in ended.reason
+            assert "2 may not run it (it is pinned to cna-01)" in ended.reason
 
     in_virtual_time(run())
 

@@ -80,7 +80,7 @@ def test_no_order_takes_the_room_that_is_kept_for_failures(policy: str, seed: in
                 try:
                     await give_order(world, rng, number)
                 except grpc.aio.AioRpcError as refusal:
-                    refused += "enough room for failures" in (refusal.details() or "")
+                    refused += "enough failover capacity" in (refusal.details() or "")
                 assert await admitted(world)
             # The other hosts of spare ones are full before the cluster is.
             assert refused or policy == "spare hosts"
@@ -100,7 +100,7 @@ def test_a_reservation_is_raised_while_there_is_room_and_lowered_always() -> Non
                 )
 
             await reserve("web-0", 4000.0)  # slots of 4 GHz: two a host, four without one
-            with pytest.raises(grpc.aio.AioRpcError, match="enough room for failures"):
+            with pytest.raises(grpc.aio.AioRpcError, match="enough failover capacity"):
                 await reserve("web-1", 5100.0)  # of which no host has two
             # A stopped VM takes no room before it starts.
             await world.end(await world.stub.StopVm(vrm_pb2.VmOrder(vm="web-1")))

@@ -66,7 +66,7 @@ def test_a_vm_that_no_host_has_room_for_waits_until_there_is() -> None:
     async def scenario(world: World) -> None:
         lost = await place(world, "big-0")
         await world.off(lost)
-        await until(lambda: told(world, "vm.failover.waits", "largest free 4 GiB"))
+        await until(lambda: told(world, "vm.failover.waits", "at most 4 GiB free"))
         await asyncio.sleep(100.0)
         waits = [each for each in await world.kinds() if each == "vm.failover.waits"]
         assert len(waits) == 1
@@ -281,12 +281,12 @@ def test_what_would_leave_too_little_room_for_failures_is_not_started() -> None:
         more = common_pb2.VmSpec()
         more.CopyFrom((await world.vms())["web-0"].spec)
         more.name = "more"
-        with pytest.raises(grpc.aio.AioRpcError, match="enough room for failures"):
+        with pytest.raises(grpc.aio.AioRpcError, match="enough failover capacity"):
             await world.stub.CreateVm(vrm_pb2.CreateVmRequest(spec=more, start=True))
         assert "more" not in await world.vms()
         task = await world.stub.CreateVm(vrm_pb2.CreateVmRequest(spec=more))
         assert (await world.end(task)).status == SUCCEEDED
-        with pytest.raises(grpc.aio.AioRpcError, match="enough room for failures"):
+        with pytest.raises(grpc.aio.AioRpcError, match="enough failover capacity"):
             await world.stub.StartVm(order("more"))
         # The room is for this:
         await world.off("cna-01")
@@ -311,7 +311,7 @@ def test_as_many_of_a_group_start_as_leave_room() -> None:
             await world.launched()
             (task,) = [each for each in await world.tasks() if each.kind == "vm.deploy"]
             assert task.status == FAILED
-            assert "enough room for failures" in task.reason
+            assert "enough failover capacity" in task.reason
             states = [seen.state for seen in (await world.vms()).values()]
             assert states.count(RUNNING) == 8
             assert states.count(STOPPED) == 4

@@ -75,7 +75,7 @@ OTHER = PlannedVm(replace(vm("web-2"), pinned_to="cna-01"), "other", start=True)
         (
             lab(stopped("web"), OTHER, rules=(APART,)),
             "cna-01",
-            "cna-01 may not have it (rule apart",
+            "cna-01 may not run it (rule apart",
         ),
         (lab(stopped("web"), admission=SPARE), "cna-02", "cna-02 is kept free for failovers"),
     ],
