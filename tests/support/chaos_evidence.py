@@ -297,7 +297,7 @@ def balanced() -> Evidence:
     moves = tuple(_recommendation("migrate", cause, why, vm=vm) for vm, cause, why in causes if why)
     switches = (
         _recommendation("power-off", "underload", "host cna-01 off: the load rises to 50 %"),
-        _recommendation("power-on", "demand", "host cna-01 on: a load of 81 % is expected"),
+        _recommendation("power-on", "demand", "host cna-01 on: the expected load is 81 %"),
     )
     looks = tuple(
         replace(look, values={**look.values, "cpu_distance": 0.4 if look.at_s < 75 else 0.08})

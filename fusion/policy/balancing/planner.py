@@ -206,9 +206,7 @@ def _obstacle(draft: Draft, farthest: int) -> str:
         loaded = np.arange(len(load)) == farthest
     there = places(loaded[draft.host] & (state.vms.demand_mhz > 0)).tolist()
     kept = [row for row in there if state.vms.kept and state.vms.kept[row]]
-    gainless = (
-        "VMs would lose more processor time by a migration than they gain, or fit on no other host"
-    )
+    gainless = "VMs would lose more CPU time by a migration than they gain, or fit on no other host"
     if not kept:
         return gainless
     clauses = [f"VM {state.vms.names[row]} {state.vms.kept[row]}" for row in kept[:_NAMED]]

@@ -13,9 +13,9 @@ def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:
     partner = _partner(plan, move)
     match move.reason:
         case Reason.RULE:
-            cause = f"rule {move.rule} demands it"
+            cause = f"rule {move.rule} requires it"
         case Reason.ROOM:
-            cause = f"VMs that were lost need room on {source}"
+            cause = f"VMs waiting for failover need room on {source}"
         case Reason.OVERLOAD:
             load = float(cpu[move.source])
             if state.balancing.criterion is Criterion.CPU:  # earlier moves may have brought VMs
@@ -37,14 +37,14 @@ def why_switched(state: ClusterState, switch: Switch) -> str:
     """Return the reason for ``switch``."""
     host, (before, after) = state.hosts.names[switch.host], map(_percent, switch.loads)
     if switch.rule:
-        return f"host {host} on: rule {switch.rule} demands it"
+        return f"host {host} on: rule {switch.rule} requires it"
     if switch.reason is Reason.ROOM:
-        return f"host {host} on: VMs that were lost need its memory"
+        return f"host {host} on: VMs waiting for failover need its memory"
     if switch.reason is Reason.AGENT:
         way = "on" if switch.on else "off"
         return f"host {host} {way}: the trained agent chose it ({before} load, then {after})"
     if switch.on:
-        return f"host {host} on: a load of {before} is expected, {after} with it"
+        return f"host {host} on: the expected load is {before} without it and {after} with it"
     return f"host {host} off: the load of the others rises from {before} to {after}"
 
 

@@ -39,7 +39,7 @@ def test_a_host_is_switched_on_for_a_rule_and_the_next_one_if_it_fails() -> None
         rule = demanding(cluster)
         cluster.place.until(lambda: recommended(cluster, "power-on"), "a host to be requested")
         (first,) = recommended(cluster, "power-on")
-        assert first.why == f"host {first.host} on: rule licence demands it"
+        assert first.why == f"host {first.host} on: rule licence requires it"
         assert first.reason == "rule"
         cluster.place.wait(10.0)
         cluster.run()  # another plan while the host boots

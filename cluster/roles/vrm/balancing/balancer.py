@@ -212,7 +212,7 @@ class Balancer:
                 self.log.renew(same, record)
             kept.append(record if same is None else same)
         for record in known.values() if last else ():
-            self.log.end(record, EXPIRED, "a later plan does not have it")
+            self.log.end(record, EXPIRED, "a newer plan no longer includes it")
         self.log.add(new)
         return kept
 

@@ -135,7 +135,9 @@ class Execution:
                 await self.log.ended.wait()
             if earlier.state != DONE:
                 self._end(
-                    record, FAILED, f"recommendation {number}, which it needs, {_ended(earlier)}"
+                    record,
+                    FAILED,
+                    f"recommendation {number}, on which it depends, {_ended(earlier)}",
                 )
                 return
         task = self._task_of(record)

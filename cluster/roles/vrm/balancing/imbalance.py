@@ -47,7 +47,7 @@ class ImbalanceWatch:
 
     def ignore_loads(self, cluster: str) -> None:
         """Report no imbalance of ``cluster``, since its settings do not demand balance."""
-        self._clear(cluster, f"the loads of cluster {cluster} are not to be balanced now")
+        self._clear(cluster, f"load balancing is not active in cluster {cluster} now")
 
     def _count_time(self, cluster: str, interval_s: float, why: str) -> None:
         now_s = self._clock.now()

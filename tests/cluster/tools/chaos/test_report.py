@@ -149,7 +149,7 @@ class TestThePage:
             assert cause in words
         assert "cna-02, rule" in words
         assert "Reason: VM web-14 from cna-01 to cna-02: must not run with web-13" in words
-        assert "host cna-01 on: a load of 81 % is expected (done in 15s)" in words
+        assert "host cna-01 on: the expected load is 81 % (done in 15s)" in words
         assert "82 → 61 %" in words
         assert "CPU distance" in words
         quiet = told(chaos_evidence.passed())

@@ -49,4 +49,4 @@ def test_a_host_for_lost_vms_is_not_explained_by_loads() -> None:
     waiting = {"waiting": (WaitingVm(20 * GIB),)}
     state = Scene(hosts, [Vm(0, 1.6, memory=14)], settings=waiting).state()
     (switch,) = plan(state).switches
-    assert why_switched(state, switch) == "host cna-2 on: VMs that were lost need its memory"
+    assert why_switched(state, switch) == "host cna-2 on: VMs waiting for failover need its memory"
