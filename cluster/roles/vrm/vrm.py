@@ -112,7 +112,7 @@ class Vrm:
         if switchover.planned:
             self._events.emit(Severity.INFO, "vrm.switchover", f"{text}, as planned")
         else:
-            self._events.emit(Severity.WARNING, "vrm.takeover", f"{text}, which fell silent")
+            self._events.emit(Severity.WARNING, "vrm.takeover", f"{text}, which stopped responding")
 
     def judge_quiet(self, outlook: Outlook) -> None:
         """Add the conditions of all capabilities for a skip of quiet time."""

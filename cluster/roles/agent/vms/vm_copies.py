@@ -159,7 +159,7 @@ class VmCopies:
                     fleet.restore(copy.host, copy.vm)
                     if cause is not FreezeCause.HAND_OVER:
                         self._notices.add_about_vm(
-                            "vm.resumed", copy, f"goes on, because {why}", severe=False
+                            "vm.resumed", copy, f"runs again, because {why}", severe=False
                         )
                 if cause is FreezeCause.HAND_OVER:
                     self._decide(copy)
@@ -174,7 +174,7 @@ class VmCopies:
             for copy in void:
                 self._drop(fleet, copy)
                 if copy in active:
-                    what = f"was discarded in its copy of epoch {copy.epoch}, because {why}"
+                    what = f"was discarded as a stale copy (epoch {copy.epoch}), because {why}"
                     self._notices.add_about_vm("vm.discarded", copy, what, severe=True)
 
     def set_volumes(

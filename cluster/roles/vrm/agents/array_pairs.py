@@ -78,7 +78,7 @@ class ArrayPairWatch:
         events = self._core.events
         with self._core.store.transaction():
             if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
-                text = f"a node of array {array} fell silent; it continues on {last.target}"
+                text = f"a node of array {array} stopped responding; it continues on {last.target}"
                 events.emit(Severity.WARNING, "array.takeover", text, about=array)
             if self._has_risen(f"switchovers of {array}", last.total_planned):
                 text = f"array {array} was switched over, and continues on {last.target}"

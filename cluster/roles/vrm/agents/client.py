@@ -388,7 +388,7 @@ def _check_session(host: Host, command: agent_pb2.Command) -> None:
     if host.incarnation != command.incarnation:
         raise AgentUnavailable(f"host {host.name} was restarted")
     if host.session != command.session or not host.reachable:
-        raise AgentUnavailable(f"host {host.name} fell silent")
+        raise AgentUnavailable(f"host {host.name} stopped responding")
 
 
 def _failure(host: Host, failure: grpc.aio.AioRpcError) -> FusionError:

@@ -42,7 +42,7 @@ class WitnessWatch:
             found = await asyncio.gather(*map(self._lacks_witness, self._pairs))
             self._alarm.update(
                 (pair for pair, lacks in zip(self._pairs, found, strict=True) if lacks),
-                "the witness does not answer {}, which cannot go on if it loses a node",
+                "the witness does not answer {}, which cannot survive the loss of a node",
                 "the witness answers {} again",
             )
 

@@ -104,7 +104,7 @@ class HighAvailability:
                 failover,
                 Severity.WARNING,
                 "vm.failover.waits",
-                f"VM {vm.title} is to be restarted once more: {host.name}, which was to run it, "
+                f"VM {vm.title} needs another restart: {host.name}, which was to run it, "
                 "was lost as well",
             )
         if vm.host is not None:

@@ -84,6 +84,6 @@ class Fencing:
         self.core.events.emit(
             Severity.ERROR,
             "vm.failover.waits",
-            f"{vms} VM{'s' if vms != 1 else ''} cannot be fenced, and so not be restarted, until "
+            f"{vms} VM{'s' if vms != 1 else ''} cannot be fenced or restarted until "
             f"array {array} answers: {error}",
         )

@@ -127,7 +127,7 @@ class HostPower:
         self._ready[host.name].notify()  # it may have been booting
         outcomes = []
         if wanted:
-            outcomes.append(f"{len(wanted)} of its VMs are taken to other hosts")
+            outcomes.append(f"{len(wanted)} of its VMs fail over to other hosts")
         if len(vms) > len(wanted):
             outcomes.append(f"{len(vms) - len(wanted)} are stopped")
         return ", ".join(outcomes)

@@ -301,7 +301,7 @@ class RestartQueue:
         self.core.inventory.assignments.assign(vm, host)
         operation.epoch = vm.epoch
         self.core.failovers.mark_placed(failover, host)
-        text = f"VM {vm.title} is given to {host.name} (attempt {failover.attempts})"
+        text = f"VM {vm.title} is assigned to {host.name} (attempt {failover.attempts})"
         self.core.events.emit_about(
             vm, Severity.INFO, "vm.failover.placed", text, task=failover.task
         )

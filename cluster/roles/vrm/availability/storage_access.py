@@ -107,7 +107,9 @@ class StorageAccess:
             plural = len(host.missed) > 1
             fault = "do not answer it" if plural else "does not answer it"
             if set(host.missed) <= set(late):
-                fault = "get no renewals from it" if plural else "gets no renewals from it"
+                fault = (
+                    "get no lease renewals from it" if plural else "gets no lease renewals from it"
+                )
             arrays = " and ".join(host.missed)
             message = f"host {host.name} is storage-less: {arrays} {fault}; {self._strategy(host)}"
             self.core.events.emit_about(host, Severity.ERROR, "host.storage-less", message)

@@ -46,7 +46,7 @@ ENDED = (agent_pb2.PAIR_PHASE_ALONE, agent_pb2.PAIR_PHASE_LOST)
 _MEMORY_LOST = "and its memory is lost"
 _RESTARTED = f"it is restarted, {_MEMORY_LOST}"
 
-_AFTER_OTHERS = "VMs of a lost host get their room first"
+_AFTER_OTHERS = "the VMs of a failed host are restarted first"
 
 #: Longest pause before the next pair, in heartbeat intervals: it doubles after each pair that fails
 #: sooner than that, since first copies cost the hosts much.
@@ -203,7 +203,7 @@ class PairKeeper:
         if crowds_out and coming:
             raise Refused(coming)
         if standby is pair.suspect and self._last_report_s(standby) <= pair.left_s:
-            silent = "the only other one for it, has been silent since it lost it"
+            silent = "the only candidate, has been silent since it lost the VM"
             raise Refused(coming or f"host {standby.name}, {silent}")
         return standby
 

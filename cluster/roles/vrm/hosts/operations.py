@@ -274,7 +274,9 @@ class HostOperations:
         try:
             await self._vacate(host, vms, task)
             if not await self.host_power.wait_until_ready(host):
-                raise FusionError(f"host {host.name} fell silent; power it on, and try again")
+                raise FusionError(
+                    f"host {host.name} stopped responding; power it on, and try again"
+                )
         except FusionError:
             self._exit_maintenance(host)
             raise

@@ -337,7 +337,8 @@ def _failure_reason(operation: VmOperation, arrived: VmState, host: Host | None)
     title = operation.vm.title
     if arrived is VmState.UNKNOWN and host is not None:
         return (
-            f"host {host.name} fell silent before the {operation.action} of VM {title} was complete"
+            f"host {host.name} stopped responding before the {operation.action} "
+            f"of VM {title} was complete"
         )
     if arrived in TRANSIENT:
         return f"VM {title} is {arrived} by a later request"

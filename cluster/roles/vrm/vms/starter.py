@@ -286,7 +286,7 @@ def waits_for(coming: Task) -> str:
 def _failure_reason(state: VmState, host: Host) -> str:
     match state:
         case VmState.UNKNOWN:
-            return f"host {host.name} fell silent while it was starting"
+            return f"host {host.name} stopped responding while the VM was starting"
         case VmState.STOPPED:
             return f"it halted on {host.name} before it was running"
         case _:

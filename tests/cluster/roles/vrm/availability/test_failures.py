@@ -277,7 +277,7 @@ def test_a_task_ends_when_its_host_falls_silent() -> None:
         puppet.answering.clear()
         task = await world.end(await world.stub.PauseVm(order("web")))
         assert task.status == FAILED
-        assert "host cna-01 fell silent" in task.reason
+        assert "host cna-01 stopped responding" in task.reason
         assert await world.state("web") == UNKNOWN
         puppet.answering.set()
         await _say(world, puppet, {1: VmState.RUNNING}, RUNNING)
