@@ -46,7 +46,7 @@ def _problems(outcome: RunOutcome) -> Iterator[str]:
 
 def sentence(event: Difference) -> str:
     """Return a differing event with its instant, and without its details: ``1m, only in the branch:
-    VM db-01 is migrated from cna-03 to cna-01``.
+    VM db-01 is migrating from cna-03 to cna-01``.
     """
     text = _FIGURES.sub("", _IDENTITY.sub("", event.text))
     main, _, _ = text.partition(": ")

@@ -239,7 +239,7 @@ def test_a_baseline_names_the_host_that_is_below_it() -> None:
     there = with_spec(THERE, cpu_generation="skylake")
     reason = failing(a_vm(), there, source=old, cluster=cluster)["cpu-model"]
     assert reason == (
-        "the processors of cna-1 (ivybridge) do not have all of cluster production's baseline "
+        "the CPUs of cna-1 (ivybridge) do not have all of cluster production's baseline "
         "haswell; choose another host, or lower the baseline"
     )
 

@@ -99,4 +99,4 @@ def test_a_migration_is_the_first_difference(branches: Mapping[str, BranchCompar
     first, *_ = branches["moved"].events
     assert (first.about, first.where) == ("web-1", "only in the branch")
     assert first.at_s == pytest.approx(BRANCHED_S, abs=0.01)
-    assert "is migrated" in first.text
+    assert "is migrating" in first.text

@@ -143,7 +143,7 @@ class Hibernation:
         """Raise ``Refused`` if ``vm`` cannot wake on ``host`` now."""
         why = self._admission.refuse([vm]).get(vm.number) or self.placer.why_not_on(vm, host)
         if not why and host.name in self._lacking(vm):
-            why = f"the processors of {host.name} may lack instructions that it uses"
+            why = f"the CPUs of {host.name} may lack instructions that the VM uses"
         if why:
             raise Refused(f"VM {vm.title} stays hibernated: {why}")
 

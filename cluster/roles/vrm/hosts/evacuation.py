@@ -126,9 +126,9 @@ class Evacuation:
         stay = await self._move([(vm, host) for vm in away], task, evacuates=False)
         back = len(away) - len(stay)
         summary = (
-            f"{back} of the {len(away)} VMs that had left are back" if away else "none had left"
+            f"{back} of the {len(away)} VMs that had left are back" if away else "no VM had left"
         )
-        return f"{summary}; elsewhere stay {_with_reasons(stay)}" if stay else summary
+        return f"{summary}; still on other hosts: {_with_reasons(stay)}" if stay else summary
 
     async def _move_all(self, host: Host, task: Task) -> None:
         await self.resync.wait()  # after a restart of the VRM

@@ -98,9 +98,9 @@ class MigrationProcedure:
                 migration,
                 Severity.INFO,
                 "vm.migrate.began",
-                f"VM {vm.title} is migrated from {source.name} to {destination.name}; "
-                f"{forecast.duration_s:.1f} s are expected, {forecast.downtime_s:.2f} s of them "
-                "paused",
+                f"VM {vm.title} is migrating from {source.name} to {destination.name}; "
+                f"expected: {forecast.duration_s:.1f} s, "
+                f"with {forecast.downtime_s:.2f} s of downtime",
             )
             self._update_forecasts(migration)
         self.core.inventory.assignments.expect(vm, destination)
@@ -203,7 +203,7 @@ class MigrationProcedure:
                     broken = isinstance(error, AgentError) and failures >= PATIENCE
                     if broken and await self._give_up(migration):
                         kept = self._outcome_at(migration, await self._owners.epoch(migration.vm))
-                        return replace(kept, reason=f"{error}, and the migration was given up")
+                        return replace(kept, reason=f"{error}, and the migration was aborted")
                 else:
                     failures = 0
                     if outcome is not None:

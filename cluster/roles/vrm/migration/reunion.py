@@ -33,7 +33,7 @@ KIND = "vm.reunite"
 #: Kind of events about VMs that move for one that waits for a host.
 ROOM = "vm.makes-room"
 
-WAITS_FOR = "waits until one host can take all VMs that have to share one"
+WAITS_FOR = "waits until one host can take all VMs that must run together"
 
 #: Requests hosts for VMs that none in use can take; returns the tasks that bring them.
 RequestHosts = Callable[[Sequence[Vm]], Mapping[int, Task]]
@@ -161,7 +161,7 @@ class Reunion:
         if not task.ended:
             with self.core.store.transaction():
                 self.core.tasks.succeed(task)
-                text = f"VM {vm.title} is with the VMs again with which it has to share a host"
+                text = f"VM {vm.title} shares a host again with the VMs that it must run with"
                 self.core.events.emit_about(vm, Severity.INFO, KIND, text, task=task)
 
     def _waiting(self, lacking: Iterable[Vm] = ()) -> dict[Vm, None]:
