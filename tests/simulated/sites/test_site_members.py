@@ -143,7 +143,7 @@ def test_the_address_of_a_vm_that_was_just_created_is_not_free() -> None:
 def test_a_start_waits_for_a_vm_whose_port_is_closed() -> None:
     with paired_sites(checked=False) as (paris, lyon):
         lyon.net.ports["db"].close()
-        with pytest.raises(TaskFailed, match="there is no answer of db"):
+        with pytest.raises(TaskFailed, match="there is no answer from db"):
             group(paris).fail_over()
         assert violations(paris, settled=True) == []
 

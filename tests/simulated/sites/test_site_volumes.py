@@ -95,7 +95,7 @@ def test_a_vm_without_the_volume_of_its_client_holds_the_start_up():
         paris.volumes["vol-00000001-1"].detach()
         protect(paris, every=60.0)
         await_copy(lyon)
-        with pytest.raises(TaskFailed, match="there is no answer of db"):
+        with pytest.raises(TaskFailed, match="there is no answer from db"):
             group(paris).fail_over()
         assert "site.start" in alarms(lyon)
         assert violations(paris, settled=True) == []

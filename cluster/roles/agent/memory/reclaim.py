@@ -20,7 +20,7 @@ _NEWS = {
     Mechanism.SHARING: (
         "host.memory",
         "shares zero pages, since its VMs have more memory than it has",
-        "gives zero pages frames of their own again",
+        "no longer shares zero pages",
     ),
     Mechanism.BALLOONING: (
         "host.memory",

@@ -60,8 +60,8 @@ class StorageAlarms:
                 for array, since_s in self._overloaded_s.items()
                 if since_s <= now_s - PATIENCE_S or array in self._load.raised
             ),
-            "guests want more operations of array {} than it serves",
-            "array {} serves all operations that guests want",
+            "guests demand more IOPS than array {} serves",
+            "array {} serves all IOPS that guests demand",
         )
         self._space.update(
             frozenset().union(*self._nearly_full.values()),

@@ -101,7 +101,7 @@ class AutoScaler:
                 self._emit(self._vms[row], Severity.INFO, text)
 
     def _request(self, vm: Vm, vcpus: int, used: float) -> None:
-        load = f"its guest keeps {used:.1f} of {vm.spec.vcpus} busy"
+        load = f"its guest keeps {used:.1f} of {vm.spec.vcpus} vCPUs busy"
         try:
             self._configuration.scale(vm, vcpus)
         except FusionError as refusal:

@@ -46,9 +46,9 @@ class CopyAges:
         if late:
             why = group.reason or group.other_problem
             text = (
-                f"group {group.name} has had no complete copy of the last "
-                f"{group.settings.interval_s:.0f} s, so that more can be lost than its interval "
-                f"allows{f': {why}' if why else ''}"
+                f"group {group.name} has had no complete copy in the last "
+                f"{group.settings.interval_s:.0f} s, so its recovery point objective (RPO) "
+                f"is missed{f': {why}' if why else ''}"
             )
         elif group.seat.role is SiteRole.OVERTAKEN:
             text = f"group {group.name} is not copied from here any longer"

@@ -132,7 +132,7 @@ class GroupEnds:
                 self._report(group)
 
     def _report(self, group: SiteGroup) -> None:
-        text = f"group {group.name} is not replicated from now on"
+        text = f"group {group.name} is no longer replicated"
         self.core.events.emit(Severity.INFO, UNPROTECT, text, about=group.name)
 
     # After a restart of the VRM

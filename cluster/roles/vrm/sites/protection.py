@@ -67,7 +67,7 @@ class GroupProtection:
             if group.members.ended_with not in ("", site):
                 self.log.remove(group)
         self.log.pair(OtherSite(site, address, bandwidth_bps or LineSpec().bandwidth_bps))
-        self.core.events.emit(Severity.INFO, PAIR, f"{site} is the other site from now on")
+        self.core.events.emit(Severity.INFO, PAIR, f"this site is now paired with {site}")
 
     def unpair(self) -> None:
         """Forget the other site. Raises ``Refused`` while groups are replicated."""
@@ -78,7 +78,7 @@ class GroupProtection:
                 f"{site} and {self.partner.here} replicate {groups}; unprotect them first"
             )
         self.log.pair(None)
-        self.core.events.emit(Severity.INFO, PAIR, f"{site} is not the other site from now on")
+        self.core.events.emit(Severity.INFO, PAIR, f"this site is no longer paired with {site}")
 
     def check_sender(self, site: str) -> None:
         """Raise ``Refused`` unless ``site`` is the other one."""

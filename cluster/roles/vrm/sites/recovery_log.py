@@ -79,4 +79,4 @@ def described(recovery: Recovery) -> str:
         f"{some_of(step.vms)} after {step.answered_s - recovery.began_s:.0f} s"
         for step in recovery.steps
     ]
-    return f"there were answers of {', then '.join(steps)}" if steps else "no VM is to run"
+    return f"answers came from {', then '.join(steps)}" if steps else "no VM is to run"

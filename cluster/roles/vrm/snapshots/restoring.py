@@ -174,7 +174,7 @@ class SnapshotRestores:
             why = f"VM {vm.title} is as it was in snapshot {snapshot.name}, and did not wake"
             self.core.outcomes.fail(task, f"{why}: {reason}", vm)
         else:
-            text = f"VM {vm.title} runs on from the instant of snapshot {snapshot.name}"
+            text = f"VM {vm.title} continues from snapshot {snapshot.name}"
             self.core.outcomes.succeed(task, text, vm)
 
     async def _hand_over(self, snapshot: VmSnapshot, image_epoch: int) -> None:

@@ -87,7 +87,7 @@ def test_a_gpu_waits_while_the_vm_is_on_a_host_without_one() -> None:
             messages = [event.message for event in await world.events()]
             assert any(
                 text.endswith(
-                    "wait on: gpu: host cna-02 does not have a shared GPU a40; start the "
+                    "stay pending: gpu: host cna-02 does not have a shared GPU a40; start the "
                     "VM elsewhere"
                 )
                 for text in messages
