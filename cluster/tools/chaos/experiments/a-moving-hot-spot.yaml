@@ -1,9 +1,9 @@
-# Four teams have their VMs on a host each. One team after the other needs all its processors for
+# Four teams have their VMs on a host each. One team after the other needs all its vCPUs for
 # half an hour. With and without DRS:
 #
 #   fusion chaos compare a-moving-hot-spot --drs off,automatic --seeds 1..3
 experiment: a-moving-hot-spot
-question: Do VMs wait for processors when the load moves from one host to the next?
+question: Do VMs wait for CPU time when the load moves from one host to the next?
 scenario: balancing
 settle: 10s
 duration: 2h30m

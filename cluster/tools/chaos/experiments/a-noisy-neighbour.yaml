@@ -1,6 +1,6 @@
-# Half of all batch jobs want all their processors at once; databases have theirs reserved.
+# Half of all batch jobs demand all their vCPUs at once; databases have theirs reserved.
 experiment: a-noisy-neighbour
-question: Do my databases notice when their neighbours want all processors?
+question: Do my databases notice when their neighbours demand all CPU time?
 scenario: demo
 settle: 10s
 duration: 100s
