@@ -71,7 +71,7 @@ def test_a_failure_is_started_at_its_host_and_ended_everywhere(
 ) -> None:
     page.open(live.url, "map?host=cna-03")
     page.click("Host faults…")
-    page.shows("cna-03 loses its power. That hits", ".menu")
+    page.shows("cna-03 loses its power. This affects", ".menu")
     page.click("until I end it")
     page.click("Inject the fault")
     live.wait(8)
