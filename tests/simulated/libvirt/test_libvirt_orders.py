@@ -18,6 +18,9 @@ from cluster.frontends.libvirt.protocol.flags import CONFIG, INACTIVE, LIVE, MAX
 from cluster.live.libvirt.calls import Calls
 from cluster.live.libvirt.frames import ERROR, head_of
 from cluster.rpc.v1 import snapshots_pb2
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import VRM
+from cluster.simulated.network.wires import Quality
 from fusion.spec import GIB
 from tests.support.libvirt_messages import call, error, results
 from tests.support.site import Site, site
@@ -181,3 +184,19 @@ def test_volumes_return_when_the_last_step_is_refused(monkeypatch: pytest.Monkey
             client.order("DomainUndefine")
         client.site.wait(2.0)
         assert client.vm.disks == before
+
+
+@pytest.mark.parametrize(
+    ("procedure", "names"), [("DomainCreate", ["new"]), ("DomainUndefine", [])]
+)
+def test_a_vm_takes_orders_as_soon_as_it_is_seen_shut_off(procedure: str, names: list[str]) -> None:
+    with connected() as client:
+        client.ask("DomainDefineXML", client.xml())
+        client.boot()
+        client.order("DomainShutdown")
+        wires, way = client.site.world.wires, (client.site.world.datacenter.hosts[0].name, VRM)
+        wires.shape(*way, Plane.MANAGEMENT, Quality(latency_s=0.5))  # the VRM learns of it later
+        while client.vm.active:
+            client.site.wait(0.05)
+        client.order(procedure)
+        assert client.names == names

@@ -21,12 +21,14 @@ from cluster.frontends.libvirt.machines import (
     Wanted,
 )
 from cluster.frontends.libvirt.protocol.errors import LibvirtError
+from cluster.rpc.v1.common_pb2 import VM_STATE_STOPPING
 from cluster.rpc.v1.vrm_pb2 import MigrateVmOrder
 from fusion.spec import HostSpec
 from fusion.vms.states import vm_id
 
 #: Longest time from the end of a task until its effect is seen here.
 _FOLLOWS_S = 5.0
+_POLL_S = 0.05
 
 
 class Orders:
@@ -56,6 +58,7 @@ class Orders:
         number, manager = self._number_of(machine), self._manager
         vm = vm_id(number)
         if order is Order.START:
+            await self._wait_until_stopped(number)
             await self._start(number)
         elif order is Order.STOP:
             await manager.ask(lambda vrm: vrm.vms.StopVm, manager.order(vm))
@@ -161,7 +164,20 @@ class Orders:
 
     async def delete(self, machine: Machine) -> None:
         """Delete a VM that is off. Its volumes stay."""
-        await self._delete(self._number_of(machine), keep_volumes=True)
+        number = self._number_of(machine)
+        await self._wait_until_stopped(number)
+        await self._delete(number, keep_volumes=True)
+
+    async def _wait_until_stopped(self, number: int) -> None:
+        """Wait until the VRM has registered a shutdown, which clients see here before that."""
+        manager = self._manager
+        with suppress(TimeoutError):
+            async with manager.within(_FOLLOWS_S):
+                while (
+                    not self._is_active(number)
+                    and (await manager.vm(vm_id(number))).state == VM_STATE_STOPPING
+                ):
+                    await manager.clock.sleep(_POLL_S * manager.speed)
 
     async def _delete(self, number: int, *, keep_volumes: bool) -> None:
         await self._definitions.delete(vm_id(number), keep_volumes=keep_volumes)
