@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
+from cluster.cli.manual.markup import anchor_of
+from cluster.files.datacenter.schema.fault_schema import effect_of
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.parameters import Key
 
@@ -128,7 +130,7 @@ def reference() -> str:
     parts = [_HEAD, "| group | kinds |\n|---|---|"]
     for title, kinds in sections.items():
         links = ", ".join(f"[`{kind}`](#{kind})" for kind in kinds)
-        parts.append(f"| [{title}](#{title.lower().replace(' ', '-')}) | {links} |")
+        parts.append(f"| [{title}](#{anchor_of(title)}) | {links} |")
     parts.append("")
     for title, kinds in sections.items():
         parts += [f"## {title}\n", _SECTIONS[title], *(_section(kind) for kind in kinds)]
@@ -136,8 +138,7 @@ def reference() -> str:
 
 
 def _section(kind: FaultKind) -> str:
-    effect = kind.spec.effect
-    text = f"{effect[0].upper()}{effect[1:]}. {kind.spec.details}".strip()
+    text = f"{effect_of(kind)} {kind.spec.details}".strip()
     return f"### {kind}\n\n{text}\n\n" + "".join(f"- {fact}\n" for fact in _facts(kind))
 
 
