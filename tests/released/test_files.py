@@ -11,6 +11,7 @@ from tests.released.interfaces import DATA, fusion
 
 DATACENTERS = sorted((DATA / "datacenters").glob("*.yaml"))
 EXPERIMENTS = sorted((DATA / "experiments").glob("*.yaml"))
+RECORDS = sorted(folder.name for folder in DATA.glob("record*"))
 TOO_LARGE_TO_RUN = ("planetlab", "thousand")
 TRACES = "planetlab-20110303"
 PACKAGED = (
@@ -65,6 +66,18 @@ PACKAGED = (
     "a-site-dies",
     "an-array-loses-its-machine",
     "the-vrm-loses-its-machine",
+    "everything",
+    "tour",
+    "etcd",
+    "patroni",
+    "redis",
+    "a-long-hang-under-patroni",
+    "a-rack-fails-under-etcd",
+    "a-short-hang-under-patroni",
+    "etcd-members-are-kept-apart",
+    "long-migration-pauses-under-etcd",
+    "the-redis-primary-is-cut-off",
+    "two-etcd-members-share-a-host",
 )
 
 
@@ -109,7 +122,7 @@ def test_a_policy_places_vms(policy: str) -> None:
     assert cluster["vm_seconds"]["running"] > 0
 
 
-@pytest.mark.parametrize("record", ["record", "record-cb8f5f56"])
+@pytest.mark.parametrize("record", RECORDS)
 def test_a_record_opens_and_is_repeated_to_its_end(record: str) -> None:
     code, output = fusion("replay", record, "--json")
     repeated = json.loads(output)
@@ -118,7 +131,7 @@ def test_a_record_opens_and_is_repeated_to_its_end(record: str) -> None:
     assert repeated["availability"]["answered"] > 0
 
 
-@pytest.mark.parametrize("record", ["record", "record-cb8f5f56"])
+@pytest.mark.parametrize("record", RECORDS)
 def test_the_console_opens_a_record(record: str, tmp_path: Path) -> None:
     code, output = fusion("console", f"./{record}", "--to", str(tmp_path / "run.html"), "--json")
     assert code == 0, output
