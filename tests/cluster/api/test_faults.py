@@ -177,6 +177,14 @@ def test_the_tour_with_its_forecast(dc: Datacenter) -> None:
     assert all(tour(dc))
 
 
+def test_a_forecast_imports_nothing_from_the_current_folder(tmp_path, monkeypatch) -> None:
+    (tmp_path / "cluster.py").write_text("raise SystemExit('a module of the user')")
+    monkeypatch.chdir(tmp_path)
+    with Datacenter.simulate(SMALL) as dc:
+        forecast = dc.forecast("host_crash", dc.vms["web-1"].host)
+    assert "web-1" in [each.vm for each in forecast.vms]
+
+
 def test_the_second_site_has_faults_of_its_own() -> None:
     host = {"name": "cna", "cores": 4, "mhz": 2000, "memory": "16GiB"}
     with Datacenter.simulate({"hosts": [host], "second_site": {"name": "lyon"}}) as dc:

@@ -10,6 +10,7 @@ import pytest
 from cluster import Datacenter
 from cluster.simulated.runs.manifest import read_manifest
 from cluster.simulated.runs.provenance import current_origin
+from cluster.simulated.runs.quiet import COUNTED_S
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.replay import repeat
 from cluster.simulated.runs.run import RunRequest, opened, run
@@ -94,6 +95,14 @@ def test_the_library_skips_and_dates_everything_by_the_calendar(tmp_path):
         assert [gap.from_s for gap in gaps] == pytest.approx([began_s] * 2, abs=4)
         (box,) = [each for each in dc.hosts[host].black_box().boxes if each.loss]
         assert box.until_s == pytest.approx(began_s, abs=3.1)
+        dc.write_run(tmp_path / "run")  # raises unless its repetition has the same digest
+
+
+@pytest.mark.parametrize("until_s", [600.0, 2 * HOUR_S, COUNTED_S - 1, COUNTED_S + 1])
+def test_the_library_skips_with_and_without_counts_of_messages(until_s, tmp_path):
+    with Datacenter.simulate(SHOP) as dc:
+        assert dc.run(until_s - dc.now, skip_quiet=True).skipped_s > until_s - 300
+        assert dc.now == pytest.approx(until_s)
         dc.write_run(tmp_path / "run")  # raises unless its repetition has the same digest
 
 
