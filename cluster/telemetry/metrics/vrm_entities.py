@@ -101,11 +101,11 @@ class KnownHosts:
         yield heartbeat
 
     def _bears(self, host: KnownHost, *state: str) -> LabelSet:
-        key = (host.host, *state)
+        key = (host.cluster, host.rack, host.host, *state)  # a name can return in another rack
         labels = self._labels.get(key)
         if labels is None:
             names = ("datacenter", "cluster", "rack", "host", "state")
-            values = (self._datacenter, host.cluster, host.rack, *key)
+            values = (self._datacenter, *key)
             labels = self._labels[key] = LabelSet(dict(zip(names, values, strict=False)))
         return labels
 

@@ -29,6 +29,7 @@ class Census:
     hosts_standby: Mapping[str, int]  # cluster
     vms: Mapping[tuple[str, str], int]
     known_hosts: tuple[KnownHost, ...]
+    host_rows: list[int]  # of the known hosts; removed hosts keep their rows
     targets: tuple[Target, ...]
 
 
@@ -71,7 +72,7 @@ class Observation:
             now_s=core.clock.now(),
             started_s=self._started_s,
             known_hosts=census.known_hosts,
-            heard_s=core.inventory.host_figures.last_report_s.tolist(),
+            heard_s=core.inventory.host_figures.last_report_s[census.host_rows].tolist(),
             restarted_vms=self._restarted.vms(),
             moving_vms=[_moving(each) for each in migrations.under_way()],
             hosts=census.hosts,
@@ -98,6 +99,7 @@ class Observation:
             _hosts_standby(inventory),
             _vms(inventory),
             _known_hosts(inventory),
+            [host.row for host in inventory.present_hosts],
             targets(self._endpoint, inventory),
         )
 
