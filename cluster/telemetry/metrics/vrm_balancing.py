@@ -35,6 +35,7 @@ class PlannedCluster:
     moves: Counts = field(default_factory=dict)  # by reason
     switches: Counts = field(default_factory=dict)  # by action and reason
     gain_s: float = 0.0
+    loss_s: float = 0.0
     cost_s: float = 0.0
 
 
@@ -121,6 +122,12 @@ _METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[PlannedCluster], Coun
         "CPU time that VMs gain by these moves, as forecast (emulated seconds)",
         (),
         lambda each: _one(each.gain_s),
+    ),
+    (
+        "fusion_vrm_balancing_loss_seconds_total",
+        "CPU time that VMs lose on busier hosts after these moves, as forecast (emulated seconds)",
+        (),
+        lambda each: _one(each.loss_s),
     ),
     (
         "fusion_vrm_balancing_cost_seconds_total",

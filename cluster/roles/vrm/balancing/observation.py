@@ -100,6 +100,7 @@ class BalancingObservation:
             moves={(reason.value,): done[name, MIGRATE, reason] for reason in MOVES},
             switches=switches,
             gain_s=totals.gain_s.get(name, 0.0),
+            loss_s=totals.loss_s.get(name, 0.0),
             cost_s=totals.cost_s.get(name, 0.0),
         )
 

@@ -153,10 +153,10 @@ _MOVES = PanelRow(
         Stat(
             "Gain and cost",
             "CPU time that VMs gain by the moves of the selected time range until the next plan, "
-            "and lose by the migrations, as forecast (emulated seconds).",
+            "lose on busier hosts, and lose by the migrations, as forecast (emulated seconds).",
             tuple(
                 Query(counted(f"fusion_vrm_balancing_{name}_seconds_total{{{HERE}}}"), name)
-                for name in ("gain", "cost")
+                for name in ("gain", "loss", "cost")
             ),
             Unit.SECONDS,
             width=12,
