@@ -11,8 +11,9 @@ import binascii
 import dataclasses
 import json
 import math
+import sys
 import types
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from enum import Enum
 from functools import cache
@@ -203,7 +204,7 @@ def _reader_of(kind: Any) -> _Reader:
 
 
 def _reader_of_kinds(kinds: tuple[Any, ...]) -> _Reader:
-    readers = {kind.__name__: _reader(kind) for kind in kinds}
+    readers = {each.__name__: _reader(each) for kind in kinds for each in _with_subclasses(kind)}
 
     def read(value: Any) -> Any:
         name = value.get("kind") if isinstance(value, dict) else None
@@ -213,6 +214,15 @@ def _reader_of_kinds(kinds: tuple[Any, ...]) -> _Reader:
         return readers[name]({key: item for key, item in value.items() if key != "kind"})
 
     return read
+
+
+def _with_subclasses(kind: Any) -> Iterator[Any]:
+    """Yield ``kind`` and its subclasses, since a record is written with the name of its class."""
+    yield kind
+    for subclass in kind.__subclasses__() if _is_record(kind) else ():
+        # A dataclass with slots replaces its class, which stays a subclass until it is collected.
+        if getattr(sys.modules[subclass.__module__], subclass.__name__, None) is subclass:
+            yield from _with_subclasses(subclass)
 
 
 def _read_second_site(value: Any) -> Any:
