@@ -80,7 +80,10 @@ def main() -> int:
             tell(LaunchProgress(LaunchStep.VMS, 2 if few else 3, 3))
             tell(
                 LaunchProgress(
-                    LaunchStep.UP, 1, 1, "VMs of web: no host fits one of them" if few else "up"
+                    LaunchStep.UP,
+                    1,
+                    1,
+                    "VMs of web: no host fits one of them" if few else "up after 1 s",
                 )
             )
         if manner == "killed":

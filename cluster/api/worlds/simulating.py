@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -14,13 +15,21 @@ from cluster.roles.vrm.sites.service import SitesService
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.programs.published import Published
+from fusion.units import format_duration
 from fusion.vms.states import VmState
 
 _LOOK_S = 0.25
-#: Emulated time after which a step of a launch counts as done, even if it is not.
+#: Emulated time after which a step of a launch is given up.
 _DONE_WITHIN_S = 3600.0
 #: Kinds of the tasks that start the VMs of a file, and those of a saved state.
 _STARTING = ("vm.deploy", "datacenter.resume")
+#: States of hosts that have started. An exported state can have hosts in maintenance.
+_UP = (HostState.NORMAL, HostState.MAINTENANCE)
+_UNFINISHED = {
+    LaunchStep.VRM: "the VRM does not answer",
+    LaunchStep.HOSTS: "only {done} of {of} hosts are up",
+    LaunchStep.VMS: "only {done} of {of} VMs run",
+}
 _TEXTS = {
     (LaunchStep.VRM, False): "starting the VRM and the storage arrays",
     (LaunchStep.VRM, True): "the VRM answers",
@@ -43,7 +52,7 @@ def simulated(
     try:
         described = world.datacenter
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
-        for _ in launch_steps(driver):
+        for _ in launch_steps(driver, _warn):
             pass
         if described.programs is not None:
             run_programs(driver, published)
@@ -51,6 +60,10 @@ def simulated(
         driver.close()
         raise
     return driver
+
+
+def _warn(sentence: str) -> None:
+    warnings.warn(sentence, RuntimeWarning, stacklevel=5)  # the caller of ``Datacenter.simulate``
 
 
 def resumed_world(folder: Path) -> SimulatedWorld:
@@ -64,13 +77,17 @@ def resumed_world(folder: Path) -> SimulatedWorld:
     return replace(state, datacenter=datacenter).resume(datacenter.seed)
 
 
-def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
+def launch_steps(
+    simulation: Simulation, warn: Callable[[str], None] = lambda _: None
+) -> Iterator[LaunchProgress]:
     """Let time pass until all sites are up, and yield the progress after each look.
 
-    The last one is ``UP``, with a message on VMs that have not started, if any.
+    The last one is ``UP``, with a message on VMs that have not started, and on steps that have
+    reached their time limit. ``warn`` also gets the sentence on each of these steps.
     """
     world = simulation.world
     began_s = simulation.now()
+    unfinished: list[str] = []
     for site in world.sites:
         name = "" if site is world else site.datacenter.name
         for step, look in _LOOKS.items():
@@ -80,12 +97,23 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                     facts = site.vrm_facts
                     done, of, is_over = (0, 1, False) if facts is None else look(site, facts)
                 yield LaunchProgress(step, done, of, _TEXTS.get((step, is_over), ""), site=name)
-                if is_over or simulation.now() >= until_s:
+                if is_over:
+                    break
+                if simulation.now() >= until_s:
+                    unfinished.append(_time_limit_text(site, step, done, of))
+                    warn(unfinished[-1])
                     break
                 simulation.run(_LOOK_S)
     with simulation.turn():
-        shortfall = "; ".join(text for site in world.sites for text in _shortfalls(site, began_s))
-    yield LaunchProgress(LaunchStep.UP, 1, 1, shortfall)
+        failures = [text for site in world.sites for text in _shortfalls(site, began_s)]
+    yield LaunchProgress(LaunchStep.UP, 1, 1, "; ".join((*unfinished, *failures)))
+
+
+def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int) -> str:
+    return (
+        f"the launch of {site.datacenter.name} has reached its time limit of "
+        f"{format_duration(_DONE_WITHIN_S)}: {_UNFINISHED[step].format(done=done, of=of)}"
+    )
 
 
 #: Progress in a step: done, of, and whether the step is over.
@@ -97,7 +125,7 @@ def _hosts(site: SimulatedWorld, facts: VrmInspection) -> tuple[int, int, bool]:
         on = [host.state for host in facts.hosts() if host.state is not HostState.POWERED_OFF]
         done, wanted = len(on) - on.count(HostState.BOOTING), len(on)
     else:
-        done = sum(host.state is HostState.NORMAL for host in facts.hosts())
+        done = sum(host.state in _UP for host in facts.hosts())
         wanted = sum(host.start for host in site.datacenter.hosts)
     return done, wanted, done >= wanted
 

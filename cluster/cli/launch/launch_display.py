@@ -14,7 +14,7 @@ from rich.table import Table
 from rich.text import Text
 
 from cluster.cli.terminal.output import watched
-from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.run.progress import UP_AFTER, LaunchProgress, LaunchStep
 
 TITLES = {
     LaunchStep.RAY: "Ray",
@@ -84,8 +84,7 @@ class LaunchDisplay:
             self._site = progress.site
             self._stages = {step: Stage() for step in TITLES}
             self._console.print(f"launching the second site, {progress.site}", markup=False)
-        vms = self._stages[LaunchStep.VMS]
-        if progress.step is LaunchStep.UP and vms.done < vms.of:
+        if progress.step is LaunchStep.UP and not progress.text.startswith(UP_AFTER):
             self.shortfall = progress.text
         for step, stage in self._stages.items():
             if step is progress.step:

@@ -16,7 +16,7 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.site_launch import page_of_other_site
 from cluster.live.network import tls
 from cluster.live.run.origin import Origin
-from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.live.run.progress import UP_AFTER, LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.keeper import keep_time
 from cluster.live.timing.members import member_name
@@ -128,7 +128,7 @@ async def keep_time_of(datacenter: Datacenter, record: RunRecord, name: str) -> 
 def report_of_up(shortfall: str, elapsed_s: float) -> LaunchProgress:
     """Log that the datacenter is up, and return the report of that."""
     log.info("up", after_s=round(elapsed_s, 1), shortfall=shortfall)
-    return LaunchProgress(LaunchStep.UP, 1, 1, shortfall or f"up after {elapsed_s:.1f} s")
+    return LaunchProgress(LaunchStep.UP, 1, 1, shortfall or f"{UP_AFTER} {elapsed_s:.1f} s")
 
 
 def failure_of(error: BaseException) -> LaunchProgress:

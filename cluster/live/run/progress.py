@@ -6,6 +6,9 @@ import json
 from dataclasses import asdict, dataclass
 from enum import StrEnum
 
+#: Beginning of the text of ``UP`` if nothing is missing. Any other text is a warning.
+UP_AFTER = "up after"
+
 
 class LaunchStep(StrEnum):
     """The stages of a launch, in their order."""

@@ -31,7 +31,7 @@ class ReservedCapacity(Invariant):
         self._clusters: list[ClusterSpec] | None = None  # those that keep capacity free
         self._facts: VrmInspection | None = None
         self._before: InventorySnapshot | None = None
-        self._standby: dict[str, None] = {}
+        self._standby: dict[str, None] | None = None
 
     def check(self, scene: Scene, report: Report) -> None:
         if self._clusters is None:
@@ -69,10 +69,13 @@ class ReservedCapacity(Invariant):
                 report(cluster.name, text=f"{causes[0]}, and cluster {cluster.name} {why}")
 
     def _new_on_standby(self, facts: VrmInspection) -> list[str]:
-        """Return the hosts that have gone on standby since the last check."""
+        """Return the hosts that have gone on standby since the last check.
+
+        An exported or resumed datacenter can begin with hosts on standby; these are not new.
+        """
         before = self._standby
         self._standby = {host.name: None for host in facts.hosts() if host.standby}
-        return [name for name in self._standby if name not in before]
+        return [name for name in self._standby if before is not None and name not in before]
 
 
 def _arrived(before: InventorySnapshot, known: InventorySnapshot) -> list[int]:
