@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
     from cluster.runtime.clock import Clock
     from fusion.base.time_status import TimeStatus
-    from fusion.spec import Datacenter
+    from fusion.spec import PresentDatacenter
 
 T = TypeVar("T")
 
@@ -28,8 +28,8 @@ class Deployment(ABC):
     """
 
     @abstractmethod
-    def spec(self) -> Datacenter:
-        """Return the description with which it was launched."""
+    def spec(self) -> PresentDatacenter:
+        """Return its description, with the hosts that it has now."""
 
     @property
     def is_running(self) -> bool:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from fusion.networks.switching.config import HostSwitch, NetworkConfig
 from fusion.networks.switching.wiring import connected
-from fusion.spec import Datacenter, HostSpec
+from fusion.spec import Datacenter, HostSpec, LaunchedDatacenter, PresentDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,23 +55,25 @@ def changes_of(datacenter: Datacenter) -> tuple[HostChange, ...]:
     return () if datacenter.host_history is None else datacenter.host_history.changes
 
 
-def as_launched(datacenter: Datacenter) -> Datacenter:
+def as_launched(datacenter: Datacenter) -> LaunchedDatacenter:
     """Return ``datacenter`` without its changes."""
     history, network = datacenter.host_history, datacenter.network
     if history is None:
-        return datacenter
+        return LaunchedDatacenter(datacenter)
     network = network and with_cards(network, history.first_cards)
-    return replace(datacenter, hosts=history.first_hosts, network=network, host_history=None)
+    return LaunchedDatacenter(
+        replace(datacenter, hosts=history.first_hosts, network=network, host_history=None)
+    )
 
 
-def with_changes(datacenter: Datacenter, changes: Sequence[HostChange]) -> Datacenter:
+def with_changes(datacenter: Datacenter, changes: Sequence[HostChange]) -> PresentDatacenter:
     """Return ``datacenter`` with exactly these ``changes``, of which it may have some already."""
     known = changes_of(datacenter)
     if tuple(changes[: len(known)]) != known:
         datacenter, known = as_launched(datacenter), ()
     for change in changes[len(known) :]:
         datacenter = _changed(datacenter, change)
-    return datacenter
+    return PresentDatacenter(datacenter)
 
 
 def with_cards(network: NetworkConfig, cards: Sequence[HostSwitch]) -> NetworkConfig:

@@ -33,7 +33,7 @@ from fusion.errors import FusionError
 
 if TYPE_CHECKING:
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
-    from fusion.spec import Datacenter
+    from fusion.spec import PresentDatacenter
 
 T = TypeVar("T")
 
@@ -44,6 +44,7 @@ class RunDeployment(Deployment):
     def __init__(self, run: RunState) -> None:
         self._first = run
         self._folder = Path(run.folder)
+        self._spec: tuple[object, PresentDatacenter] | None = None  # after the version of its file
 
     @property
     def _run(self) -> RunState:
@@ -53,10 +54,13 @@ class RunDeployment(Deployment):
                 return present
         return self._first
 
-    def spec(self) -> Datacenter:
-        from cluster.live.run.saved_datacenter import load_datacenter
+    def spec(self) -> PresentDatacenter:
+        from cluster.live.run.saved_datacenter import file_version, load_datacenter
 
-        return load_datacenter(self._folder)
+        version = file_version(self._folder)
+        if self._spec is None or self._spec[0] != version:
+            self._spec = version, load_datacenter(self._folder)
+        return self._spec[1]
 
     @property
     def is_running(self) -> bool:

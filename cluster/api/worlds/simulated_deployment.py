@@ -24,7 +24,7 @@ from cluster.telemetry.black_boxes.run_folder import read_stored
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
 from fusion.hosts.chassis import chassis_of
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 T = TypeVar("T")
 
@@ -86,7 +86,7 @@ class _Deployment(Deployment):
         self._network = network
         self._clock = clock
 
-    def spec(self) -> Datacenter:
+    def spec(self) -> PresentDatacenter:
         return self._world.datacenter
 
     def has_party(self, name: str) -> bool:

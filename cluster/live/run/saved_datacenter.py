@@ -10,7 +10,7 @@ from cluster.files.datacenter_json import from_json, to_text
 from cluster.live.run.run_folder import DATACENTER_FILE
 from cluster.live.run.run_state import launched_by_other_version
 from fusion.errors import InvalidInput
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 
 def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
@@ -35,13 +35,22 @@ def file_of(folder: Path) -> Path:
     return folder / DATACENTER_FILE
 
 
-def load_datacenter(folder: Path) -> Datacenter:
-    """Return the datacenter of the run in ``folder``.
+def file_version(folder: Path) -> tuple[int, int, int] | None:
+    """Return a value that changes whenever the file is written; None if there is no file."""
+    try:
+        found = file_of(folder).stat()
+    except FileNotFoundError:
+        return None
+    return found.st_ino, found.st_size, found.st_ctime_ns
+
+
+def load_datacenter(folder: Path) -> PresentDatacenter:
+    """Return the datacenter of the run in ``folder``, with the hosts that it has now.
 
     Raises ``Refused`` where a version with another form of the file has launched it.
     """
     try:
-        return from_json(json.loads(file_of(folder).read_text(encoding="utf-8")))
+        return PresentDatacenter(from_json(json.loads(file_of(folder).read_bytes())))
     except FileNotFoundError as error:
         raise launched_by_other_version(folder.parent.name) from error
     except (InvalidInput, ValueError) as error:

@@ -23,7 +23,7 @@ from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.hosts.chassis import Chassis, chassis_of
 from fusion.hosts.heartbeats import POWER_ON_S, delays_s
-from fusion.spec import Datacenter, HostSpec
+from fusion.spec import Datacenter, HostSpec, PresentDatacenter
 
 #: Longest delay of a host behind others that were switched on with it.
 LONGEST_DELAY_S = 1.0
@@ -92,7 +92,7 @@ class SimulatedPowerSupply:
         #: Called with every host that has come on.
         self.came_on = Event[[str]]()
         #: Called with the datacenter after each addition or removal of a host, and with its name.
-        self.hosts_changed = Event[[Datacenter, str]]()
+        self.hosts_changed = Event[[PresentDatacenter, str]]()
         self._present = {host.name for host in datacenter.hosts}
 
     async def change_hosts(self, changes: Sequence[HostChange]) -> None:

@@ -51,7 +51,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
 from fusion.hosts.chassis import chassis_of
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 
 T = TypeVar("T")
 
@@ -78,7 +78,8 @@ class SimulatedWorld:
         first_site: SimulatedWorld | None = None,
     ) -> None:
         #: The datacenter with its present hosts, and with those of the beginning.
-        self.datacenter = self.launched = datacenter
+        self.launched = LaunchedDatacenter(datacenter)
+        self.datacenter = PresentDatacenter(datacenter)
         self.seed = seed
         self._log_requests = log_requests
         if first_site is None:
@@ -434,7 +435,7 @@ class SimulatedWorld:
 
     # --- hosts
 
-    def _change_hosts(self, datacenter: Datacenter, host: str) -> None:
+    def _change_hosts(self, datacenter: PresentDatacenter, host: str) -> None:
         self.datacenter = datacenter
         self.fabric.limit_names(names_of(datacenter))
         self.fabric.population += 1

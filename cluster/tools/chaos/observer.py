@@ -81,6 +81,7 @@ class Observer:
         classes: Sequence[str],
         look_s: float,
         *,
+        loads: HostLoads,
         services: Sequence[str] = (),
         client_rows: Sequence[int] | None = None,
         programs: ExperimentPrograms | None = None,
@@ -92,7 +93,7 @@ class Observer:
         self.probes = frozenset(client.vm for client in datacenter.clients[own_clients:])
         self.clients: tuple[ClientSpec, ...] = datacenter.clients
         self.spans = Spans()
-        self.loads = HostLoads(datacenter)
+        self.loads = loads
         self.requests: list[ClientRequests] = []
         self.wanted = frozenset(vm.spec.name for vm in datacenter.vms if vm.lasting)
         #: Guest clusters with such a member; their clients name them in place of a VM.

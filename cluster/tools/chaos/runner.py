@@ -16,6 +16,7 @@ from cluster.runtime.network import Network
 from cluster.tools.chaos.active_members import ActiveMembers
 from cluster.tools.chaos.collection import collect_run
 from cluster.tools.chaos.faults import RunFaults, all_planned_faults
+from cluster.tools.chaos.host_loads import HostLoads
 from cluster.tools.chaos.observer import Observer
 from cluster.tools.chaos.orders import Orders
 from cluster.tools.chaos.retries import retry_until_answered
@@ -32,7 +33,7 @@ from fusion.chaos.experiment.formatting import (
 from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFault
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 if TYPE_CHECKING:
     from cluster.tools.chaos.programs import ExperimentPrograms
@@ -90,6 +91,10 @@ class RunContext:
     repaired: Callable[[Sequence[Measurement]], bool] = as_planned
     finished: Callable[[Sequence[Measurement]], bool] = as_planned
     programs: ExperimentPrograms | None = None  # None: all VMs are models
+
+    def present(self) -> PresentDatacenter:
+        """Return the datacenter with the hosts that orders have added, and not removed."""
+        return self.operator.deployment.spec()
 
 
 async def settle(experiment: Experiment, context: RunContext) -> None:
@@ -274,6 +279,7 @@ def _observer(experiment: Experiment, context: RunContext) -> Observer:
         context.datacenter,
         requested_classes(experiment),
         experiment.look_s,
+        loads=HostLoads(context.present),
         services=requested_services(experiment),
         client_rows=context.client_rows,
         programs=context.programs,

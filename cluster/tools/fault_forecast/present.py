@@ -108,6 +108,7 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
             clusters=clusters,
             arrays=tuple(_array(array, reading) for array in launched.arrays),
             hosts=tuple(_hosts(launched.hosts, status.hosts, off)),
+            host_history=None,
             vms=(*placed, *coming),
             faults=None,
             starts_at=launched.starts_at + timedelta(seconds=now_s),
@@ -176,6 +177,8 @@ def _hosts(
             start=spec.name not in off,
             standby=spec.name in standby,
             maintenance=state_of[spec.name] is HostState.MAINTENANCE,
+            added=False,
+            resumed_incarnation=0,
         )
 
 

@@ -26,7 +26,7 @@ def loads(*clusters: ClusterSpec, power: bool = True) -> HostLoads:
     ]
     if power:
         hosts = [replace(each, power_watts=CURVE) for each in hosts]
-    return HostLoads(datacenter(hosts, (), *clusters))
+    return HostLoads(lambda: datacenter(hosts, (), *clusters))
 
 
 def sample(
@@ -37,21 +37,26 @@ def sample(
     return HostSample("", state, 1000.0, granted * 1000.0, 1, demand * 1000.0)
 
 
+def named(hosts: list[HostSample]) -> list[HostSample]:
+    names = ("a-1", "a-2", "b-1", "b-2")
+    return [each._replace(name=name) for each, name in zip(hosts, names, strict=False)]
+
+
 A, B = ClusterSpec("a"), ClusterSpec("b")
 
 
 def test_the_spread_is_that_of_the_least_balanced_cluster() -> None:
     hosts = [sample(0.2), sample(0.4), sample(1.5), sample(0.5)]
-    gauges = dict(loads(A, B).measure(hosts, 0.0))
+    gauges = dict(loads(A, B).measure(named(hosts), 0.0))
     assert gauges == {"hosts_on": 4.0, "cpu_deviation": 0.5, "cpu_distance": 0.5}
 
 
 def test_hosts_that_take_no_vms_do_not_count_for_the_balance() -> None:
     spare = replace(A, admission=Admission(AdmissionKind.SPARE_HOSTS, spare_hosts=("a-2",)))
-    assert dict(loads(spare).measure([sample(0.6), sample(0.0)], 0.0))["cpu_distance"] == 0.0
-    off = dict(loads(A).measure([sample(0.6), sample(0.0, state=OFF)], 0.0))
+    assert dict(loads(spare).measure(named([sample(0.6), sample(0.0)]), 0.0))["cpu_distance"] == 0.0
+    off = dict(loads(A).measure(named([sample(0.6), sample(0.0, state=OFF)]), 0.0))
     assert (off["cpu_distance"], off["hosts_on"]) == (0.0, 1.0)
-    none = dict(loads(A).measure([sample(0.0, state=OFF)] * 2, 0.0))
+    none = dict(loads(A).measure(named([sample(0.0, state=OFF)] * 2), 0.0))
     assert none == {"hosts_on": 0.0}
 
 
@@ -61,9 +66,9 @@ def test_without_a_measurement_nothing_is_known() -> None:
 
 def test_each_measurement_counts_until_the_next() -> None:
     measured = loads(A)
-    list(measured.measure([sample(1.5), sample(0.5)], 10.0))  # 0.5 of 2 wait
-    list(measured.measure([sample(0.5), sample(0.0, state=OFF)], 20.0))
-    list(measured.measure([sample(0.5), sample(0.0, state=BOOTING)], 30.0))
+    list(measured.measure(named([sample(1.5), sample(0.5)]), 10.0))  # 0.5 of 2 wait
+    list(measured.measure(named([sample(0.5), sample(0.0, state=OFF)]), 20.0))
+    list(measured.measure(named([sample(0.5), sample(0.0, state=BOOTING)]), 30.0))
     outcomes = dict(measured.outcomes(40.0))
     assert outcomes["ready_share"] == pytest.approx(0.5 / (2 + 0.5 + 0.5))
     joules = 10 * (200 + 150) + 10 * 150 + 10 * (150 + 100)
@@ -72,7 +77,7 @@ def test_each_measurement_counts_until_the_next() -> None:
 
 def test_without_power_curves_or_demand_these_outcomes_are_unknown() -> None:
     measured = loads(A, power=False)
-    list(measured.measure([sample(0.0), sample(0.0)], 0.0))
+    list(measured.measure(named([sample(0.0), sample(0.0)]), 0.0))
     assert dict(measured.outcomes(10.0)) == {}
 
 
