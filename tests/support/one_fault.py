@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+from cluster import Datacenter, Fault
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated_experiment import run_in_new_world
 from fusion.chaos.experiment.evidence import Run
@@ -22,6 +23,9 @@ TARGETS = {
     PartyRole.ARRAY_NODE: "san-1-a",
     PartyRole.SITE: "paris",
 }
+
+#: Kinds that operators can start in a simulated datacenter, which has no nodes of Ray.
+BY_HAND = tuple(kind for kind in FaultKind if kind is not FaultKind.NODE_LOSS)
 
 
 def _files(kind: FaultKind) -> dict[str, Any]:
@@ -60,6 +64,17 @@ def _files(kind: FaultKind) -> dict[str, Any]:
             "expectations": ["violations == 0"],
         },
     }
+
+
+def datacenter_for(kind: FaultKind) -> dict[str, Any]:
+    """Return the keys of the smallest datacenter that has a target for ``kind``."""
+    return _files(kind)["datacenter.yaml"]
+
+
+def start_fault(dc: Datacenter, kind: FaultKind) -> Fault:
+    """Start a fault by hand in ``datacenter_for(kind)``."""
+    role = kind.spec.targets[0]
+    return dc.fault(kind, *([TARGETS[role]] if role in TARGETS else []), **kind.spec.example)
 
 
 def recorded_under(kind: FaultKind, folder: Path) -> Run:

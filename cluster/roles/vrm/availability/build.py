@@ -101,6 +101,7 @@ def build(
         storage=storage,
         renewal_s=renewal_s,
         limit_s=silence_s,
+        isolation_s=datacenter.heartbeat_misses * core.interval_s,
     )
     host_power = HostPower(
         core, liveness=liveness, availability=failover, restarted=restarted, power=power

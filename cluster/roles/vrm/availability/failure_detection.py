@@ -7,7 +7,7 @@ from dataclasses import KW_ONLY, dataclass
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.liveness import REPORTING, among
 from cluster.roles.vrm.availability.storage_access import StorageAccess
-from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats, last_seen_s
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Host
@@ -40,9 +40,12 @@ class FailureDetection:
     storage: StorageAccess
     renewal_s: float
     limit_s: float
+    isolation_s: float  # least time without the VRM after which a host can be isolated
 
     def __post_init__(self) -> None:
         self._began_s = self._due_s = self.core.clock.now()
+        #: Last sign of life of each silent host before it reported its isolation.
+        self._in_contact_s: dict[Host, float] = {}
         self.core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
@@ -76,7 +79,9 @@ class FailureDetection:
         return [self.core.inventory.hosts[row] for row in places(rows).tolist()]
 
     def _judge_silent(self, host: Host, verdict: HostVerdict, reading: HeartbeatReading) -> None:
-        seen_s = self._last_seen_s(host, reading)
+        seen_s = last_seen_s(self.core, host, reading)
+        if not reading.reports_isolated[host.row]:
+            self._in_contact_s[host] = seen_s
         match verdict:
             case HostVerdict.DEAD if may_run := self.storage.may_run(host, reading):
                 # Nothing could fence these anyway. The others have no leases left.
@@ -90,6 +95,7 @@ class FailureDetection:
                 self.core.inventory.host_states.apply_event(host, HostEvent.FAILED)
                 self._report(host, "dead", reading)
                 self.core.hooks.host_dead(host)
+                self.core.failovers.attribute_to_death(host, seen_s)
                 self.availability.fail_over(host, Cause.DEAD, seen_s)
             case HostVerdict.CUT_OFF if not self._renewed_after_reports(host, reading):
                 pass  # it may have died right after its last renewal
@@ -98,7 +104,7 @@ class FailureDetection:
                     self.core.inventory.host_states.apply_event(host, HostEvent.ISOLATED)
                     self._report(host, "isolated", reading)
                 if verdict is HostVerdict.ISOLATED and self._stops(host):
-                    self.availability.fail_over(host, Cause.ISOLATED, seen_s)
+                    self.availability.fail_over(host, Cause.ISOLATED, self._halted_s(host, seen_s))
                 else:
                     self.storage.judge(host, reading, reports=False)
             case _:  # no array answers, so nothing can be fenced either
@@ -110,10 +116,14 @@ class FailureDetection:
         renewed_s = self.core.clock.now() - reading.youngest_s(host.row)
         return renewed_s > reported_s + self.core.interval_s
 
-    def _last_seen_s(self, host: Host, reading: HeartbeatReading) -> float:
-        """Return the instant of the last report or renewal, by the VRM's clock."""
-        renewed_s = self.core.clock.now() - reading.youngest_s(host.row)
-        return max(self.core.inventory.last_report_s(host), renewed_s)
+    def _halted_s(self, host: Host, seen_s: float) -> float:
+        """Return the earliest instant at which the isolated ``host`` can have halted its VMs.
+
+        Its renewals go on afterwards, so they do not show that the VMs ran.
+        """
+        reported_s = self.core.inventory.last_report_s(host)
+        earliest_s = reported_s + self.isolation_s if reported_s >= 0 else self._began_s
+        return min(seen_s, max(earliest_s, self._in_contact_s.get(host, earliest_s)))
 
     def _stops(self, host: Host) -> bool:
         cluster = self.core.inventory.cluster(host.spec.cluster)

@@ -7,6 +7,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.pending_losses import LATE
+from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Host, Vm
@@ -140,12 +142,20 @@ class StorageAccess:
         ]
         by_instant: dict[float, list[Vm]] = {}
         for vm in lost:
-            # It ran until its lease ended.
-            renewed_ago_s = reading.oldest_s(host.row, vm.spec.arrays)
-            ended_ago_s = renewed_ago_s - self.limit_s - self.renewal_s
-            by_instant.setdefault(self.core.clock.now() - max(ended_ago_s, 0.0), []).append(vm)
+            by_instant.setdefault(self._ran_until_s(vm, host, reading), []).append(vm)
         for lost_s, vms in by_instant.items():
             self.availability.fail_over(host, Cause.STORAGE_LESS, lost_s, vms)
+
+    def _ran_until_s(self, vm: Vm, host: Host, reading: HeartbeatReading) -> float:
+        """Return the end of the lease of ``vm``, or the last sign of life of a silent ``host``.
+
+        An array can miss a dead host before the VRM does.
+        """
+        now_s, seen_s = self.core.clock.now(), last_seen_s(self.core, host, reading)
+        due_s = now_s - reading.oldest_s(host.row, vm.spec.arrays) + self.renewal_s
+        leased_s = min(due_s + self.limit_s, now_s)
+        is_alive = seen_s > max(due_s, now_s - LATE * self.core.interval_s)
+        return leased_s if is_alive else min(leased_s, seen_s)
 
     def _runs_elsewhere(self, vm: Vm, host: Host, reading: HeartbeatReading) -> bool:
         """Return whether another host reaches the arrays of ``vm``, or one on standby may.

@@ -9,6 +9,7 @@ import numpy as np
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.rpc.v1 import storage_pb2
 from fusion.arrays import grown
@@ -95,3 +96,9 @@ class StorageHeartbeats:
                 continue
             age_s[host.row], renewed[host.row] = since_s, True
             reading.reports_isolated[host.row] |= isolated
+
+
+def last_seen_s(core: Core, host: Host, reading: HeartbeatReading) -> float:
+    """Return the instant of the last report or renewal of ``host``, by the VRM's clock."""
+    renewed_s = core.clock.now() - reading.youngest_s(host.row)
+    return max(core.inventory.last_report_s(host), renewed_s)

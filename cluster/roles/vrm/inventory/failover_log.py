@@ -113,9 +113,23 @@ class FailoverLog(History[Failover, tuple[str, str]]):
 
     def correct_last_seen(self, failover: Failover, powered_until_s: float) -> None:
         """Move the last sign of life to the instant at which the host lost its power."""
-        if powered_until_s > failover.last_seen_s:
-            failover.last_seen_s = min(powered_until_s, failover.detected_s)
-            self._table.put(failover)
+        if powered_until_s > failover.detected_s:
+            return  # the VM was lost for another reason before
+        if failover.cause is Cause.STORAGE_LESS:
+            failover.cause, failover.last_seen_s = Cause.DEAD, powered_until_s
+        failover.last_seen_s = max(failover.last_seen_s, powered_until_s)
+        self._table.put(failover)
+
+    def attribute_to_death(self, host: Host, silent_s: float) -> None:
+        """Correct the cause of failovers from ``host``, which was found dead.
+
+        Those that began after ``silent_s`` only took it for storage-less.
+        """
+        for each in self._records.values():
+            ours = each.from_host is host and each.incarnation == host.incarnation
+            if ours and each.cause is Cause.STORAGE_LESS and each.detected_s > silent_s:
+                each.cause = Cause.DEAD
+                self._table.put(each)
 
     def start_attempt(self, failover: Failover) -> None:
         """Record that the VM has to be fenced again, because the last attempt failed."""

@@ -15,7 +15,7 @@ from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.roles.vrm.vms.migration_check import check_not_migrating
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import FusionError, Refused
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 
 @dataclass(eq=False)
@@ -42,6 +42,10 @@ class FaultyGuests:
 
     async def _respond(self, vm: Vm) -> None:
         """Respond as soon as other operations allow it, unless the guest works again."""
+        hangs = vm.guest_fault == common_pb2.GUEST_FAULT_HANG
+        # The host had detected nothing by its previous heartbeat.
+        unnoticed_s = self.core.interval_s + (HANG_DETECTED_S if hangs else 0.0)
+        worked_s = max(self.core.clock.now() - unnoticed_s, 0.0)
         while (host := _faulty_on(vm)) is not None:
             if vm.operation is None and not (vm.recovering or vm.failing_over):
                 with suppress(Refused):  # it migrates, for example
@@ -49,11 +53,11 @@ class FaultyGuests:
                         task = self.lifecycle.stop(vm, common_pb2.STOP_MODE_FORCE, "")
                         await self.core.tasks.wait_until_ended(task)
                     elif vm.desired is Desired.RUNNING:
-                        await self._restart(vm, host)
+                        await self._restart(vm, host, worked_s)
             await self.core.clock.sleep(self.core.interval_s)
         self._responding.discard(vm)
 
-    async def _restart(self, vm: Vm, host: Host) -> None:
+    async def _restart(self, vm: Vm, host: Host, worked_s: float) -> None:
         """Have ``vm`` taken from ``host`` and restarted, or boot its guest there if high
         availability does not apply, or if it has a standby, whose guest has the same fault.
         """
@@ -62,7 +66,7 @@ class FaultyGuests:
             task = self.lifecycle.reboot(vm, common_pb2.STOP_MODE_FORCE, "")
             await self.core.tasks.wait_until_ended(task)
             return
-        self.failover.fail_over(host, Cause.GUEST_FAULT, self.core.clock.now(), [vm])
+        self.failover.fail_over(host, Cause.GUEST_FAULT, worked_s, [vm])
         with suppress(FusionError):  # fencing ends what its host does not stop
             await self.agents.stop(host, vm, common_pb2.STOP_MODE_FORCE)
 

@@ -1,0 +1,51 @@
+"""A failover counts from the loss of its VM, whichever time limit ends first."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from cluster import Datacenter
+
+LIMITS = {
+    "default": {},
+    "late-vrm": {"heartbeat": {"misses": 15}},
+    "early-array": {"storage": {"renewal": "1s"}},
+}
+
+#: Kind, target and options of a fault, and the cause of its failover.
+LOSSES = {
+    "crash": ("host_crash", "h1", {}, "dead"),
+    "hang": ("host_hang", "h1", {}, "dead"),
+    "no-storage": ("partition", "h1", {"planes": "storage"}, "storage-less"),
+    "isolation": ("partition", "h1", {"planes": "management"}, "isolated"),
+    "guest-hang": ("guest_hang", "a", {}, "guest-fault"),
+}
+
+
+def source(limits: str) -> dict[str, Any]:
+    vm = {"name": "a", "vcpus": 1, "memory": "1GiB", "boot": 3, "initial_host": "h1"}
+    return {
+        "datacenter": "small",
+        "hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "64GiB"}],
+        "vms": [vm | {"on_guest_fault": "failover"}],
+        "clients": [{"vms": "a", "every": "500ms", "durability": "ram"}],
+        "clusters": [{"name": "main", "storage_fault": "restart", "isolation_response": "stop"}],
+        **LIMITS[limits],
+    }
+
+
+@pytest.mark.parametrize("limits", LIMITS)
+@pytest.mark.parametrize("loss", LOSSES)
+def test_a_failover_begins_with_the_last_answer(loss: str, limits: str) -> None:
+    kind, target, options, cause = LOSSES[loss]
+    with Datacenter.simulate(source(limits)) as dc:
+        dc.run(5.3)
+        dc.fault(kind, target, **options)
+        dc.run(45)
+        (failover,) = dc.failovers
+
+    assert failover.cause == cause
+    # It may begin a little early, but later only by the interval of the client.
+    assert -2.0 <= failover.last_seen_s - failover.last_answer_s <= 0.6
