@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import sqlite3
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -103,6 +104,10 @@ class GatewayInspection:
     def unverified(self, row: int) -> int:
         """Return the last entry of a client that verifications leave out, 0 if there is none."""
         return self._log.unverified(row)
+
+    def complete_copy(self, copy: sqlite3.Connection) -> None:
+        """Add the results that are not stored yet to a ``copy`` of the gateway's store."""
+        self._log.complete_copy(copy, self.now_s)
 
     def has_ended(self, row: int) -> bool:
         """Return whether a client sends nothing any more."""

@@ -193,18 +193,33 @@ class ClientLog:
 
     def write(self) -> None:
         """Write the new attempts to the store."""
+        self._insert_new(self._connection)
+        self._written = self.count
+
+    def complete_copy(self, copy: sqlite3.Connection, now_s: float) -> None:
+        """Add what is only in memory to a ``copy`` of the store: the new attempts, and the length
+        of open gaps, which would otherwise end with their last request.
+        """
+        self._insert_new(copy)
+        with copy:
+            for row, later in enumerate(ByClient(self.attempts, len(self.sums))):
+                old = self.sums[row]
+                longest_s = old.sums.longest_gap_s(later, self.session, now_s)
+                data = replace(old, sums=replace(old.sums, longest_s=longest_s)).packed()
+                copy.execute("REPLACE INTO sums VALUES (?, ?)", (int(self._rows_of[row]), data))
+
+    def _insert_new(self, connection: sqlite3.Connection) -> None:
         fresh = self.attempts_since(self._written).astype(_WRITTEN)
         if len(fresh) == 0:
             return
         fresh["client"] = self._rows_of[fresh["client"]]
-        with self._connection:
+        with connection:
             for first in range(0, len(fresh), _AT_ONCE):
                 rows = fresh[first : first + _AT_ONCE].tolist()
                 marks = ", ".join([f"({_MARKS})"] * len(rows))
-                self._connection.execute(
+                connection.execute(
                     f"INSERT INTO attempts ({_FIELDS}) VALUES {marks}", list(chain(*rows))
                 )
-        self._written += len(fresh)
 
     def sum_old(self, now_s: float, since_s: Mapping[int, float]) -> None:
         """Replace the oldest written attempts by their sums, once there are enough of them.

@@ -14,6 +14,7 @@ from cluster.roles.active_standby.term_store import TermStore
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import check_single_site, prepare_resume
 from cluster.runtime.incarnations import Incarnations
+from cluster.runtime.parties import GATEWAY
 from cluster.runtime.stores import Stores
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from cluster.simulated.world.world import SimulatedWorld
@@ -34,6 +35,7 @@ class WorldState:
         check_single_site(world.datacenter)
         disk = MemoryDisk()
         store_power(world, SimulatedStores(disk))
+        _store_clients(world, disk)
         images = {
             name: disk.images.get(name) or world.image(*_place_of(name))
             for name in stores_of(world.datacenter)
@@ -101,6 +103,15 @@ def restore_power(world: SimulatedWorld, stores: Stores) -> None:
     with closing(Incarnations.open(stores)) as power, closing(TermStore.open(stores)) as terms:
         world.supply.incarnations.update(power.all())
         world.witness.terms.update(terms.read())
+
+
+def _store_clients(world: SimulatedWorld, disk: MemoryDisk) -> None:
+    """Give ``disk`` the gateway's store with all that its clients show now."""
+    process, facts = world.gateway_process, world.gateway and world.gateway.facts
+    if facts and process and process.alive and not process.party.frozen:
+        disk.replace(GATEWAY, world.image(*_place_of(GATEWAY)))
+        with closing(disk.open(GATEWAY)) as copy:
+            facts.complete_copy(copy)
 
 
 def _place_of(name: str) -> tuple[str, str]:

@@ -135,6 +135,7 @@ class Reporter:
         self._counters.registrations[CallOutcome.DONE] += 1
         self._details.vrm_answered()
         self._port_counters.report_all()
+        self._disk_loads.report_all()
         self._switches.note_revision(reply.network_revision)
         self._registration_failures.note_success()
         self._membership.note_registered(incarnations, reply.session)

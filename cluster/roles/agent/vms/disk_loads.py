@@ -32,7 +32,8 @@ class DiskLoads:
         #: Returns the entries per second that guests wrote to limited volumes of an array.
         self.entries = Question[[str], Iterable[tuple[str, int, int, Written]]](lambda array: ())
         self._host_group = host_group
-        self._conditions: dict[str, _Condition] = {}  # by array, once it was not good
+        self._conditions: dict[str, _Condition] = {}  # by array
+        self._news: dict[str, int] = {}  # by array: the last answer whose condition is to be sent
         #: Called with the disk loads after every answer.
         self.served = Event[[DiskUse]]()
         self._answers = 0  # of arrays, as far as the VRM should know them
@@ -59,14 +60,16 @@ class DiskLoads:
     def apply(self, reply: storage_pb2.RenewReply, array: str) -> None:
         """Apply the answer of ``array``."""
         condition = reply.overloaded, tuple(reply.nearly_full)
-        if condition != self._conditions.get(array, _GOOD):
+        if condition != self._conditions.get(array):
             self._conditions[array] = condition
-            self._answers += 1
+            self._news[array] = self._answers = self._answers + 1
         if self._host_group.frames:
             self._host_group.frames.serve(array, reply.disk_level or math.inf)
         if array in self._host_group.disks.arrays:
             self._host_group.serve_disks(array, reply.disk_level or math.inf)
             self._answers += 1
+            if condition != _GOOD:
+                self._news[array] = self._answers
             self.served(self._host_group.disk_use)
 
     def add_to_report(self, request: registry_pb2.ReportRequest) -> None:
@@ -81,7 +84,12 @@ class DiskLoads:
             if use.volume.any():
                 rows.index.extend(use.volume.tolist())
             for array, (overloaded, nearly_full) in self._conditions.items():
-                rows.arrays.add(array=array, overloaded=overloaded, nearly_full=nearly_full)
+                if self._news[array] > self._reported:  # an old one could undo another host's
+                    rows.arrays.add(array=array, overloaded=overloaded, nearly_full=nearly_full)
+
+    def report_all(self) -> None:
+        """Report the next condition of each array, also a good one: the VRM may have restarted."""
+        self._conditions.clear()
 
     def vrm_answered(self) -> None:
         """Note that the VRM received the last report."""

@@ -34,17 +34,21 @@ class ObjectAlarm:
 
 
 class StorageAlarms:
-    """Raises alarms from the conditions that arrays state to hosts, and hosts report."""
+    """Raises alarms from the conditions that arrays state to hosts, and hosts report.
+
+    Alarms of an earlier run of the VRM last until their arrays have stated a condition.
+    """
 
     def __init__(self, core: Core) -> None:
         self._clock = core.clock
         self._load = ObjectAlarm(core, "array.load")
         self._space = ObjectAlarm(core, "datastore.space")
-        self._overloaded_s: dict[str, float] = {}  # since when, by array
-        self._nearly_full: dict[str, frozenset[str]] = {}  # datastores by array
+        self._overloaded_s = dict.fromkeys(self._load.raised, 0.0)  # since when, by array
+        #: Datastores by array; at first any array may have those with an alarm.
+        self._nearly_full = dict.fromkeys(core.reach.arrays, frozenset(self._space.raised))
 
     def apply(self, arrays: Sequence[registry_pb2.ArrayCondition]) -> None:
-        """Apply the latest conditions of arrays; none if all are good."""
+        """Apply the latest conditions of arrays, as far as they are news."""
         if not arrays:
             return
         now_s = self._clock.now()

@@ -18,23 +18,23 @@ class StorageReach:
 
     def __init__(self, hosts: Sequence[Host], arrays: Sequence[str]) -> None:
         self._hosts = hosts
-        self._arrays = tuple(arrays)
+        self.arrays = tuple(arrays)
         self._missing: dict[str, Bools] = {}  # only arrays that a host misses
         self.revision = 0
 
     def set_missed(self, host: Host, arrays: Collection[str]) -> None:
         """Record that ``host`` reaches all but these ``arrays``."""
-        missed = tuple(array for array in self._arrays if array in arrays)
+        missed = tuple(array for array in self.arrays if array in arrays)
         if missed == host.missed:
             return
         host.missed = missed
-        host.without_storage = len(missed) == len(self._arrays)
+        host.without_storage = len(missed) == len(self.arrays)
         self.count_again()
 
     def count_again(self) -> None:
         """Derive the columns from the hosts, of which there may be more."""
         self._missing = {}
-        for array in self._arrays:
+        for array in self.arrays:
             missing = np.array(
                 [array in each.missed and not each.without_storage for each in self._hosts],
                 dtype=np.bool_,
