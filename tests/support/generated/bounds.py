@@ -1,0 +1,99 @@
+"""Bounds on the figures of a service, from the truth alone and without the product's formulas."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from cluster.simulated.network.wires import KEEPALIVE_S
+from fusion.availability.services.spec import ServiceGroup
+from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
+from tests.support.generated.periods import Period, widened, within
+from tests.support.generated.truth import Guests, Truth
+
+#: Longest interval of the requests by which generated services are measured, and their time limit.
+INTERVAL_S, TIME_LIMIT_S = 1.0, 2.0
+#: Documented error of an outage: it can be measured this much too long, or be unseen if shorter.
+ERROR_S = INTERVAL_S + TIME_LIMIT_S
+
+
+def _kinds(*sorts: FaultSort, of: tuple[PartyRole, ...] = ()) -> frozenset[FaultKind]:
+    return frozenset(it for it in FaultKind if it.spec.sort in sorts or it.spec.targets[0] in of)
+
+
+_OF_NETWORKS = _kinds(FaultSort.LINK, FaultSort.UPLINK, FaultSort.SITE)
+#: Faults under which a working guest may not answer in time, since messages or writes wait.
+DELAYING = (
+    _OF_NETWORKS
+    | _kinds(FaultSort.DATASTORE, of=(PartyRole.ARRAY, PartyRole.ARRAY_NODE))
+    | {FaultKind.GUEST_NETWORK_HOG}
+)
+#: Faults that can keep measurements from being made, or from reaching the VRM.
+BLINDING = _OF_NETWORKS | _kinds(of=(PartyRole.GATEWAY, PartyRole.VRM, PartyRole.VRM_NODE))
+
+
+def interval_s(truth: Truth) -> float:
+    """Return the interval of the clients of services, by which two views may differ."""
+    intervals_s = [it.every_s for it in truth.world.datacenter.clients if it.every_s <= INTERVAL_S]
+    return max(intervals_s, default=INTERVAL_S)
+
+
+def notice_s(truth: Truth) -> float:
+    """Return the time after which the VRM shows a silence, or that reports about it are missing."""
+    return ERROR_S + 5 * truth.world.datacenter.heartbeat_interval_s
+
+
+def disturbed(truth: Truth, kinds: frozenset[FaultKind]) -> list[Period]:
+    """Return the periods of faults, until connections that they broke have been replaced."""
+    return widened(truth.faults(kinds), ERROR_S, KEEPALIVE_S + ERROR_S)
+
+
+class ServiceBounds:
+    def __init__(self, truth: Truth, name: str) -> None:
+        self._truth = truth
+        self.groups = list(self._needed_groups(name))
+
+    def outages(self) -> list[Period]:
+        """Return when no user can have had an answer."""
+        return self._truth.periods(lambda guests: any(_lacks(it, guests) for it in self.groups))
+
+    def possible_outages(self) -> list[Period]:
+        """Return when some users may have had no answer."""
+        periods = self._truth.periods(
+            lambda guests: any(_too_few(it, guests.reachable) for it in self.groups)
+        )
+        for group in self.groups:
+            for vm in group.vms:
+                silences = self._truth.silences(vm)
+                periods += [(it[0], min(it[1], it[0] + group.takeover_s)) for it in silences]
+        periods += self._silences_of_senders()
+        return widened(periods, INTERVAL_S, ERROR_S) + disturbed(self._truth, DELAYING)
+
+    def possibly_unmeasured(self) -> list[Period]:
+        """Return when requests may not have been sent, or their results not have been reported."""
+        senders = widened(self._silences_of_senders(), ERROR_S, notice_s(self._truth))
+        return senders + disturbed(self._truth, BLINDING)
+
+    def least_lost_s(self, span: Period) -> float:
+        """An outage begins up to an interval before a request, and ends for one that waits."""
+        outages = within(self.outages(), span)
+        return sum(max(to_s - from_s - ERROR_S, 0.0) for from_s, to_s in outages)
+
+    def _silences_of_senders(self) -> list[Period]:
+        """Requests between VMs prove nothing while a sender is silent itself."""
+        names = {group.over for group in self.groups}
+        requests = self._truth.world.datacenter.traffic.requests
+        senders = [it.sender for it in requests if it.traffic in names]
+        return [period for vm in senders for period in self._truth.silences(vm)]
+
+    def _needed_groups(self, name: str) -> Iterator[ServiceGroup]:
+        (service,) = (it for it in self._truth.world.datacenter.services if it.name == name)
+        for group in service.needs:
+            yield from self._needed_groups(group.service) if group.service else [group]
+
+
+def _lacks(group: ServiceGroup, guests: Guests) -> bool:
+    return _too_few(group, guests.working if group.over else guests.reachable)
+
+
+def _too_few(group: ServiceGroup, vms: frozenset[str]) -> bool:
+    return len(vms.intersection(group.vms)) < group.least

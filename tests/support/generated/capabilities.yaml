@@ -1,0 +1,457 @@
+# One entry for each capability. docs/internals/generated-datacenters.md explains the keys.
+# Entries are applied in this order, so those that add hosts or VMs come first.
+
+base:
+  share: 1
+  file:
+    datacenter: paris
+    clusters: [{name: main}]
+    hosts:
+      - &host {name: h1, cluster: main, rack: r1, cores: !one [8, 16], memory: !one [32GiB, 64GiB], boot: !one [0s, 5s, 20s]}
+      - {<<: *host, name: h2, rack: r2}
+      - {<<: *host, name: h3}
+    vms:
+      - &vm {name: web-1, cluster: main, vcpus: !one [1, 2], memory: !one [2GiB, 4GiB], boot: !one [2s, 2s, 5s, 10s], shutdown: 2s}
+      - {<<: *vm, name: web-2}
+      - {<<: *vm, name: db-1, boot: !one [2s, 5s, 10s, 25s]}
+      - {<<: *vm, name: db-2}
+      - {<<: *vm, name: cache-1}
+  faults:
+    - {fault: host_crash, target: $host, weight: 8}
+    - {fault: host_hang, target: $host}
+    - {fault: power_off, target: $host}
+    - {fault: reboot, target: $host}
+    - {fault: slow_host, target: $host, percent: !one [50, 90]}
+    - {fault: clock_offset, target: $host, offset: !one [30s, -30s]}
+    - {fault: guest_crash, target: $vm}
+    - {fault: guest_hang, target: $vm}
+    - {fault: load_burst, target: $vm, percent: 80}
+    - {fault: guest_memory_hog, target: $vm, rate: 500MiB/s}
+    - {fault: vrm_crash, weight: 2}
+    - {fault: vrm_hang}
+    - {fault: array_crash, target: san-1}
+    - {fault: array_hang, target: san-1}
+    - {fault: full_datastore, target: ds-1}
+    - {fault: partition, target: $host, planes: !one [[management], [storage], [management, storage]]}
+    - &link {fault: partition, target: !one [$host, $host, $host, san-1, vrm], direction: !one [both, both, in, out]}
+    - {<<: *link, fault: slow_link, latency: !one [50ms, 400ms, 1500ms], jitter: !one [0s, 200ms]}
+    - {<<: *link, fault: lossy_link, loss: !one [10%, 50%], duplication: !one [0%, 20%]}
+    - {<<: *link, fault: bandwidth, bandwidth: !one [1Mbit/s, 10Mbit/s]}
+    - {<<: *link, fault: flapping, down: !one [2s, 6s], up: 5s}
+  orders:
+    - [!one [vm stop $vm, vm stop $vm --mode force], vm start $vm]
+    - [vm pause $vm, vm resume $vm]
+    - [vm reboot $vm]
+    - [vm stop $vm, vm delete $vm]
+    - [vm create extra --cluster main --boot 2s --start]
+    - [host off $host --migrate, host on $host]
+    - [host reboot $host --migrate]
+    - [alarm threshold host.cpu-usage --minor 60, alarm acknowledge --all, alarm clear --all]
+
+# Hosts and VMs
+
+fourth-host:
+  share: 0.3
+  file:
+    hosts: [{<<: *host, name: h4, rack: r2, start: !one [true, true, false]}]
+
+third-database:
+  file:
+    vms: [{<<: *vm, name: db-3}]
+
+second-cluster:
+  share: 0.06
+  file:
+    clusters: [{name: other}]
+    flavours: {small: {vcpus: 1, mhz: 2000, memory: 1GiB}}
+    hosts: [{name: "x{}", cluster: other, count: 1, first: 7, rack: r1, cores: 8, memory: 16GiB}]
+    vms:
+      - !one
+        - {name: "batch-{}", cluster: other, count: 2, first: 0, flavour: small, boot: 2s}
+        - {name: "batch-{}", cluster: other, count: 1, flavours: [small], boot: 2s}
+
+added-hosts:
+  orders:
+    - [host add h9 --like $host --boot 2s]
+    - [host add h8 --like $host --boot 2s, vm migrate $vm --to h8]
+    - [host maintenance enter $host, host remove $host]
+
+shared-processes:
+  share: 0.06
+  file: {hosts_per_process: 2}
+  faults: [{fault: node_loss, target: $host}]
+
+stopped-vms:
+  file:
+    vms: [{name: !one [cache-1, web-2, db-2], start: false}]
+
+scheduled-vms:
+  share: 0.06
+  file:
+    vms: [!one [{name: cache-1, created_at: 40s}, {name: cache-1, deleted_at: 50s}]]
+
+placement:
+  share: 0.3
+  file:
+    clusters: [!some {name: main, placement: pack, limits: {memory: 90%, vcpus_per_core: 4}}]
+    vms: [{name: "[wd]*-1", initial_host: $host}]
+
+pinning:
+  share: 0.06
+  file:
+    vms: [{name: cache-1, pinned_to: $host}]
+
+workloads:
+  share: 0.3
+  file:
+    vms:
+      - name: "*"
+        workload: !one
+          - {kind: constant, percent: !one [5, 60]}
+          - {kind: sine, mean: 40, amplitude: 35, period: 2m, phase: 20s}
+          - {kind: step, levels: [{at: 0s, percent: 10}, {at: 50s, percent: 70}]}
+          - {kind: bursts, base: 5, peak: 90, mean_gap: 30s, mean_burst: 10s}
+
+processors:
+  file:
+    clusters: [!some {name: main, cpu_baseline: broadwell}]
+    hosts:
+      - {name: "*", cpu_generation: icelake, power: icelake}
+      - !some {name: "*", sockets: 2, mhz: 3000, threads_per_core: 2, nested_paging_cost: 5%,
+               dom0: {vcpus: 1, memory: 2GiB}, scheduler: {time_slice: 10ms, cache_loss: 30%}}
+    vms: [{name: $vm, mhz: 2000, cpu: !some {limit: 1500MHz, shares: 500, reservation: 500MHz, scheduling: realtime}}]
+  orders: [[vm set $vm --cpu-shares 2000]]
+
+numa:
+  file:
+    clusters: [!some {name: main, host_numa: false, guest_numa: true}]
+    hosts: [{name: "*", numa_nodes: 2}]
+    vms: [{name: web-2, numa: !one [{nodes: 1}, {cpus: 4-7}, {virtual_nodes: 1}]}]
+
+gpus:
+  not_with: [hibernation]
+  share: 0.06
+  file:
+    hosts: [{name: "*", gpus: {model: a40, passthrough: 1, shared: 1}}]
+    vms: [!one [{name: cache-1, gpu: a40, memory_reservation: 100%}, {name: cache-1, gpu: a40, gpu_shared: true, gpu_load: 30}]]
+  orders: [[vm attach web-1 --gpu a40 --shared, vm detach web-1 --gpu]]
+
+hot-plug:
+  share: 0.06
+  not_with: [skipping]
+  file:
+    vms: [{name: web-2, guest: linux, vcpus: 2, auto_scale: 2..4}]
+  orders: [[vm set db-1 --vcpus 4 --memory 6GiB]]
+
+memory:
+  file:
+    memory_profiles:
+      own: {zero: 30%, mix: {repetitive: 10%, text: 40%, code: 20%, random: 30%}, writes: [{set: 10%, rate: 20MiB/s}],
+            idle: 50%, idle_need: 20%, busy_need: 60%, intensity: 20%}
+    vms: [{name: "*", memory_profile: !one [own, database, web-server]}]
+
+overcommit:
+  file:
+    clusters: [{name: main, memory_overcommit: {ratio: 1.5}}]
+    hosts: [{name: "h*", memory: !one [14GiB, 32GiB]}]
+
+migration:
+  file:
+    clusters:
+      - name: main
+        migration: !some {compression: lz4, threads: 1, downtime: 100ms, rounds: 5, sent_limit: 2, no_convergence: give-up,
+                          skip_hot: true, rate: {floor: 1Gbit/s, step: 1Gbit/s, ceiling: 10Gbit/s}, per_host: 1, per_cluster: 2}
+    hosts: [{name: "*", migration_network: !one [1Gbit/s, 25Gbit/s]}]
+  orders:
+    - [vm migrate $vm]
+    - [vm migrate $vm, task cancel LAST]
+    - [host maintenance enter $host, !one [host maintenance exit $host, host maintenance exit $host --return]]
+
+hibernation:
+  share: 0.06
+  file:
+    starts_at: 2026-03-02 19:59
+    vms:
+      - name: cache-1
+        hibernation: !one [{at: "20:00", wake_at: "20:01"}, {idle: 1m, idle_load: 20, wake_on_request: !one ["yes", "no"]}]
+  orders: [[vm hibernate $vm, vm wake $vm]]
+
+snapshots:
+  orders:
+    - [!one [vm snapshot create $vm s, vm snapshot create $vm s --memory], vm stop $vm, vm snapshot restore $vm s]
+    - [vm snapshot create $vm t, vm snapshot delete $vm t]
+
+clones:
+  orders:
+    - [!one [vm clone $vm copy --start, vm clone $vm copy --linked]]
+    - [vm stop $vm, template create gold --from $vm, template deploy gold desk --linked --start]
+    - [vm stop $vm, template create old --from $vm, template update old --from $vm, template delete old]
+
+# Availability
+
+heartbeats:
+  file: !one
+    - {heartbeat: {misses: !one [2, 15]}}
+    - {heartbeat: {interval: 2s}, tick: 1s}
+    - {heartbeat: {detector: phi, phi: 6}}
+
+leases:
+  file:
+    storage: !one [{renewal: 2s, lease: 11s}, {renewal: 5s, lease: 15s}, {renewal: 10s, lease: 30s}]
+
+restarts:
+  share: 0.3
+  file:
+    clusters: [!some {name: main, storage_fault: restart, isolation_response: stop, restarts_per_host: 1}]
+    vms: [{name: $vm, restart_priority: !one [high, low]}]
+
+no-restarts:
+  not_with: [admission, fault-tolerance, guest-faults]
+  file: !one [{vms: [{name: $vm, ha: false}]}, {clusters: [{name: main, ha: false}]}]
+
+admission:
+  file:
+    clusters:
+      - name: main
+        admission: !one
+          - {policy: slots, tolerated_hosts: 1}
+          - {policy: percentage, cpu: 20, memory: 20}
+          - {policy: spare-hosts, hosts: [h3]}
+
+guest-faults:
+  file:
+    vms: [{name: "db-*", on_guest_fault: !one [stop, leave, failover]}]
+  faults: [{fault: guest_crash, target: db-1}]
+
+fault-tolerance:
+  share: 0.06
+  file:
+    clusters: [!some {name: main, protected_vms_per_host: 2, protected_vcpus_per_host: 6}]
+    vms: [{name: web-1, fault_tolerance: {interval: 500ms, timeout: 1500ms}}]
+  orders: [[ft switch web-1], [vm unprotect web-1, vm protect web-1 --interval 500ms --timeout 1500ms]]
+
+vrm-pair:
+  share: 0.06
+  file: {vrm: {standby: true}}
+  faults:
+    - {fault: vrm_node_crash, target: &vrm-node !one [vrm-1, vrm-1, vrm-2]}
+    - {fault: vrm_node_hang, target: *vrm-node}
+    - {fault: vrm_node_loss, target: *vrm-node}
+  orders: [[vrm switch]]
+
+# Balancing
+
+balancing:
+  file:
+    clusters:
+      - name: main
+        drs: !some {automation: manual, criterion: both, aggressiveness: 9, exceptions: [{vms: db-1, automation: "off"}],
+                    overload: mad, selection: random, destination: pack}
+      - {name: main, drs: {interval: 30s}}
+  orders:
+    - [drs set main --automation manual, drs rule add near --keep-together web-2 --keep-together db-1 --should, drs run main, drs apply --all]
+
+power-management:
+  not_with: [skipping]
+  file:
+    clusters: [{name: main, drs: {interval: 15s}, power_management: {automation: automatic, aggressiveness: 9, least_hosts: !one [1, 2]}}]
+
+rules:
+  file:
+    clusters:
+      - name: main
+        rules:
+          - !one
+            - {name: rule, kind: keep-apart, vms: "web-*", across: !one [hosts, racks], strength: !one [must, should]}
+            - {name: rule, kind: keep-together, vms: [web-2, db-1], enabled: true}
+            - {name: rule, kind: vms-to-hosts, vms: db-2, hosts: [h1, h2], strength: !one [must, should-not]}
+  orders: [[drs rule disable rule, drs rule enable rule, drs rule remove rule]]
+
+# Storage
+
+datastores:
+  file:
+    storage:
+      arrays:
+        - {name: san-1, devices: [{name: lun-1, size: 2TiB}, {name: lun-2, size: 1TiB}], datastores: [{name: ds-1, devices: [lun-1]}]}
+        - {name: san-2, iops: 10000, service_time: 1ms, standby: false, datastores: [{name: ds-2, capacity: 1TiB}]}
+    vms: [{name: "db-*", volumes: !one [[{size: 1GiB, datastore: ds-2, thin: false}], [{size: 2GiB}, {size: 1GiB, datastore: ds-2}]]}]
+  faults: [{fault: array_crash, target: san-2}]
+  orders:
+    - [datastore expand ds-1 --device lun-2]
+    - [datastore create ds-3 --array san-2 --size 100GiB, datastore delete ds-3]
+    - [datastore evacuate ds-2, datastore reopen ds-2]
+    - [volume migrate vol-00000001 ds-2]
+
+array-pairs:
+  share: 0.06
+  file: {storage: {standby: true}}
+  faults:
+    - {fault: array_node_crash, target: &array-node !one [san-1-a, san-1-a, san-1-b]}
+    - {fault: array_node_hang, target: *array-node}
+    - {fault: array_node_loss, target: *array-node}
+  orders: [[array switch san-1]]
+
+disk-loads:
+  not_with: [skipping]
+  file:
+    vms:
+      - {name: cache-1, disk: desktop, disk_device: emulated}
+      - name: "web-*"
+        volumes:
+          - size: 10GiB
+            disk: {iops: 300, rate: 2MB/s, reads: 60%, follows: !one [nothing, cpu], boot_iops: 100, boot_reads: 70%}
+            qos: !one [{total_iops: 200, total_rate: 5MB/s, weight: 2}, {read_iops: 100, write_iops: 200, read_rate: 5MB/s, write_rate: 5MB/s}]
+  faults: [{fault: lost_limits, target: $host}]
+  orders: [[volume load vol-00000001 --iops 100, volume limit vol-00000001 --weight 3]]
+
+volumes:
+  orders:
+    - [volume create data 1GiB, volume attach data $vm, volume resize data 2GiB, volume detach data $vm]
+    - [volume create logs 1GiB, volume snapshot create logs s, volume snapshot delete logs s]
+    - [volume create one 1GiB, volume create two 1GiB, volume copy one two, volume delete one]
+
+shared-volumes:
+  orders:
+    - [volume create quorum 1GiB --shared, volume attach quorum db-1, volume attach quorum web-2, volume reservation quorum register db-1]
+
+guest-clusters:
+  share: 0.06
+  not_with: [skipping]
+  file:
+    guest_clusters:
+      - {name: orders, vms: "db-*", volume: {size: 1GiB, datastore: ds-1, thin: true}, mode: !one [failover, failover, together], takeover: 5s}
+    clients: [{name: buyer, guest_cluster: orders}]
+  orders: [[guest-cluster switch orders]]
+
+# Networks
+
+host-networks:
+  share: 0.06
+  not_with: [networks]
+  file:
+    hosts: [{name: "h*", networks: [lan]}]
+    vms: [{name: $vm, nics: [{network: lan}]}]
+
+networks:
+  file:
+    networks:
+      switches: [{name: production, vlans: 1-4094, uplinks: [eth0, eth1], bonding: !one [active-backup, balanced]}]
+      subnets: [{name: lan, vlan: 10, network: 10.0.10.0/24, gateway: 10.0.10.1, reserved: [10.0.10.2-10.0.10.9]}]
+      port_groups: [{name: lan, switch: production, subnet: lan}]
+    hosts:
+      - name: "*"
+        nics: [!some {name: eth0, planes: !one [management, storage]}, {name: eth1, link: 1Gbit/s}, {name: eth2}]
+    vms: [{name: "*", nics: [{port_group: lan}]}]
+  faults:
+    - {fault: uplink_down, target: &uplink !one [$host.eth0, $host.eth*]}
+    - {fault: uplink_flapping, target: *uplink, down: !one [2s, 6s], up: 5s}
+    - {fault: slow_uplink, target: *uplink, percent: 99}
+    - {fault: switch_down, target: !one [r1, r2]}
+    - {fault: late_ports, target: "h*", delay: 5s}
+    - {fault: closed_port, target: $vm}
+    - {fault: wrong_vlan, target: $vm}
+    - {fault: blocked_clients, target: $vm}
+    - {fault: guest_network_hog, target: $vm, rate: 10Gbit/s}
+  orders:
+    - [net port down $vm, net port up $vm]
+    - [net subnet add dmz --vlan 30 --network 10.0.30.0/24, net subnet set dmz --network 10.0.30.0/23, net subnet remove dmz]
+    - [net port-group add lab --vlan 40 --switch production, net port-group set lab --sent 50Mbit/s, net port-group remove lab]
+    - [net switch add backup --uplinks eth2, net switch set backup --vlans 1-99, net switch remove backup]
+    - [net mirror add $vm --to 999 --name tap, net mirror remove tap]
+    - [net firewall add $host 'refuse migration from any', net firewall remove $host 1]
+
+port-settings:
+  share: 0.06
+  needs: [networks]
+  file:
+    networks:
+      port_groups:
+        - !some {name: lan, binding: dynamic, dhcp_isolation: true, ip_mac_binding: true, arp_suppression: true, ip_suppression: true,
+                 bandwidth: {sent: {average: 100Mbit/s, peak: 200Mbit/s, burst: 50Mbit}, received: 100Mbit/s, priority: 3, weight: 20}}
+        - !one [{name: spare, vlan: 20}, {name: spare, trunk: 20-29, native: 20}]
+      physical_switches: [{name: r1, racks: [r1]}, {name: r2, racks: [r2], connected_to: [r1], vlans: 1-4094}]
+      mirrors: [{name: span, sources: [web-1], directions: [in], to: !one [{port: db-1}, {vlan: 998}, {address: 10.0.10.5, session: 2}]}]
+      firewalls: [{hosts: [$host], rules: [{direction: in, planes: [management], peers: [vrm], action: allow}]}]
+    vms: [{name: web-2, nics: [{port_group: lan, kind: virtio, queues: 1, address: 10.0.10.99, ip_mac_binding: true}]}]
+
+security-groups:
+  share: 0.06
+  needs: [networks]
+  file:
+    security_groups:
+      - {name: db, rules: [{protocol: tcp, ports: 80}, {direction: in, protocol: tcp, ports: 5432, peer: 10.0.10.0/24, action: allow}]}
+    vms: [{name: "db-*", nics: [{port_group: lan, security_groups: [db]}]}]
+  orders:
+    - [net port set web-1 --security-group db]
+    - [net security-group add ssh, net security-group set ssh --rule 'allow tcp 22 from any', net security-group remove ssh]
+
+bulk-traffic:
+  share: 0.06
+  needs: [networks]
+  file:
+    traffic: [{name: backup, kind: bulk, from: db-1, to: web-2, rate: 50Mbit/s, size: 200MiB, packet: 1000}]
+
+# Clients and services
+
+clients:
+  share: 0.4
+  file:
+    clients:
+      - {name: user, vms: !one [all, [web-1, db-1]], every: !one [500ms, 1s, 1s, 5s]}
+      - !some {name: user, time_limit: 1s, size: 1KiB, durability: ram, port: 80, volume: 0, overwrites: true}
+
+services:
+  share: 0.8
+  file:
+    services:
+      - name: shop
+        objective: 99.9%
+        needs:
+          - !one [{any: "web-*"}, {any: "web-*", takeover: !one [3s, 15s]}, {all: "web-*"}]
+          - !one [{any: db-1}, {all: "db-*"}, {majority: "db-*"}, {at_least: 2, of: "db-*"}]
+      - !some {name: shop, wants: [{any: cache-1}]}
+  faults:
+    - {fault: gateway_crash}
+    - {fault: gateway_hang}
+    - {fault: partition, target: gateway}
+    - {fault: partition, target: $host, planes: [service]}
+
+leaders:
+  share: 0.3
+  needs: [services]
+  file:
+    services: [{name: records, needs: [!one [{primary: "db-*", takeover: !one [1s, 15s, 15s]}, {majority: "db-*", takeover: 10s}]]}]
+
+nested-services:
+  needs: [services]
+  file:
+    services: [{name: portal, needs: [{service: shop}, {any: cache-1}]}]
+
+requests-between-vms:
+  share: 0.25
+  needs: [services]
+  file:
+    traffic:
+      - {name: sql, from: !one [[web-1], [web-1, web-2]], to: [db-1], port: 5432, every: !one [500ms, 1s]}
+      - !some {name: sql, time_limit: 1s, request: 2KiB, response: 4KiB}
+    services: [{name: queries, needs: [{any: "web-*"}, {any: db-1, over: sql}]}]
+  orders: [[vm stop db-1, !one [vm migrate web-1, vm reboot web-1], vm start db-1]]
+
+# Sites
+
+second-site:
+  share: 0.03
+  not_with: [resume, skipping]
+  file:
+    second_site: !some {name: lyon, delay: 20ms, bandwidth: 10Gbit/s, loss: 1%}
+    site_groups: [{name: front, vms: "web-*", every: 30s, order: [web-1], port_groups: {}}]
+  faults:
+    - {fault: site_loss, target: !one [paris, paris, lyon]}
+    - {fault: site_partition, target: paris}
+  orders:
+    - [site test front]
+    - [site fail-over front, site fail-back front]
+    - [{fault: site_partition, target: paris}, site fail-over front --force, site discard front]
+    - [site protect --group back --vms cache-1 --every 30s]
+    - [site unprotect front, site unpair, site pair paris lyon]

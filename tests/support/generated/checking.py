@@ -1,0 +1,44 @@
+"""The run of a plan with all its oracles."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from fusion.errors import InvalidInput
+from tests.support.generated.experiment_run import run_experiment
+from tests.support.generated.findings import Findings
+from tests.support.generated.library_run import LibraryRun
+from tests.support.generated.oracles.exports import check_export
+from tests.support.generated.oracles.forecasts import check_forecast
+from tests.support.generated.oracles.records import check_record
+from tests.support.generated.oracles.skipping import check_exact_run
+from tests.support.generated.plans import Check, Plan
+from tests.support.generated.truth import recording
+
+_AFTER_THE_RUN = {
+    Check.NONE: lambda run: None,
+    Check.FORECAST: check_forecast,
+    Check.EXPORT: check_export,
+    Check.RECORD: check_record,
+    Check.EXACT_RUN: check_exact_run,
+}
+
+
+def check(plan: Plan) -> Findings:
+    findings = Findings()
+    with TemporaryDirectory() as folder, recording() as truths, findings.expecting_no_error("run"):
+        if plan.check is Check.EXPERIMENT:
+            run_experiment(plan, findings, truths, Path(folder))
+            return findings
+        try:
+            run = LibraryRun(plan, findings, truths, Path(folder))
+        except InvalidInput as refusal:
+            findings.refused["file"] = str(refusal)
+            return findings
+        with closing(run):
+            findings.reached.add("file")
+            run.play()
+            _AFTER_THE_RUN[plan.check](run)
+    return findings

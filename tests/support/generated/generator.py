@@ -1,0 +1,42 @@
+"""The plan of a seed."""
+
+from __future__ import annotations
+
+from random import Random
+
+from tests.support.generated.capabilities import Selection, capabilities
+from tests.support.generated.files import draw_file
+from tests.support.generated.plans import LAST_TASK, Check, Plan, Step
+from tests.support.generated.scripts import draw_script, insert_step
+
+_RESUME, _SHORT_SKIP, _LONG_SKIP = Step(resume=True), Step(skip_s=120), Step(skip_s=2 * 86400)
+
+#: Sorts of plans: the weight, the check, and the steps beside faults and orders.
+_SORTS = (
+    (8, Check.EXPERIMENT, ()),
+    (2, Check.FORECAST, ()),
+    (3, Check.EXPORT, ()),
+    (1, Check.EXPORT, (_RESUME,)),
+    (1, Check.RECORD, ()),
+    (1, Check.RECORD, (_SHORT_SKIP,)),
+    (1, Check.EXACT_RUN, (_SHORT_SKIP,)),
+    (3, Check.NONE, (_RESUME,)),
+    (2, Check.NONE, (_LONG_SKIP,)),
+    (1, Check.NONE, (_RESUME, _LONG_SKIP)),
+)
+
+
+def generate(seed: int) -> Plan:
+    """Return a plan with few capabilities, since one capability can hide the defect of another."""
+    random = Random(seed)
+    ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
+    selection = Selection(*("resume" if it.resume else "skipping" for it in further_steps))
+    script = draw_script(selection, random)
+    for step in further_steps:
+        insert_step(script, step, random)
+    if check is Check.EXPERIMENT:  # its file cannot name a task that does not exist yet
+        script = [step for step in script if LAST_TASK not in step.order]
+    for capability in capabilities().values():
+        if random.random() < capability.share:
+            selection.add(capability)
+    return Plan(draw_file(selection.capabilities, random), tuple(script), check)

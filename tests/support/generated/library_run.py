@@ -1,0 +1,217 @@
+"""A run of a plan with the library."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+from cluster import Datacenter
+from cluster.api.errors import SimulationFailed, Unreachable, WaitTimeout
+from cluster.api.operations.tasks import ENDED
+from cluster.api.orders.reading import read_order
+from cluster.rpc.v1.vrm_pb2 import Task
+from cluster.simulated.invariants.settling import settling_s
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.errors import FusionError
+from tests.support.generated.bounds import notice_s
+from tests.support.generated.findings import Findings
+from tests.support.generated.oracles.agreement import TOTALS, Inspector
+from tests.support.generated.oracles.healing import remains
+from tests.support.generated.oracles.services import check_gap, check_launch, check_lost_time
+from tests.support.generated.plans import LAST_TASK, Plan, Step
+from tests.support.generated.truth import Truth
+
+#: Time between two readings of the status.
+_LOOK_S = 4.0
+#: Time for which an order waits for the order before it, on which it may depend.
+_ORDER_S = 40.0
+#: A skip is given up after this much exact time, since days of it would take an hour.
+_MOST_EXACT_S = 240.0
+#: Collections of the library that no oracle reads otherwise.
+_COLLECTIONS = (
+    *("arrays", "clusters", "datastores", "failovers", "faults", "ft_pairs", "guest_clusters"),
+    *("migrations", "templates", "volumes"),
+)
+
+
+class _NotQuiet(Exception):
+    """A datacenter has work all the time."""
+
+
+class LibraryRun:
+    """Takes the steps of a plan, and inspects the views between them."""
+
+    def __init__(
+        self, plan: Plan, findings: Findings, truths: dict[SimulatedWorld, Truth], folder: Path
+    ) -> None:
+        self.plan, self.findings, self.truths, self.folder = plan, findings, truths, folder
+        #: Names of accepted orders, by their tasks.
+        self._orders: dict[str, str] = {}
+        self._last_task = ""
+        self._figures: dict[tuple[str, str], float] = {}
+        self._launch(plan.file)
+
+    def play(self, *, skipping: bool = True) -> None:
+        for step in self.plan.script:
+            self.wait(step.after_s)
+            if step.fault:
+                self._inject(step)
+            elif step.order:
+                self._order(step.order)
+            elif step.resume:
+                self._resume()
+            elif skipping:
+                self._skip(step.skip_s)
+            else:
+                self.dc.run(step.skip_s)
+            self._inspect(with_metrics=True)
+        self._heal()
+        self._check_orders()
+        self._check_figures()
+        self.dc.check()
+
+    def wait(self, duration_s: float) -> None:
+        until_s = self.dc.now + duration_s
+        while (left_s := until_s - self.dc.now) > 1e-6:
+            self.dc.run(min(left_s, _LOOK_S))
+            self._inspect(with_metrics=False)
+
+    def lost_times(self) -> dict[str, float]:
+        return {row["name"]: row["lost_s"] for row in self.dc.services.to_dicts()}
+
+    def close(self) -> None:
+        self.dc.close()
+
+    def _launch(self, source: Any) -> None:
+        self.dc = Datacenter.simulate(source)
+        self.truth = self.truths[self.dc._driver.world]
+        self._inspector = Inspector(self.findings, self.truth)
+        self._began_s, self._at_launch = self.dc.now, self._inspector.views.services()
+        check_launch(self.findings, self.truth, self._at_launch)
+
+    def _inspect(self, *, with_metrics: bool) -> None:
+        with self.dc._driver.turn():
+            self._inspector.inspect(with_metrics=with_metrics)
+        for name in _COLLECTIONS if with_metrics else ():
+            with suppress(Unreachable):  # the inspector has checked whether the VRM must answer
+                getattr(self.dc, name).to_dicts()
+        if any(step.resume for step in self.plan.script):
+            self._figures |= self._read_figures()  # their sources may be dead at the save
+
+    @contextmanager
+    def _counting_refusal(self, kind: str) -> Iterator[None]:
+        try:
+            yield
+        except SimulationFailed:
+            raise
+        except FusionError as refusal:
+            self.findings.refused[kind] = str(refusal)
+
+    def _inject(self, step: Step) -> None:
+        with self._counting_refusal(step.fault):
+            targets = [step.target] if step.target else []
+            self.dc.fault(step.fault, *targets, duration=step.lasts_s or None, **step.options)
+            self.findings.reached.add(step.fault)
+
+    def _order(self, text: str) -> None:
+        if self._last_task and LAST_TASK not in text:
+            with suppress(WaitTimeout):
+                self.dc.wait_until(self._is_idle, timeout=_ORDER_S, every=1)
+        order = read_order(text.replace(LAST_TASK, self._last_task or "none"))
+        with self._counting_refusal(order.name):
+            answer = self.dc._driver.do(order.send)
+            if isinstance(answer, Task) and answer.id != self._last_task:
+                self._orders[answer.id], self._last_task = order.name, answer.id
+            else:
+                self.findings.reached.add(order.name)
+            if order.name.startswith("site"):  # its task may be at the other site
+                self.wait(20)
+
+    def _is_idle(self) -> bool:
+        tasks = self.dc.tasks.to_dicts()
+        return all(it["status"] in ENDED for it in tasks if it["id"] == self._last_task)
+
+    def _skip(self, duration_s: float) -> None:
+        driver, loop = self.dc._driver, self.truth.world.loop
+        run_slice, until_s = driver.run_slice, loop.now_s - loop.skipped_s + _MOST_EXACT_S
+
+        def run_limited_slice(*arguments: Any) -> None:
+            if loop.now_s - loop.skipped_s > until_s:
+                raise _NotQuiet
+            run_slice(*arguments)
+
+        try:
+            with mock.patch.object(driver, "run_slice", run_limited_slice):
+                skipped_s = self.dc.run(duration_s, skip_quiet=True).skipped_s
+        except _NotQuiet:
+            self.findings.refused["skip"] = "the datacenter does not become quiet"
+            self.dc.faults.heal()  # they may last as long as the skip
+            return
+        if skipped_s:
+            self.findings.reached.add("skip of days" if skipped_s > 86400 else "skip")
+
+    def _resume(self) -> None:
+        before = self._figures | self._read_figures()
+        state = self.dc.save_state(self.folder / "state")
+        self.dc.close()
+        self._launch(state)
+        self.findings.reached.add("resume")
+        after = self._read_figures()
+        for key, value in before.items():
+            holds = after.get(key, 0) >= value - 1e-6
+            self.findings.expect("resume.figures", holds, f"{key}: {value}, then {after.get(key)}")
+
+    def _read_figures(self) -> dict[tuple[str, str], float]:
+        """Return the figures that only grow, as far as their sources answer."""
+        figures = {}
+        for collection, keys in (
+            (self.dc.services, TOTALS),
+            (self.dc.clients, ("requests", "answered", "failed", "longest_gap_s")),
+        ):
+            with suppress(Unreachable):
+                rows = collection.to_dicts()
+                figures |= {(row["name"], key): row[key] or 0 for row in rows for key in keys}
+        return figures
+
+    def _heal(self) -> None:
+        while len(self.dc.faults):
+            self.wait(_LOOK_S)
+        until_s = self.dc.now + settling_s(self.truth.world.datacenter)
+        self.wait(notice_s(self.truth))
+        while self.dc.now < until_s and not self._has_settled():
+            self.wait(_LOOK_S)
+        self._inspect(with_metrics=True)
+        for oracle, wrong in remains(self.dc, self.truth, self.plan).items():
+            self.findings.expect(oracle, not wrong, f"at {self.dc.now} s: {'; '.join(wrong)}")
+
+    def _has_settled(self) -> bool:
+        if self.dc.now < self.truth.changed_s + notice_s(self.truth):
+            return False
+        try:
+            return not any(remains(self.dc, self.truth, self.plan).values())
+        except Unreachable:
+            return False
+
+    def _check_orders(self) -> None:
+        is_disturbed = any(step.fault or step.resume for step in self.plan.script)
+        for task in self.dc.tasks.to_dicts():
+            if (order := self._orders.get(task["id"])) is None:
+                continue
+            if task["status"] == "succeeded":
+                self.findings.reached.add(order)
+            else:
+                self.findings.refused[order] = f"{task['status']}: {task['reason']}"
+            if not is_disturbed:
+                self.findings.expect("order", task["status"] != "failed", f"{order}: {task}")
+
+    def _check_figures(self) -> None:
+        span = self._began_s, self.dc.now
+        for row in self.dc.services.to_dicts():
+            before = self._at_launch[row["name"]]
+            added = {it: row.get(it, 0) - before.get(it, 0) for it in ("lost_s", "unmeasured_s")}
+            check_lost_time(self.findings, self.truth, row["name"], span, **added)
+        for row in self.dc.clients.to_dicts():
+            check_gap(self.findings, self.truth, row["name"], row["longest_gap_s"] or 0.0, span)

@@ -1,0 +1,1 @@
+"""Oracles, one file for each subject. ``findings.py`` has the claim of each."""

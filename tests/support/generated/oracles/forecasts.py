@@ -1,0 +1,41 @@
+"""Forecasts of crashes against the same crashes."""
+
+from __future__ import annotations
+
+from tests.support.generated.bounds import ERROR_S, notice_s
+from tests.support.generated.library_run import LibraryRun
+from tests.support.generated.periods import longest_s, within
+
+
+def check_forecast(run: LibraryRun) -> None:
+    """Crash the fullest host. Of four hosts, another one is dead by then."""
+    hosts = [it for it in run.dc.hosts.to_dicts() if it["state"] == "normal"]
+    hosts.sort(key=lambda it: it["vms"])
+    if len(hosts) > 3:
+        run.dc.fault("host_crash", hosts[0]["name"])
+        run.wait(2 * run.truth.world.datacenter.lease_s + 45)
+    _compare(run, hosts[-1]["name"])
+
+
+def _compare(run: LibraryRun, host: str) -> None:
+    dc, truth, findings = run.dc, run.truth, run.findings
+    forecast = dc.forecast("host_crash", host)
+    began_s, before = dc.now, {it["name"]: it for it in dc.services.to_dicts()}
+    dc.fault("host_crash", host)
+    # The forecast is the middle one of its tries, so it can be at one end of their spread.
+    error_s = 2 * forecast.spread_s + ERROR_S
+    ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
+    run.wait(max([20, *filter(None, ends_s)]) + error_s + notice_s(truth))
+    for vm in (it for it in forecast.vms if it.restarts_on and not it.down_already):
+        real_s = longest_s(within(truth.stops(vm.vm), (began_s, dc.now)))
+        state = dc.hosts[vm.restarts_on].state
+        holds = state != "faulty" and abs(vm.runs_after_s - real_s) <= error_s
+        findings.expect("forecast.vms", holds, f"{vm.to_dict()}: took {real_s} s, host {state}")
+    told = {it.service: it.lost_s for it in forecast.services}
+    for row in dc.services.to_dicts():
+        name = row["name"]
+        if before[name]["answered_share"] == 1:
+            told_s, real_s = told.get(name, 0.0), row["lost_s"] - before[name]["lost_s"]
+            holds = row["state"] == "down" if told_s is None else abs(told_s - real_s) <= error_s
+            message = f"{name} without {host}: forecast {told_s}, lost {real_s} s, {row['state']}"
+            findings.expect("forecast.services", holds, message)

@@ -1,0 +1,76 @@
+"""The state of a datacenter after all faults have ended."""
+
+from __future__ import annotations
+
+from cluster import Datacenter
+from cluster.api.operations.rows import Row
+from cluster.api.operations.tasks import ENDED
+from fusion.availability.services.spec import groups_of
+from tests.support.generated.plans import Plan
+from tests.support.generated.truth import Truth
+
+#: Alarms about loads and room, of which the truth has nothing.
+_OF_CAPACITY = ("-usage", "cluster.reserve", "drs.unbalanced", "vm.scaling", "host.swapping")
+#: Alarms that last while their VM does not work.
+_OF_STOPPED_VMS = ("vm.halted", "vm.failover.gave-up", "vm.failover.waits", "vm.guest-fault")
+#: Orders and keys of the file after which a VM need not run.
+_STOPPING_ORDERS = ("vm stop", "vm pause", "vm hibernate", "vm snapshot restore")
+_STOPPING_KEYS = {"start", "ha", "hibernation", "on_guest_fault"}
+
+
+def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
+    """Return all that is still wrong, by oracle."""
+    tasks, vms = dc.tasks.to_dicts(), dc.vms.to_dicts()
+    failed = {it["kind"] for it in tasks if it["status"] == "failed"}  # alarms until the next order
+    alarms = [it for it in dc.alarms.to_dicts() if it["name"] not in failed]
+    return {
+        "healed.tasks": [str(it) for it in tasks if it["status"] not in ENDED],
+        "healed.vms": [
+            f"{it['name']} is {it['state']}" for it in vms if not _is_right(it, truth, plan)
+        ],
+        "healed.alarms": [
+            f"{it['name']}: {it['message']}" for it in alarms if not _has_cause(it, dc, truth, plan)
+        ],
+    }
+
+
+def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
+    name = vm["name"]
+    if vm["state"] == "running":
+        return name in truth.now.working or (name in truth.now.running and _is_left(name, plan))
+    if name in truth.now.running:
+        return vm["copy"]  # it runs at the other site
+    return vm["state"] in ("stopped", "paused", "hibernated") and _may_rest(name, plan)
+
+
+def _is_left(vm: str, plan: Plan) -> bool:
+    return any(it["name"] == vm and it.get("on_guest_fault") == "leave" for it in plan.file["vms"])
+
+
+def _may_rest(vm: str, plan: Plan) -> bool:
+    written = next((it for it in plan.file["vms"] if it["name"] == vm), None)
+    return (
+        written is None  # a clone, which need not be started
+        or not _STOPPING_KEYS.isdisjoint(written)
+        or any(cluster.get("ha") is False for cluster in plan.file.get("clusters", ()))
+        or any(it.order.startswith(_STOPPING_ORDERS) and vm in it.order for it in plan.script)
+    )
+
+
+def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
+    name, datacenter = alarm["name"], truth.world.datacenter
+    if name in _OF_STOPPED_VMS:
+        return alarm["vm"] not in truth.now.working
+    if name.startswith("service."):
+        groups = groups_of(alarm["object"], datacenter.services)
+        return any(not truth.now.reachable.issuperset(group.vms) for group in groups)
+    if name.startswith("guest-cluster."):
+        return any(not truth.now.working.issuperset(it.members) for it in datacenter.clients)
+    if name == "mirror.incomplete":
+        hosts = {it["name"]: it["host"] for it in dc.vms.to_dicts()}
+        return hosts.get("web-1") is None or hosts.get("web-1") != hosts.get("db-1")
+    if name == "vm.unprotected":
+        return alarm["vm"] not in truth.now.working
+    if name == "site.overtaken":
+        return any(it.order.startswith("site fail-over") for it in plan.script)
+    return name.endswith(_OF_CAPACITY)

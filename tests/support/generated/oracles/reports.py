@@ -1,0 +1,90 @@
+"""The report of an experiment against the truth."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster.files.datacenter_json import to_json
+from cluster.tools.chaos import report
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.repetition import read_repetition, write_repetition
+from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
+from tests.support.generated.bounds import DELAYING, ServiceBounds, disturbed, notice_s
+from tests.support.generated.findings import Findings
+from tests.support.generated.oracles.services import check_gap, check_lost_time
+from tests.support.generated.periods import Period, covers, longest_s, within
+from tests.support.generated.truth import Truth
+
+#: Lost time that generated experiments allow.
+ALLOWED_S = 10
+
+
+def span_of(run: Run) -> Period:
+    return run.began_s, run.began_s + run.looks[-1].at_s
+
+
+def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
+    run, span = evidence.run, span_of(evidence.run)
+    for it in run.services:
+        check_lost_time(
+            findings,
+            truth,
+            it.name,
+            span,
+            lost_s=it.lost_s,
+            unmeasured_s=getattr(it, "unmeasured_s", 0),
+        )
+    for client in run.clients:
+        if client.longest_gap_s is not None:
+            check_gap(findings, truth, client.name, client.longest_gap_s, span)
+    _check_recovery_time(findings, truth, run)
+    _check_gauges(findings, truth, run)
+    if evidence.verdict.judgement is Judgement.PASS:
+        missed = [it.name for it in run.faults if it.missed or not it.observed]
+        lost_s = [ServiceBounds(truth, it.name).least_lost_s(span) for it in run.services]
+        holds = not missed and all(it <= ALLOWED_S for it in lost_s)
+        findings.expect("report.verdict", holds, f"passed; lost {lost_s}, without effect {missed}")
+
+
+def check_read_back(findings: Findings, loaded: Loaded, evidence: Evidence, folder: Path) -> None:
+    with findings.expecting_no_error("read-back"):
+        report.write(evidence, folder)
+        write_repetition(loaded, evidence, folder)
+        again = read_repetition(folder).loaded
+        findings.expect("read-back", again.experiment == loaded.experiment, str(again.experiment))
+        is_same = to_json(again.datacenter) == to_json(loaded.datacenter)
+        findings.expect("read-back", is_same, "the report has another datacenter")
+
+
+def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
+    if (rto_s := run.outcomes.get("rto_s")) is None:
+        return
+    stops = []
+    for failover in (it for it in run.recoveries if it.outcome == "running"):
+        phases_s = [length_s for phase, length_s in failover.phases if "answer" not in phase]
+        booting_s = run.began_s + failover.began_s + sum(phases_s) - 1.0
+        stops += [it for it in truth.stops(failover.vm) if it[0] < booting_s < it[1]]
+    # A VM that was booting or paused is lost only when a fault strikes it.
+    struck_s = [run.began_s + it.began_s for it in run.faults]
+    losses = [
+        (max([from_s, *(at_s for at_s in struck_s if at_s < to_s)]), to_s) for from_s, to_s in stops
+    ]
+    message = f"rto_s is {rto_s}; the restarted guests did not work in {stops}"
+    if stops:
+        findings.expect("report.rto", rto_s >= longest_s(losses) - truth.error_s, message)
+    # Behind a cut link, a guest runs on after its last sign of life.
+    if stops and not within(disturbed(truth, DELAYING), span_of(run)):
+        findings.expect("report.rto", rto_s <= longest_s(stops) + 2 * truth.error_s, message)
+
+
+def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
+    outages = [ServiceBounds(truth, it.name).outages() for it in run.services]
+    for look in run.looks:
+        at_s = run.began_s + look.at_s
+        around = at_s - notice_s(truth), at_s + 1.0
+        if count := look.values.get("vms_running"):
+            fewer = truth.periods(lambda guests, count=count: len(guests.running) < count)
+            findings.expect("report.gauges", not covers(fewer, around), f"{count} VMs at {at_s} s")
+        if any(covers(it, around) for it in outages):
+            share = look.values.get("service_up_share")
+            findings.expect("report.gauges", not share, f"service_up_share {share} at {at_s} s")

@@ -1,0 +1,65 @@
+"""Scripts of faults and orders. They are drawn before the file, which then gets what they need."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+from fusion.chaos.faults.kinds import FaultKind
+from tests.support.generated.capabilities import Choices, Selection, capabilities
+from tests.support.generated.plans import LAST_TASK, Step
+
+
+def draw_script(selection: Selection, random: Random) -> list[Step]:
+    """Return faults among sequences of orders, and add their capabilities to ``selection``."""
+    faults, sequences = random.choice([(0, 4), (1, 2), (2, 2), (2, 1), (3, 1), (3, 0)])
+    script = list(_draw_orders(sequences, selection, random))
+    for fault in _draw_faults(faults, selection, random):
+        script.insert(random.randint(0, len(script)), fault)
+    if script and random.random() < 0.3:  # measurements have only just begun then
+        script[0] = replace(script[0], after_s=0)
+    return script
+
+
+def insert_step(script: list[Step], step: Step, random: Random) -> None:
+    """Put a skip or a resume behind a fault if there is one, at a random phase of a second."""
+    places = [index + 1 for index, it in enumerate(script) if it.fault]
+    place = random.choice(places or range(len(script) + 1))
+    after_s = random.choice([1, 8, 15]) + random.choice([0, 0, 0.25, 0.5, 0.999])
+    script.insert(place, replace(step, after_s=after_s))
+    if places and step.skip_s and script[place - 1].lasts_s and random.random() < 0.5:
+        script[place - 1] = replace(script[place - 1], lasts_s=step.skip_s)
+
+
+def fault_step(entry: Mapping[str, Any], random: Random) -> Step:
+    """Return a step for one of the ``faults`` of a capability."""
+    options = Choices(random).choose_all(entry)
+    kind, target = FaultKind(options.pop("fault")), options.pop("target", "")
+    options.pop("weight", None)
+    lasts_s = random.choice([3, 12, 20, 40]) if kind.spec.has_duration else 0
+    return Step(random.choice([0.5, 1, 3, 6.25, 15]), kind.value, target, lasts_s, options)
+
+
+def _draw_faults(count: int, selection: Selection, random: Random) -> Iterator[Step]:
+    table = [(it, entry) for it in capabilities().values() for entry in it.faults]
+    weights = [entry.get("weight", 1) for _, entry in table]
+    for capability, entry in random.choices(table, weights, k=count):
+        if selection.add(capability):
+            yield fault_step(entry, random)
+
+
+def _draw_orders(count: int, selection: Selection, random: Random) -> Iterator[Step]:
+    table = [(it, sequence) for it in capabilities().values() for sequence in it.orders]
+    for capability, sequence in random.sample(table, count):
+        if not selection.add(capability):
+            continue
+        orders = Choices(random).choose_all(sequence)
+        if len(orders) > 1 and random.random() < 0.2:  # leaves states such as maintenance mode
+            orders.pop()
+        for order in orders:
+            if isinstance(order, dict):  # a fault, without which the next orders do nothing
+                yield replace(fault_step(order, random), lasts_s=20)
+            else:
+                yield Step(0 if LAST_TASK in order else random.choice([1, 3, 3, 10]), order=order)

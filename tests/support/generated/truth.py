@@ -1,0 +1,123 @@
+"""Facts of a simulated world: the guests that executed, and those that clients could reach.
+
+They are read from the hosts. Nothing here depends on the gateway or the VRM, which measure.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
+from itertools import pairwise
+from typing import NamedTuple
+from unittest import mock
+
+from cluster.runtime.parties import GATEWAY
+from cluster.simulated.invariants.scene import Scene
+from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import SERVICE_PORT
+from fusion.vms.states import VmState
+from tests.support.generated.periods import Period, within
+
+ALWAYS = (-math.inf, math.inf)
+
+
+class Guests(NamedTuple):
+    """Names of VMs at one instant."""
+
+    #: Their hosts work, and run them.
+    running: frozenset[str] = frozenset()
+    #: Of these, the guests that neither hang nor have crashed.
+    working: frozenset[str] = frozenset()
+    #: Of these, the ones that no port and no partition keeps from clients.
+    reachable: frozenset[str] = frozenset()
+
+
+class Truth:
+    """The guests of a world over time, at all its sites."""
+
+    def __init__(self, world: SimulatedWorld) -> None:
+        self.world = world
+        #: Ports and partitions are read at each heartbeat, so their instants can be this late.
+        self.error_s = world.datacenter.heartbeat_interval_s
+        self._changes = [(-math.inf, Guests())]
+        self._by_site: dict[SimulatedWorld, Guests] = {}
+
+    @property
+    def now(self) -> Guests:
+        return self._changes[-1][1]
+
+    @property
+    def changed_s(self) -> float:
+        return self._changes[-1][0]
+
+    def read(self, scene: Scene) -> None:
+        self._by_site[scene.world] = _guests_of(scene)
+        by_field = zip(*self._by_site.values(), strict=True)
+        guests = Guests(*(frozenset().union(*names) for names in by_field))
+        if guests != self.now:
+            self._changes.append((scene.now_s, guests))
+
+    def periods(self, holds: Callable[[Guests], bool]) -> list[Period]:
+        """Return when ``holds`` was true. A period that lasts has an infinite end."""
+        pairs = pairwise([*self._changes, (math.inf, Guests())])
+        return within([(from_s, to_s) for (from_s, it), (to_s, _) in pairs if holds(it)], ALWAYS)
+
+    def silences(self, vm: str) -> list[Period]:
+        return self.periods(lambda guests: vm not in guests.reachable)
+
+    def stops(self, vm: str) -> list[Period]:
+        return self.periods(lambda guests: vm not in guests.working)
+
+    def faults(self, kinds: Collection[FaultKind] = frozenset(FaultKind)) -> list[Period]:
+        """Return the periods of the faults of these kinds."""
+        spans = [it for site in self.world.sites for it in site.faults if it.fault.kind in kinds]
+        return [(it.began_s, math.inf if it.ended_s is None else it.ended_s) for it in spans]
+
+
+@contextmanager
+def recording() -> Iterator[dict[SimulatedWorld, Truth]]:
+    """Record the truth of all worlds of the block, whenever their invariants are checked."""
+    truths: dict[SimulatedWorld, Truth] = {}
+    update = Scene.update
+
+    def update_and_record(scene: Scene, *, full: bool = False) -> None:
+        update(scene, full=full)
+        if scene.regular or scene.instances_changed or scene.reshaped:
+            first = scene if scene.is_first_site or scene.other is None else scene.other
+            truths.setdefault(first.world, Truth(first.world)).read(scene)
+
+    with mock.patch.object(Scene, "update", update_and_record):
+        yield truths
+
+
+def _guests_of(scene: Scene) -> Guests:
+    running, working, reachable = set(), set(), set()
+    cut_off = set(_cut_off_from_clients(scene.world))
+    for process in scene.processes():
+        agent, view = process.agent, process.view
+        if agent is None or view is None or not process.answers:
+            continue
+        faulty = agent._host_group.guest_faults._domains.faulty  # also those not yet detected
+        for row, name in enumerate(view.vms.names):
+            host, number = int(view.vms.host_row[row]), int(view.vms.number[row])
+            if view.vms.state_of(row) not in (VmState.RUNNING, VmState.MIGRATING):
+                continue
+            running.add(name)
+            if (host, number) in faulty:
+                continue
+            working.add(name)
+            is_admitted = not agent.switches.enabled or agent.switches.admits(number, SERVICE_PORT)
+            if is_admitted and view.hosts.names[host] not in cut_off:
+                reachable.add(name)
+    return Guests(frozenset(running), frozenset(working), frozenset(reachable))
+
+
+def _cut_off_from_clients(world: SimulatedWorld) -> Iterator[str]:
+    for fault in (span.fault for span in world.faults if span.ended_s is None):
+        if fault.kind is FaultKind.PARTITION and "service" in fault.parameters.planes:
+            if GATEWAY in fault.targets:
+                yield from fault.parameters.peers
+            if GATEWAY in fault.parameters.peers:
+                yield from fault.targets
