@@ -33,6 +33,8 @@ These are all Prometheus metrics of a datacenter. Every process serves its own a
   do so have a gap while time is paused.
 - **A dead host has no metrics**, because its agent serves them. The VRM serves what must stay
   visible then.
+- **A collector that fails** loses only its own metrics. Its process logs the error once, as
+  `a collector of metrics has failed`.
 """
 
 #: Title, pattern of names and introduction of each section. The last pattern that matches counts.

@@ -8,6 +8,7 @@ import pytest
 from hypothesis import settings
 
 pytest_plugins = [
+    "tests.support.collector_failures",
     "tests.support.launch_world",
     "tests.support.recorded_times",
     "tests.support.run_notes",

@@ -190,9 +190,11 @@ def _report_replay(shown: Shown) -> dict[str, Any] | None:
         output.warning("; ".join([text, *reasons]))
     for rule, reason in replay.failed_rules.items():
         output.warning(f"the rule {rule} has gaps: {reason}")
+    for reason in replay.failed_collectors:
+        output.warning(f"metrics are missing, since a collector has failed: {reason}")
     more = {"expected_digest": recorded.digest, "the_same": the_same, "cached": shown.kept}
     keys = ("digest", "simulated_s", "interval_s", "scrapes", "samples", "alerts", "failed_rules")
-    return {key: getattr(replay, key) for key in keys} | more
+    return {key: getattr(replay, key) for key in (*keys, "failed_collectors")} | more
 
 
 @observe.command("write")

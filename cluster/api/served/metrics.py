@@ -22,6 +22,7 @@ from cluster.programs.overview import rows_for_metrics
 from cluster.runtime.parties import LAUNCHER, VRM, VRM_NODES
 from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
 from cluster.telemetry.metrics.discovery import Target, discovery
+from cluster.telemetry.metrics.failures import CollectorGuard, ScrapeDropped
 from cluster.telemetry.metrics.programs import ProgramMetrics
 
 #: Wall time after which a scrape of a party that hangs is dropped; its client has gone by then.
@@ -34,6 +35,7 @@ class SiteMetrics:
     def __init__(self, entrance: SiteEntrance, threads: Threads, numbers: dict[str, int]) -> None:
         self.ports = PartyPorts(partial(_MetricsPort, self, threads), numbers)
         self._entrance = entrance
+        self._guard = CollectorGuard()
         #: Returns the name of an experiment that runs beside the datacenter, if any.
         self.experiment: Callable[[], str] = str
         self._targets = SiteTargets(
@@ -46,11 +48,11 @@ class SiteMetrics:
             site = self._entrance.site
             if party in (VRM, *VRM_NODES) and site.vrm is not None and site.vrm_facts is not None:
                 site.vrm.update_view()
-            found = [metric for each in self._collectors(party) for metric in each.collect()]
+            found = list(self._guard.collect(each.collect for each in self._collectors(party)))
         simulation = self._entrance.simulation
         if party == LAUNCHER and site is simulation.world:  # the world need not wait for this
             read = partial(rows_for_metrics, simulation.run_folder)
-            found += ProgramMetrics(site.datacenter.name, read).collect()
+            found += self._guard.collect([ProgramMetrics(site.datacenter.name, read).collect])
         return found
 
     def discovery(self) -> str:
@@ -75,7 +77,7 @@ class SiteMetrics:
 
     @contextmanager
     def _holding(self, party: str) -> Iterator[None]:
-        """Hold the world once ``party`` is awake. Raises ``OSError``, which ends the connection."""
+        """Hold the world once ``party`` is awake. Raises ``ScrapeDropped``."""
         simulation, give_up_s = self._entrance.simulation, time.monotonic() + _SILENT_S
         try:
             while time.monotonic() < give_up_s:
@@ -85,8 +87,8 @@ class SiteMetrics:
                         return
                 time.sleep(5 * STEP_S)
         except Closed as closed:
-            raise ConnectionAbortedError from closed
-        raise ConnectionAbortedError
+            raise ScrapeDropped from closed
+        raise ScrapeDropped
 
 
 def _party_of(target: SimulatedTarget) -> str:

@@ -28,6 +28,7 @@ from cluster.runtime.hooks import Question
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
 from cluster.telemetry.metrics.discovery import Target
+from cluster.telemetry.metrics.failures import collect_all
 from fusion.base import seeds
 
 Follow = Callable[[LoggedStore], None]
@@ -56,8 +57,7 @@ class _PresentRole(Collector):
         self.apply_faults.answer_with(_no_faults)
 
     def collect(self) -> Iterator[Metric]:
-        for collector in self.collectors:
-            yield from collector.collect()
+        return collect_all(each.collect for each in self.collectors)
 
 
 class _NodeActor(RoleActor):

@@ -6,15 +6,17 @@ import socket
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from socketserver import TCPServer
 from typing import Any
 
-from prometheus_client import CollectorRegistry, ProcessCollector
+from prometheus_client import ProcessCollector
 from prometheus_client.registry import Collector
 
 from cluster.live.network.tls import Tls
 from cluster.telemetry.metrics import exposition
+from cluster.telemetry.metrics.failures import CollectorGuard
 from fusion.errors import FusionError
 
 _IDLE_S = 60.0  # connections without a request for this time are closed
@@ -37,13 +39,13 @@ class Exporter:
         Collectors and ``discovery`` are called from threads of the exporter. With
         ``of_process``, the page also has the processor time and memory of this process.
         """
-        registry = CollectorRegistry()
-        if of_process:
-            ProcessCollector(registry=registry)
-        for collector in collectors:
-            registry.register(collector)
+        own = [ProcessCollector(registry=None)] if of_process else []
+        parts, guard = (
+            [partial(exposition.texts, it) for it in (*own, *collectors)],
+            CollectorGuard(),
+        )
         host, _, port = address.rpartition(":")
-        handler = _handler(registry, discovery)
+        handler = _handler(lambda: b"".join(guard.collect(parts)), discovery)
         try:
             self._server = _Server((host, int(port)), handler)
         except OSError as error:
@@ -104,7 +106,7 @@ class _Server(HTTPServer):
 
 
 def _handler(
-    registry: CollectorRegistry, discovery: Callable[[], str] | None
+    page: Callable[[], bytes], discovery: Callable[[], str] | None
 ) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
@@ -113,7 +115,7 @@ def _handler(
         def do_GET(self) -> None:
             path = self.path.partition("?")[0]
             if path == "/metrics":
-                self._answer(200, exposition.CONTENT_TYPE, exposition.page(registry))
+                self._answer(200, exposition.CONTENT_TYPE, page())
             elif path == "/discovery" and discovery is not None:
                 self._answer(200, "application/json", discovery().encode())
             else:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any, NoReturn, TypeVar
 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
@@ -34,8 +34,16 @@ class Published(Services):
 
     def figures(self) -> list[tuple[Render, Any]]:
         """Return all metrics as they are now, to be rendered later."""
-        return [(render, _copy(read())) for render, read in self._metrics]
+        return [_read(render, read) for render, read in self._metrics]
 
 
-def _copy(figures: Any) -> Any:
-    return dict(figures) if isinstance(figures, Mapping) else figures
+def _read(render: Render, read: Callable[[], Any]) -> tuple[Render, Any]:
+    try:
+        figures = read()
+    except Exception as failure:  # it must not end the VRM; the scrape logs it
+        return _raise, failure
+    return render, dict(figures) if isinstance(figures, Mapping) else figures
+
+
+def _raise(_: str, failure: Exception) -> NoReturn:
+    raise failure

@@ -31,17 +31,23 @@ class LabelSet(dict[str, str]):
 
 def page(collector: Collector) -> bytes:
     """Return all metrics of ``collector`` (or a registry) in text format."""
-    return b"".join(part for metric in collector.collect() for part in _written(metric))
+    return b"".join(texts(collector))
+
+
+def texts(collector: Collector) -> Iterable[bytes]:
+    """Yield the parts of its page, each of whole lines."""
+    for metric in collector.collect():
+        yield from _written(metric)
 
 
 def _written(metric: Metric) -> Iterable[bytes]:
-    texts = [one.labels.text for one in metric.samples if isinstance(one.labels, LabelSet)]
-    if not texts or len(texts) < len(metric.samples):
+    labels = [one.labels.text for one in metric.samples if isinstance(one.labels, LabelSet)]
+    if not labels or len(labels) < len(metric.samples):
         yield generate_latest(_Only(metric))
         return
     yield generate_latest(_Only(Metric(metric.name, metric.documentation, metric.type)))
     # Prometheus accepts numbers as Python writes them, including inf and nan.
-    samples = zip(metric.samples, texts, strict=True)
+    samples = zip(metric.samples, labels, strict=True)
     yield "".join([f"{one.name}{text} {one.value}\n" for one, text in samples]).encode()
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
+from functools import partial
 from itertools import accumulate
 from typing import Any, NamedTuple
 
@@ -17,6 +18,7 @@ from prometheus_client.core import (
 from prometheus_client.registry import Collector
 
 from cluster.telemetry.metrics.discovery import Target
+from cluster.telemetry.metrics.failures import collect_all
 from cluster.telemetry.metrics.vrm_entities import (
     KnownHost,
     KnownHosts,
@@ -187,11 +189,14 @@ class VrmMetrics(Collector):
         return iter(())
 
     def collect(self) -> Iterator[Metric]:
-        view = self._view()
+        return collect_all(self._parts(self._view()))
+
+    def _parts(self, view: VrmView) -> Iterator[Callable[[], Iterable[Metric]]]:
+        datacenter = self._datacenter
         for name, series in _SERIES.items():
-            yield from series.render(self._datacenter, getattr(view, name))
-        yield restarted_vms(self._datacenter, view.restarted_vms)
-        yield from moving_vms(self._datacenter, view.moving_vms)
+            yield partial(series.render, datacenter, getattr(view, name))
+        yield lambda: [restarted_vms(datacenter, view.restarted_vms)]
+        yield partial(moving_vms, datacenter, view.moving_vms)
         for render, figures in view.declared:
-            yield from render(self._datacenter, figures)
-        yield from self._known_hosts.collect(view.known_hosts, view.heard_s)
+            yield partial(render, datacenter, figures)
+        yield partial(self._known_hosts.collect, view.known_hosts, view.heard_s)

@@ -8,7 +8,7 @@ import shutil
 import time
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from cluster.live.run.permissions import write_private
@@ -50,6 +50,7 @@ class Replay:
     to_ms: int
     alerts: list[str]
     failed_rules: dict[str, str]
+    failed_collectors: list[str] = field(default_factory=list)
 
 
 def key_of(run: RecordedRun) -> str:
@@ -124,6 +125,7 @@ def replay(
         to_ms=max(grid.time_ms(scraper.scrapes - 1), grid.first_ms + 1000),
         alerts=sorted(evaluation.fired),
         failed_rules=evaluation.failed,
+        failed_collectors=scraper.guard.failures,
     )
     _keep(result, workspace.folder)
     return result

@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 
 from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.telemetry.metrics.failures import CollectorGuard
 from cluster.tools.observe import remote_write
 from cluster.tools.observe.grid import ScrapeGrid
 
@@ -44,6 +45,7 @@ class Scraper:
         self._last_rows = np.empty(0, np.int64)  # of the last scrape that was sent
         self._sent = 0
         self.scrapes = self.samples = 0
+        self.guard = CollectorGuard()
         self.failure: Exception | None = None
 
     def observe(self, world: SimulatedWorld) -> None:
@@ -98,15 +100,14 @@ class Scraper:
             known[()] = self._add_series("up", {}, of_target)
         rows.append(known[()])
         values.append(target.collectors is not None)
-        for collector in target.collectors or ():
-            for family in collector.collect():
-                for sample in family.samples:
-                    key = (sample.name, *sample.labels.values())
-                    row = known.get(key)
-                    if row is None:
-                        row = known[key] = self._add_series(sample.name, sample.labels, of_target)
-                    rows.append(row)
-                    values.append(sample.value)
+        for family in self.guard.collect(each.collect for each in target.collectors or ()):
+            for sample in family.samples:
+                key = (sample.name, *sample.labels.values())
+                row = known.get(key)
+                if row is None:
+                    row = known[key] = self._add_series(sample.name, sample.labels, of_target)
+                rows.append(row)
+                values.append(sample.value)
 
     def _add_series(self, name: str, own: Mapping[str, str], of_target: Mapping[str, str]) -> int:
         """Return the row of a new series. As in Prometheus, labels of the target prevail."""

@@ -46,6 +46,31 @@ def test_metrics_and_discovery(address: str) -> None:
         exporter.close()
 
 
+class Broken(Collector):
+    def collect(self) -> Iterator[Metric]:
+        yield GaugeMetricFamily("fusion_before", "Precedes the failure", value=1)
+        raise OSError("broken")
+
+
+class Unwritable(Collector):
+    def collect(self) -> Iterator[Metric]:
+        yield GaugeMetricFamily("fusion_text", "Is no number", value="text")
+
+
+def test_collectors_that_fail_are_logged_once_and_spare_the_others(
+    address: str, collector_failures: list[str]
+) -> None:
+    exporter = Exporter(address, [Broken(), Unwritable(), One()], of_process=False)
+    try:
+        for _ in range(2):
+            lines = get(f"http://{address}/metrics").splitlines()
+            assert [it for it in lines if it[0] != "#"] == ["fusion_before 1.0", "fusion_one 1.0"]
+    finally:
+        exporter.close()
+    assert "ValueError" in collector_failures.pop()
+    assert "OSError: broken" in collector_failures.pop()
+
+
 def test_discovery_is_only_where_something_can_be_discovered(address: str) -> None:
     exporter = Exporter(address, [])
     try:

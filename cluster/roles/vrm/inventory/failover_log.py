@@ -174,7 +174,7 @@ class FailoverLog(History[Failover, tuple[str, str]]):
         self._end(failover, RUNNING, (failover.cause.value, RUNNING))
         self._restarted[failover.vm.number] = failover
         for phase, duration_s in failover.phases():
-            self.spent_s[phase] += duration_s
+            self.spent_s[phase] += max(duration_s, 0.0)  # a counter must not fall
         self._tasks.succeed(failover.task)
 
     def give_up(self, failover: Failover, reason: str) -> None:
