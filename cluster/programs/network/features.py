@@ -17,12 +17,12 @@ from fusion.errors import Refused
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.shaping.settings import NO_LIMIT
 from fusion.programs.lanes import SERVICE
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 _OTHER_PLANES = ", ".join(plane for plane in PLANES if plane != SERVICE)
 
 
-def check_fault(datacenter: Datacenter, fault: Fault) -> None:
+def check_fault(datacenter: PresentDatacenter, fault: Fault) -> None:
     """Raise ``Refused`` if the programs of ``datacenter``, which run, would not get ``fault``."""
     if isinstance(fault.parameters, LinkImpairment):
         check_links(datacenter, fault.kind, fault.targets, fault.parameters.peers, fault.parameters)

@@ -33,6 +33,11 @@ class SwitchChanges:
             return {}
         self._version = switches.version
         changes: dict[str, Any] = {}
+        if self._config is None:  # the supervisor has no other source for hosts that were added
+            hosts = self._facts.hosts
+            changes["cards"] = [
+                [it.name, nic.name, nic.link_bps] for it in hosts for nic in it.nics
+            ]
         if switches.config is not self._config:
             changes["config"] = record_to_json(switches.config)
         if links != self._links:

@@ -55,9 +55,7 @@ class Switch:
         """Raises ``FusionError`` if the kernel lacks nftables for bridges."""
         supervisor = self._supervisor
         if supervisor.datacenter.network is not None:
-            hosts = supervisor.datacenter.all_hosts
-            cards = ((host.name, nic) for host in hosts for nic in host.nics)
-            self._cards_bps = {Uplink(host, nic.name): nic.link_bps for host, nic in cards}
+            self._cards_bps = {}
         await self._apply()
         supervisor.part(Sources).received.follow(self._take)
         supervisor.guest_changed.follow(lambda _: self._outdated.set())
@@ -78,6 +76,9 @@ class Switch:
     def _take(self, source: str, message: dict[str, Any]) -> None:
         if "switch" in message:
             self._sources.setdefault(source, HostsSwitch(self._shared)).add(message["switch"])
+            if cards := message["switch"].get("cards"):
+                new = {Uplink(host, nic): link_bps for host, nic, link_bps in cards}
+                self._cards_bps = (self._cards_bps or {}) | new
             self._note_change(message["due_wall_s"])
         if source in self._sources:
             hosts = (fact["host"] for fact in message.get("facts", ()))
@@ -119,7 +120,7 @@ class Switch:
     async def _apply(self) -> None:
         async with self._working:
             ends, due_s, self._due_s = self._ends(), self._due_s, None
-            if (inputs := (ends, self._lanes)) != self._inputs:
+            if (inputs := (ends, self._lanes, self._cards_bps)) != self._inputs:
                 ways = ways_between(ends, self._lanes, self._cards_bps)
                 if await self._set_rules(ways) and due_s is not None:
                     self._supervisor.note_network_delay(due_s)

@@ -20,6 +20,7 @@ class GuestFacts:
     ) -> None:
         #: Network of the guests; read-only.
         self.switches, self.links = switches, links
+        self.hosts = core.host_group.specs
         self._core = core
         self._copies = copies
 
