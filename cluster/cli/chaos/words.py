@@ -13,6 +13,7 @@ from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_host
 from cluster.tools.chaos.consent import command_lines
 from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
 from cluster.tools.chaos.report.programs import printable
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
@@ -161,7 +162,8 @@ def plan_lines(loaded: Loaded) -> Iterator[str]:
 
 
 def _radius_lines(loaded: Loaded) -> Iterator[str]:
-    parties, planned = Parties.of(loaded.datacenter), set(planned_radius(loaded))
+    parties = Parties.of(with_added_hosts(loaded.datacenter, loaded.experiment))
+    planned = set(planned_radius(loaded))
     for role in PartyRole:
         if found := [name for name in parties.names[role] if name in planned]:
             alone = len(found) == 1 and found[0] == role

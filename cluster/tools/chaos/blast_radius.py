@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from cluster.tools.chaos.expected_targets import expected_targets
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, BlastRadius, Run
 from fusion.chaos.experiment.selection import Parties
-from fusion.chaos.experiment.spec import HIBERNATE
+from fusion.chaos.experiment.spec import ADD_HOST, HIBERNATE
 from fusion.programs.measured import probe_clients
 
 #: State of a VM that the VRM cannot determine, for example after its own restart.
@@ -30,9 +31,10 @@ def planned_radius(loaded: Loaded) -> tuple[str, ...]:
 
 def vms_on_planned_hosts(loaded: Loaded) -> tuple[str, ...]:
     """Return the VMs that can be on hosts of the planned radius: those of the same clusters."""
-    host_of = Parties.of(loaded.datacenter).host_of
+    datacenter = with_added_hosts(loaded.datacenter, loaded.experiment)
+    host_of = Parties.of(datacenter).host_of
     planned = {host_of.get(name, name) for name in planned_radius(loaded)}
-    clusters = {host.cluster for host in loaded.datacenter.hosts if host.name in planned}
+    clusters = {host.cluster for host in datacenter.hosts if host.name in planned}
     specs = (vm.spec for vm in loaded.datacenter.vms if vm.start)
     return tuple(spec.name for spec in specs if spec.cluster in clusters)
 
@@ -47,6 +49,7 @@ def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:
     or that an order halts.
     """
     put_away = {order.host for order in run.orders}
+    put_away |= {it.arguments.split()[0] for it in run.orders if it.action == ADD_HOST}
     hibernated = {order.vm for order in run.orders if order.action in _HIBERNATING}
     halted = {order.vm for order in run.orders if order.action in _HALTING}
     put_away |= {each.host for each in run.recommendations if not each.vm}

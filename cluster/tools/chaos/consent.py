@@ -8,6 +8,7 @@ from cluster.programs import permission
 from cluster.programs.network.features import check_links
 from cluster.tools.chaos.faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.faults.kinds import ENDS
 from fusion.chaos.faults.parameters import LinkImpairment
@@ -37,8 +38,9 @@ def check_programs(loaded: Loaded) -> None:
 
 def _check_links(loaded: Loaded) -> None:
     """Raise ``Refused`` if this kernel cannot apply a fault to the packets of programs."""
-    datacenter, parties = loaded.datacenter, Parties.of(loaded.datacenter)
-    for fault in all_planned_faults(loaded.experiment, datacenter):
+    datacenter = with_added_hosts(loaded.datacenter, loaded.experiment)
+    parties = Parties.of(datacenter)
+    for fault in all_planned_faults(loaded.experiment, loaded.datacenter):
         if isinstance(fault.parameters, LinkImpairment):
             targets = candidates(fault.targets, ENDS, parties)
             peers = candidates(fault.peers, ENDS, parties) if fault.peers else parties.all_of(ENDS)

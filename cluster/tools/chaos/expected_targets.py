@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from cluster.tools.chaos.faults import all_planned_faults, target_generator
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.added_hosts import changes_hosts, with_added_hosts
 from cluster.tools.chaos.file.contradictions import excludes
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import PlannedFault
@@ -43,12 +44,16 @@ def expected_targets(loaded: Loaded) -> list[ExpectedTargets]:
     parties, earlier = Parties.of(loaded.datacenter), list[ExpectedTargets]()
     planned = all_planned_faults(loaded.experiment, loaded.datacenter)
     for fault in sorted(planned, key=lambda fault: fault.at_s):
+        undecided = changes_hosts(loaded.experiment, fault.at_s)
+        if undecided:
+            parties = Parties.of(with_added_hosts(loaded.datacenter, loaded.experiment, fault.at_s))
         try:
             found = candidates(fault.targets, fault.kind.spec.targets, parties)
         except NotFound:  # VMs that are created during the run
             found = ()
         before = [each for each in earlier if each.bars(fault)]
-        targets = _drawn(fault, before, parties, loaded.experiment.seed) if found else ()
+        is_known = len(found) == 1 if undecided else bool(found)
+        targets = _drawn(fault, before, parties, loaded.experiment.seed) if is_known else ()
         earlier.append(ExpectedTargets(fault, found, targets))
     return earlier
 

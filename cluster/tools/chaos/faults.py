@@ -20,7 +20,7 @@ from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 #: Function that returns the time since the beginning of the run.
 Elapsed = Callable[[], float]
@@ -97,9 +97,11 @@ class _Episode:
 class RunFaults:
     """Starts and ends faults through ``injector``, and records their effects."""
 
-    def __init__(self, experiment: Experiment, datacenter: Datacenter, injector: Injector) -> None:
+    def __init__(
+        self, experiment: Experiment, present: Callable[[], PresentDatacenter], injector: Injector
+    ) -> None:
         self._seed = experiment.seed
-        self._parties = Parties.of(datacenter)
+        self._present = present
         self._injector = injector
         self._episodes: dict[str, _Episode] = {}
 
@@ -116,11 +118,12 @@ class RunFaults:
         episode = _Episode(planned, (), (), now_s(), asyncio.Event())
         self._episodes[planned.name] = episode
         try:
-            fault = self._with_targets(planned, host_of)
+            parties = Parties.of(self._present())
+            fault = self._with_targets(planned, parties, host_of)
             episode.targets = fault.targets
-            hosts = {self._parties.host_of.get(target, target) for target in fault.targets}
+            hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
-            episode.vms = tuple(vm for vm in there if vm not in self._parties.guest_clusters)
+            episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
             episode.handle = await self._injector.inject(fault)
@@ -199,7 +202,9 @@ class RunFaults:
         if episode.health.acting:
             episode.struck.update(set(episode.targets) - set(episode.health.missed))
 
-    def _with_targets(self, planned: PlannedFault, host_of: Mapping[str, str]) -> Fault:
+    def _with_targets(
+        self, planned: PlannedFault, parties: Parties, host_of: Mapping[str, str]
+    ) -> Fault:
         """Return ``planned`` with targets that are drawn from the seed now.
 
         Raises ``NotFound`` if it matches none.
@@ -207,24 +212,27 @@ class RunFaults:
         rng = target_generator(planned, self._seed)
         roles = planned.kind.spec.targets
         barred = self._barred(planned)
-        targets = select(planned.targets, roles, self._parties, host_of, rng, barred=barred)
+        targets = select(planned.targets, roles, parties, host_of, rng, barred=barred)
         parameters = planned.parameters
         if isinstance(parameters, LinkFault):
-            parameters = replace(parameters, peers=self._peers(planned, targets, host_of, rng))
+            parameters = replace(
+                parameters, peers=self._peers(planned, targets, parties, host_of, rng)
+            )
         return Fault(planned.kind, planned.at_s, planned.lasts_s, targets, parameters)
 
     def _peers(
         self,
         planned: PlannedFault,
         targets: Sequence[str],
+        parties: Parties,
         host_of: Mapping[str, str],
         rng: np.random.Generator,
     ) -> tuple[str, ...]:
         """Return the other ends of links; by default all parties but the targets."""
         if planned.peers is None:
-            everybody = self._parties.all_of(ENDS)
+            everybody = parties.all_of(ENDS)
             return tuple(name for name in everybody if name not in targets)
-        return select(planned.peers, ENDS, self._parties, host_of, rng)
+        return select(planned.peers, ENDS, parties, host_of, rng)
 
     def _barred(self, planned: PlannedFault) -> frozenset[str]:
         """Return the targets of active faults that exclude ``planned``."""

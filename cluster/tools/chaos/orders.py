@@ -33,7 +33,7 @@ from fusion.chaos.experiment.spec import (
 )
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.errors import FusionError, NotFound
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 #: States of VMs that a request to wake leaves as they are: they work, or will without it.
 _AWAKE = ("starting", "running", "rebooting", "resuming", "migrating", "fault-resuming")
@@ -51,10 +51,14 @@ class Orders:
     """Gives the orders of an experiment, and follows their tasks."""
 
     def __init__(
-        self, experiment: Experiment, datacenter: Datacenter, connection: Connection, clock: Clock
+        self,
+        experiment: Experiment,
+        datacenter: LaunchedDatacenter,
+        connection: Connection,
+        clock: Clock,
     ) -> None:
         self._experiment = experiment
-        self._parties = Parties.of(datacenter)
+        self._present = connection.deployment.spec
         self._network = connection.network
         self._operator = Operator(connection, clock, datacenter.heartbeat_interval_s)
         second = datacenter.second_site
@@ -101,7 +105,7 @@ class Orders:
         """Return the targets of ``order``; an empty name if its command has none."""
         if not order.has_targets:
             return [""]
-        parties = self._parties
+        parties = Parties.of(self._present())
         if order.is_command:  # an earlier one may have made them
             parties = parties.with_named(order.role, order.targets)
         rng = generator(self._experiment.seed, "order", str(number))

@@ -33,7 +33,7 @@ from fusion.chaos.experiment.formatting import (
 from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFault
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
-from fusion.spec import Datacenter, PresentDatacenter
+from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 
 if TYPE_CHECKING:
     from cluster.tools.chaos.programs import ExperimentPrograms
@@ -80,7 +80,7 @@ class RunContext:
     then all faults end early, or the run does, as if that had been planned.
     """
 
-    datacenter: Datacenter
+    datacenter: LaunchedDatacenter
     clock: Clock
     network: Network
     operator: Connection  # over ``network``
@@ -177,7 +177,7 @@ class _ExperimentRun:
         self._disturbed = disturbed
         self._clock = context.clock
         self._observer = _observer(experiment, context)
-        self._faults = RunFaults(experiment, context.datacenter, context.injector)
+        self._faults = RunFaults(experiment, context.present, context.injector)
         self._looks: list[Measurement] = []
         self._measuring: asyncio.Task[None] | None = None  # the last measurement
         self._planned = all_planned_faults(experiment, context.datacenter) if disturbed else ()

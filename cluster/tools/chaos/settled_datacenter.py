@@ -72,7 +72,7 @@ def settled_datacenter(
     ):
         network = world.network("operator")
         context = RunContext(
-            datacenter=loaded.datacenter,
+            datacenter=world.launched,
             clock=world.clock,
             network=network,
             operator=connect_to(world, network, world.clock, "chaos"),

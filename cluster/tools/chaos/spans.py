@@ -26,10 +26,13 @@ class Spans:
     def __init__(self) -> None:
         self._ended: list[Span] = []
         self._now: dict[str, tuple[str, float]] = {}
+        self._hosts: dict[str, str] = {}  # states at the last measurement
 
     def record(self, hosts: Iterable[HostSample], vms: Iterable[VmSample], at_s: float) -> None:
-        for host in hosts:
-            self._set_state(host.name, _HOST_STATES[host.state], at_s)
+        ended = dict.fromkeys(self._hosts, "")  # a host that was removed has no state
+        self._hosts = {host.name: _HOST_STATES[host.state] for host in hosts}
+        for name, state in (ended | self._hosts).items():
+            self._set_state(name, state, at_s)
         for vm in vms:
             state = _VM_STATES[vm.state]
             if state or vm.name in self._now:

@@ -116,6 +116,7 @@ EXPAND = "expand"
 EVACUATE = "evacuate"
 DATASTORE_ACTIONS = (EXPAND, EVACUATE)
 MOVE_VOLUME = "move_volume"
+ADD_HOST, REMOVE_HOST = "host add", "host remove"
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.contradictions import check_contradictions
 from fusion.availability.alarms import ALARMS
 from fusion.chaos.experiment.figures import EXIT_CODE, FIGURES, FigureKind, FigureScope
@@ -61,13 +62,19 @@ def check(
     experiment: Experiment, datacenter: Datacenter, mistakes: Mistakes, checks: Sequence[str] = ()
 ) -> None:
     """Add to ``mistakes`` every reason why ``experiment`` with ``checks`` cannot be judged."""
-    parties = Parties.of(datacenter)
+    largest = with_added_hosts(datacenter, experiment)
+    parties = Parties.of(largest)
+
+    def parties_at(at_s: float) -> Parties:
+        then = with_added_hosts(datacenter, experiment, at_s)
+        return parties if then is largest else Parties.of(then)
+
     _check_times(experiment, mistakes)
     for index, fault in enumerate(experiment.faults):
-        _check_fault(fault, f"faults[{index}]", experiment, parties, mistakes)
+        _check_fault(fault, f"faults[{index}]", experiment, parties_at(fault.at_s), mistakes)
     _check_names(experiment, mistakes)
     for index, order in enumerate(experiment.orders):
-        _check_targets(order, f"orders[{index}]", experiment, parties, mistakes)
+        _check_targets(order, f"orders[{index}]", experiment, parties_at(order.at_s), mistakes)
         known = {device.name for array in datacenter.arrays for device in array.devices}
         for name in (name for name in order.devices if name not in known):
             sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
@@ -84,7 +91,7 @@ def check(
             )
     check_contradictions(experiment.faults, parties, mistakes)
     _check_checks(checks, datacenter, mistakes)
-    _Conditions(experiment, datacenter, checks, mistakes).check()
+    _Conditions(experiment, largest, checks, mistakes).check()
 
 
 def _check_checks(names: Sequence[str], datacenter: Datacenter, mistakes: Mistakes) -> None:
@@ -103,13 +110,19 @@ def _check_targets(
     if not order.is_command:
         _check_selector(order.targets, (order.role,), f"{place}.{order.action}", parties, mistakes)
     elif order.has_targets:
-        from cluster.api.orders.table import COMMANDS  # it imports all operations
-
-        earlier = (each for each in experiment.orders if each.is_command and each.at_s < order.at_s)
-        if any(COMMANDS[each.action].makes is order.role for each in earlier):
+        if any(_makes(each, order.role) for each in experiment.orders if each.at_s < order.at_s):
             parties = parties.with_named(order.role, order.targets)
         key = "do" if order.targets == Selector(order.targets.names) else "targets"
         _check_selector(order.targets, (order.role,), f"{place}.{key}", parties, mistakes)
+
+
+def _makes(order: ExperimentStep, role: PartyRole) -> bool:
+    """Return whether ``order`` creates parties of that role."""
+    if not order.is_command:
+        return False
+    from cluster.api.orders.table import COMMANDS  # it imports all operations
+
+    return COMMANDS[order.action].makes is role
 
 
 def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
@@ -234,6 +247,7 @@ class _Conditions:
         self._experiment = experiment
         self._hosts = len(datacenter.hosts)
         self._vms = [planned.spec.name for planned in datacenter.vms]
+        self._makes_vms = any(_makes(order, PartyRole.VM) for order in experiment.orders)
         self._guest_clusters = [each.name for each in datacenter.guest_clusters]
         self._asked = [client.vm for client in datacenter.clients]
         self._senders = [request.sender for request in datacenter.traffic.requests]
@@ -352,7 +366,7 @@ class _Conditions:
         match condition.figure:
             case "hosts_normal" | "hosts_faulty" | "hosts_on":
                 most, of = self._hosts, "hosts"
-            case "vms_running" | "vms_waiting" | "vms_hibernated":
+            case "vms_running" | "vms_waiting" | "vms_hibernated" if not self._makes_vms:
                 pattern = condition.pattern or "*"
                 most, of = sum(fnmatchcase(vm, pattern) for vm in self._vms), "VMs"
             case _:

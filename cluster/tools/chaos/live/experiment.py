@@ -49,12 +49,12 @@ from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 
 NOT_DONE = "It could not be carried out"
 
 
-def difference(loaded: Loaded, running: Datacenter) -> str:
+def difference(loaded: Loaded, running: PresentDatacenter) -> str:
     """Return the part in which ``running`` differs from the datacenter of an experiment; empty if
     the experiment can run there, where missing clients can be added.
     """
@@ -112,7 +112,7 @@ async def carry_out(
     try:
         async with added_clients(choice, network, _longest_s(loaded)) as rows:
             context = RunContext(
-                datacenter=replace(loaded.datacenter, clients=choice.clients),
+                datacenter=LaunchedDatacenter(replace(loaded.datacenter, clients=choice.clients)),
                 clock=clock,
                 network=network,
                 operator=RemoteConnection(run, network),
