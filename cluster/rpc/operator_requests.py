@@ -25,6 +25,9 @@ _OPEN = (vrm_pb2.TASK_STATUS_PENDING, vrm_pb2.TASK_STATUS_RUNNING)
 
 R = TypeVar("R")
 
+#: Order whose task is that of another order, which it ends.
+_CANCEL = "task cancel"
+
 
 @dataclass(frozen=True, slots=True)
 class SentOrder:
@@ -69,8 +72,8 @@ def with_outcome(request: OperatorRequest, task: vrm_pb2.Task | None) -> Operato
         return replace(request, outcome=OrderOutcome.UNKNOWN)
     if task.status in _OPEN:
         return replace(request, outcome=OrderOutcome.UNDER_WAY, waits=task.reason)
-    if task.status == vrm_pb2.TASK_STATUS_SUCCEEDED:
-        return request
     cancelled = task.status == vrm_pb2.TASK_STATUS_CANCELLED
+    if task.status == vrm_pb2.TASK_STATUS_SUCCEEDED or (cancelled and request.action == _CANCEL):
+        return request
     why = task.reason or ("it was cancelled" if cancelled else "the VRM gave no reason")
     return replace(request, outcome=OrderOutcome.FAILED, refused=why)
