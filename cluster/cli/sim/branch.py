@@ -147,7 +147,7 @@ def _followed(
         ) as past:
             bars.close()
             original = replace(UNCHANGED, folder=unchanged)
-            branches = [original, *plan.branches(past.vms, out)]
+            branches = [original, *plan.branches(past.running.world.datacenter, past.vms, out)]
             ended = _run(past, branches, arguments.jobs, origin, interrupted)
     return ended[0], ended[1:]
 

@@ -7,7 +7,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from cluster.simulated.runs.changes import AddedFault, Change, LeftOutFault
+from cluster.simulated.runs.changes import (
+    AddedFault,
+    CallHead,
+    CallStep,
+    Change,
+    GivenOrder,
+    LeftOutFault,
+    SentRequest,
+)
 from cluster.simulated.runs.disturbances import schedule_of
 from cluster.simulated.runs.manifest import Manifest
 from cluster.simulated.runs.run import RunRequest
@@ -15,8 +23,10 @@ from cluster.tools.branches.branching import Branch
 from cluster.tools.branches.texts.changes import changes_of, faults_in
 from cluster.tools.branches.texts.faults import still_to_come
 from cluster.tools.branches.texts.scene import Scene
+from fusion.chaos.experiment.spec import ADD_HOST
 from fusion.chaos.faults.schedule import Fault, in_order
 from fusion.errors import InvalidInput
+from fusion.spec import PresentDatacenter
 from fusion.units import format_duration
 
 
@@ -32,13 +42,15 @@ class BranchPlan:
     without: tuple[str, ...] = ()
     left_out: tuple[Fault, ...] = ()
 
-    def branches(self, vms: Sequence[str], folder: Path | None) -> list[Branch]:
-        """Return the branches of a run that has ``vms`` at their instant, recorded in ``folder``.
+    def branches(
+        self, present: PresentDatacenter, vms: Sequence[str], folder: Path | None
+    ) -> list[Branch]:
+        """Return the branches of a run that has these hosts and ``vms`` at their instant.
 
-        Several have a folder each, with their number. Raises ``FusionError`` for a text with a name
-        that does not exist then.
+        They are recorded in ``folder``; several have a folder each, with their number. Raises
+        ``FusionError`` for a text with a name that does not exist then.
         """
-        scene = replace(self.scene, vms=tuple(vms), expected=False)
+        scene = replace(self.scene, datacenter=present, vms=tuple(vms), expected=False)
         return [
             Branch(name, changes, _place(folder, number, len(self.texts)))
             for number, (name, changes) in enumerate(self._changes(scene), start=1)
@@ -99,8 +111,18 @@ def planned(
         fault for text in without for fault in still_to_come(faults_in(text, scene), scene.at_s)
     ]
     plan = BranchPlan(scene, tuple(then), tuple(without), in_order(dict.fromkeys(left_out)))
-    plan.check()
+    if not any(map(_adds_host, request.changes)):  # else only the repetition has the names
+        plan.check()
     return plan
+
+
+def _adds_host(change: Change) -> bool:
+    match change:
+        case GivenOrder(name=name):
+            return name == ADD_HOST
+        case SentRequest(method=method) | CallStep(head=CallHead(method=method)):
+            return method.endswith("/AddHost")
+    return False
 
 
 def _scene(manifest: Manifest, at_s: float) -> Scene:

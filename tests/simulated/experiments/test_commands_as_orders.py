@@ -111,7 +111,9 @@ def branch_with(folder: Path, request: RunRequest, at_s: float, text: str) -> li
     record(request, folder / "run", ORIGIN)
     manifest = read_manifest(folder / "run")
     vms = [each.spec.name for each in request.datacenter.vms]
-    branches = planned(manifest, at_s, [text], []).branches(vms, folder / "branch")
+    branches = planned(manifest, at_s, [text], []).branches(
+        request.datacenter, vms, folder / "branch"
+    )
     (result,) = followed(manifest, at_s, branches, folder)
     assert result.outcome.digest != manifest.digest
     assert repeat(read_manifest(folder / "branch")).outcome.digest == result.outcome.digest

@@ -237,7 +237,7 @@ def test_mistakes_are_named_with_the_nearest_right_answer(text: str, sentence: s
 def test_a_fault_that_several_texts_match_is_left_out_once() -> None:
     texts = ("without host_crash cna-03; stop web-01; without host_crash", "without vrm_hang")
     plan = BranchPlan(SCENE, texts, without=("host_crash cna-04",), left_out=(LATE,))
-    first, second = plan.branches(SCENE.vms, None)
+    first, second = plan.branches(SCENE.datacenter, SCENE.vms, None)
     assert [str(change) for change in first.changes] == [f"without {LATE}", "StopVm web-01"]
     assert [str(change) for change in second.changes] == [f"without {LATE}", f"without {HANG}"]
 
