@@ -21,7 +21,7 @@ from fusion.errors import NotFound
 from fusion.networks.gateway import CLIENT_ADDRESS
 from fusion.programs.addresses import Addresses
 from fusion.programs.spec import Programs, ProgramSpec
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter
 
 T = TypeVar("T")
 
@@ -36,7 +36,7 @@ class Supervisor:
     """Lives in one event loop. ``datacenter`` is that of the launch."""
 
     def __init__(self, datacenter: Datacenter, places: ProgramPlaces, files: SystemFiles) -> None:
-        self.datacenter = datacenter
+        self.datacenter = LaunchedDatacenter(datacenter)
         self.programs = datacenter.programs or Programs()
         self.places = places
         self.files = files

@@ -5,10 +5,10 @@ from __future__ import annotations
 from cluster.runtime.parties import VRM, VRM_NODES
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 
-def faults_of_parts(datacenter: Datacenter, lasts_s: float = 0.0) -> list[Fault]:
+def faults_of_parts(datacenter: PresentDatacenter, lasts_s: float = 0.0) -> list[Fault]:
     """Return faults that together stop a site, with both nodes of each pair.
 
     The VRM is the first, so that it cannot react to the loss of the others.

@@ -15,7 +15,7 @@ from fusion.hosts.chassis import RESERVED
 from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
 from fusion.hosts.numa.rules import MOST_NODES
 from fusion.policy.cpu_models import has_all_of
-from fusion.spec import Datacenter, HostSpec
+from fusion.spec import HostSpec, PresentDatacenter
 from fusion.units import format_size
 
 _VRM_NODES = re.compile(r"vrm-[12]", re.ASCII)
@@ -30,7 +30,7 @@ _MOST = {
 }
 
 
-def completed(datacenter: Datacenter, change: HostChange) -> HostChange:
+def completed(datacenter: PresentDatacenter, change: HostChange) -> HostChange:
     """Return the addition ``change`` with its cluster, its rack and the host that it is like.
 
     Raises ``InvalidInput``, ``NotFound`` and ``Refused``.
@@ -59,7 +59,7 @@ def completed(datacenter: Datacenter, change: HostChange) -> HostChange:
     return change
 
 
-def _check_name(datacenter: Datacenter, name: str) -> None:
+def _check_name(datacenter: PresentDatacenter, name: str) -> None:
     if not _NAME.fullmatch(name):
         raise InvalidInput(_no_name("name", name))
     if any(host.name == name for host in datacenter.hosts):
@@ -79,7 +79,7 @@ def _no_name(place: str, name: str) -> str:
     )
 
 
-def _model(datacenter: Datacenter, change: HostChange) -> HostSpec:
+def _model(datacenter: PresentDatacenter, change: HostChange) -> HostSpec:
     """Return the host whose hardware is taken: the one that is named, else the one that had this
     name, else the first of the cluster, in the same rack if there is one.
     """
@@ -132,7 +132,7 @@ def _mistakes_of_values(change: HostChange) -> Iterator[str]:
         yield f"boot: {change.boot_s} is not a time"
 
 
-def _mistakes_of_host(datacenter: Datacenter, host: HostSpec) -> Iterator[str]:
+def _mistakes_of_host(datacenter: PresentDatacenter, host: HostSpec) -> Iterator[str]:
     if host.dom0.vcpus >= host.cpus:
         yield (
             f"cores: Dom0 has {host.dom0.vcpus} vCPUs, which leaves none of the {host.cpus} for VMs"

@@ -51,6 +51,7 @@ def read_resolved(
         datacenter = from_json(json.loads(text)["resolved"])
     except (ValueError, InvalidInput) as error:
         raise DatacenterFileError([f"{source} is damaged: {error}"]) from None
+    datacenter = datacenter.with_hosts(datacenter.hosts)  # older exports have a history of hosts
     if "clients" in replaced:
         clients = with_service_clients((), datacenter.services)
         datacenter = replace(datacenter, clients=clients)

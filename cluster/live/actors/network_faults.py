@@ -22,7 +22,7 @@ from fusion.chaos.faults.uplinks import (
     uplinks_of,
 )
 from fusion.networks.switching.config import Wiring
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 #: Prefix of faults that are not recorded, but follow from recorded ones.
 _DERIVED = "derived-"
@@ -34,7 +34,7 @@ class RecordedLinks:
     ``load`` returns the datacenter, which is read at each new fault of this sort.
     """
 
-    def __init__(self, load: Callable[[], Datacenter], clock: Clock) -> None:
+    def __init__(self, load: Callable[[], PresentDatacenter], clock: Clock) -> None:
         self._load = load
         self._clock = clock
         self._seen: set[Fault] = set()
@@ -74,7 +74,7 @@ class RecordedLinks:
                 vars(self).pop(cached, None)
 
     @cached_property
-    def _datacenter(self) -> Datacenter:
+    def _datacenter(self) -> PresentDatacenter:
         return self._load()
 
     @cached_property

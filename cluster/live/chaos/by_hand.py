@@ -17,7 +17,7 @@ from cluster.runtime.network import Network
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 
 class LiveFaults:
@@ -34,7 +34,7 @@ class LiveFaults:
         self._owned = LiveInjector(run, network)
         self._lasting = LiveInjector(run, network, ownerless=True)
 
-    def datacenter(self) -> Datacenter:
+    def datacenter(self) -> PresentDatacenter:
         return load_datacenter(Path(self._run.folder))
 
     def parties(self) -> Parties:

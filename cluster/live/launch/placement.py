@@ -17,7 +17,7 @@ from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.patience import Patience
 from cluster.runtime.parties import ARBITER
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter
 
 
 class Placement(Protocol):
@@ -84,7 +84,7 @@ class LauncherPlacement:
         nodes: Sequence[Node],
         tls: Tls | None,
     ) -> None:
-        self._datacenter = datacenter
+        self._datacenter = LaunchedDatacenter(datacenter)
         self._layout = layout
         self._record = record
         self._ray = ray

@@ -20,7 +20,7 @@ from cluster.rpc.v1 import power_pb2_grpc
 from fusion.errors import FusionError, Refused
 from fusion.hosts.changes import changes_of, with_changes
 from fusion.hosts.chassis import Chassis, chassis_of
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 
 class Racks(power_pb2_grpc.RacksServicer):
@@ -35,9 +35,9 @@ class Racks(power_pb2_grpc.RacksServicer):
         layout: ProcessLayout,
         record: RunRecord,
         supply: PowerSupply,
-        changed: Callable[[Datacenter], None],
+        changed: Callable[[PresentDatacenter], None],
     ) -> None:
-        self._datacenter = datacenter
+        self._datacenter = PresentDatacenter(datacenter)
         self._chassis = {each.name: each for each in layout.chassis}
         self._record = record
         self._supply = supply
@@ -72,7 +72,7 @@ class Racks(power_pb2_grpc.RacksServicer):
             "spare hosts that have 'start: false', and power them on later"
         )
 
-    async def _install(self, datacenter: Datacenter) -> None:
+    async def _install(self, datacenter: PresentDatacenter) -> None:
         for chassis in chassis_of(datacenter):
             known = self._chassis.get(chassis.name) or await self._lay_out(chassis)
             self._chassis[chassis.name] = replace(known, hosts=chassis.hosts)

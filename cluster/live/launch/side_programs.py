@@ -30,7 +30,7 @@ from cluster.telemetry.observe.places import PROMETHEUS_DATA, PROMETHEUS_YML
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import ScrapeTls, prometheus_yml
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter
 
 log = structlog.get_logger()
 
@@ -55,7 +55,7 @@ class SidePrograms:
     """Starts programs that the datacenter does not depend on, and restarts those that ended."""
 
     def __init__(self, datacenter: Datacenter, record: RunRecord, ports: ProgramPorts) -> None:
-        self._datacenter = datacenter
+        self._datacenter = LaunchedDatacenter(datacenter)
         self._record = record
         self._ports = ports
         self._api_started = asyncio.Event()

@@ -17,7 +17,7 @@ from cluster.live.launch.watch import LaunchWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.runtime.incarnations import Incarnations
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter
 
 
 class Supervision:
@@ -33,7 +33,7 @@ class Supervision:
         placement: Placement,
         terms: Terms | None,
     ) -> None:
-        self._datacenter = datacenter
+        self._datacenter = LaunchedDatacenter(datacenter)
         self._layout = layout
         self._record = record
         self._placement = placement

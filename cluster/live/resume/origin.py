@@ -136,8 +136,7 @@ def _read(folder: Path) -> ResumeOrigin:
 def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> None:
     """Raise ``Refused`` unless the file ``source`` describes the datacenter of ``origin``."""
     launched = as_launched(origin.datacenter)
-    hosts = tuple(replace(host, resumed_incarnation=0) for host in launched.hosts)
-    if written == replace(launched, hosts=hosts, speed=written.speed):
+    if written == replace(launched.with_hosts(launched.first_hosts), speed=written.speed):
         return
     # Options of the launch, or another version, may have resolved the same file otherwise.
     if set(digests_of([Path(source)]).values()) & set(origin.inputs.source.values()):

@@ -19,7 +19,7 @@ from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.reach import Reach, reach
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 #: Attempts to end a fault whose time is over, and the time between them.
 ATTEMPTS = 10
@@ -31,7 +31,7 @@ class FaultWorld(Protocol):
 
     clock: Clock
 
-    def datacenter(self) -> Datacenter: ...
+    def datacenter(self) -> PresentDatacenter: ...
 
     def parties(self) -> Parties: ...
 

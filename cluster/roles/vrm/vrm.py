@@ -26,7 +26,7 @@ from cluster.runtime.stores import Stores
 from cluster.telemetry.metrics.discovery import Target, discovery
 from cluster.telemetry.metrics.vrm import VrmMetrics, VrmView
 from fusion.policy.active_standby import Switchover
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, LaunchedDatacenter
 
 #: Opens the VRM's database; the function is called after a failed write.
 OpenStore = Callable[[Stores, Callable[[BaseException], None]], VrmStore]
@@ -61,7 +61,7 @@ class Vrm:
         speed: Callable[[], float] | None = None,
         program_data: ProgramData | None = None,
     ) -> None:
-        self._datacenter = datacenter
+        self._datacenter = LaunchedDatacenter(datacenter)
         self._endpoint = endpoint
         self._world = world
         self._clock = clock

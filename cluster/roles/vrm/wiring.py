@@ -29,7 +29,7 @@ from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
 from cluster.runtime.program_data import ProgramData
 from cluster.runtime.role import Endpoint
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 class Wiring:
@@ -38,7 +38,7 @@ class Wiring:
     def __init__(
         self,
         *,
-        datacenter: Datacenter,
+        datacenter: LaunchedDatacenter,
         endpoint: Endpoint,
         world: str,
         clock: Clock,

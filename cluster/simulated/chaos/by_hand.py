@@ -16,7 +16,7 @@ from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 #: Time for which a new fault waits for its effect on guests, on others, and between two looks.
 GUESTS_S, OTHERS_S, LOOK_S = 15.0, 0.1, 0.01
@@ -48,7 +48,7 @@ class SimulatedFaults:
             return SimulatedInjector(self._world)
         return SimulatedInjector(self._world, self._first._injector.runner.second_site)
 
-    def datacenter(self) -> Datacenter:
+    def datacenter(self) -> PresentDatacenter:
         return self._world.datacenter
 
     def parties(self) -> Parties:

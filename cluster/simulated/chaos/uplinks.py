@@ -19,7 +19,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import LinkState, link_state, struck_hosts, uplinks_of
 from fusion.networks.switching.config import Wiring
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -50,11 +50,11 @@ class SimulatedUplinkFaults:
             world.supply.came_on.follow(self._restore)
             world.supply.hosts_changed.follow(self._change_hosts)
 
-    def _read_hosts(self, datacenter: Datacenter) -> None:
+    def _read_hosts(self, datacenter: PresentDatacenter) -> None:
         self._uplinks = uplinks_of(datacenter)
         self._wiring = Wiring() if datacenter.network is None else datacenter.network.wiring
 
-    def _change_hosts(self, datacenter: Datacenter, _: str) -> None:
+    def _change_hosts(self, datacenter: PresentDatacenter, _: str) -> None:
         self._read_hosts(datacenter)
         self._update()
 

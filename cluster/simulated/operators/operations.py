@@ -37,7 +37,14 @@ from cluster.simulated.operators.snapshot_orders import SnapshotOrders
 from cluster.simulated.operators.transfer_orders import TransferOrders
 from cluster.simulated.operators.volume_orders import VolumeOrders
 from fusion.networks.gateway import GATEWAY
-from fusion.spec import GIB, Bursts, CpuQos, Datacenter, VmSpec
+from fusion.spec import (
+    GIB,
+    Bursts,
+    CpuQos,
+    Datacenter,
+    LaunchedDatacenter,
+    VmSpec,
+)
 
 FORCE, SAFE = common_pb2.STOP_MODE_FORCE, common_pb2.STOP_MODE_SAFE
 
@@ -173,7 +180,7 @@ class Operations:
         kinds: Mapping[str, int] | None = None,
         more_vms: Sequence[str] = (),
     ) -> None:
-        self._datacenter = datacenter
+        self._datacenter = LaunchedDatacenter(datacenter)
         #: Empty unless the VRM has a standby.
         self.accepted = vrm_pair_orders.AcceptedOrders(network)
         self._network = network = self.accepted if datacenter.standby_vrm else network

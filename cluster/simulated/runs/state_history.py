@@ -115,7 +115,7 @@ def _settings(request: RunRequest) -> dict[str, str]:
     """Return all settings of ``request``. Hosts and VMs are only counted."""
     datacenter = request.datacenter
     long = {"hosts": datacenter.hosts, "vms": datacenter.vms, "clients": datacenter.clients}
-    rest = replace(datacenter, hosts=(), vms=(), clients=())
+    rest = replace(datacenter, hosts=(), host_history=None, vms=(), clients=())
     found = settings({**to_json(rest), **long})
     if request.aimed_faults:
         found["faults"] = "aimed at migrations and standbys"

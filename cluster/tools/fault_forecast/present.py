@@ -21,7 +21,13 @@ from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.hosts.states import HostState
-from fusion.spec import ArraySpec, Datacenter, HostSpec, PlannedVm
+from fusion.spec import (
+    ArraySpec,
+    Datacenter,
+    HostSpec,
+    PlannedVm,
+    PresentDatacenter,
+)
 from fusion.vms.states import VmState
 
 #: States of hosts that do not report. They may have died just now.
@@ -67,10 +73,8 @@ class Present:
     left_out: tuple[str, ...] = ()
 
 
-def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
-    """Return the present state of the datacenter that was launched as ``launched``, in which the
-    faults ``active`` last.
-    """
+def present(running: PresentDatacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
+    """Return the present state of ``running``, in which the ``active`` faults last."""
     now_s, status = reading.status.now_s, reading.status
     silent = {host.spec.name for host in status.hosts if _is_silent(host)}
     lost = {each.vm_name: each.from_host for each in reading.failovers if each.from_host in silent}
@@ -84,15 +88,15 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
     faults += deaths
     if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
         faults.append(ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S))
-    ports, planned = ports_of(reading.ports), {vm.spec.name: vm for vm in launched.vms}
+    ports, planned = ports_of(reading.ports), {vm.spec.name: vm for vm in running.vms}
     vms = [
         _vm(vm, planned.get(vm.spec.name), now_s, ports.get(vm.spec.name, {}))
         for vm in status.vms
         if VM_STATE_OF[vm.state] is not VmState.DELETING
     ]
-    coming = [_moved(vm, now_s) for vm in launched.vms if vm.created_s > now_s]
+    coming = [_moved(vm, now_s) for vm in running.vms if vm.created_s > now_s]
     names = dict.fromkeys(vm.spec.name for vm in (*vms, *coming))
-    clusters = clusters_of(launched.clusters, reading)
+    clusters = clusters_of(running.clusters, reading)
     protected = {cluster.name for cluster in clusters if cluster.ha}
 
     def restarted(vm: PlannedVm) -> PlannedVm:
@@ -104,17 +108,15 @@ def present(launched: Datacenter, reading: Reading, active: Sequence[ActiveFault
 
     def datacenter(off: AbstractSet[str], placed: Iterable[PlannedVm]) -> Datacenter:
         found = replace(
-            launched,
+            running.with_hosts(_hosts(running.hosts, status.hosts, off)),
             clusters=clusters,
-            arrays=tuple(_array(array, reading) for array in launched.arrays),
-            hosts=tuple(_hosts(launched.hosts, status.hosts, off)),
-            host_history=None,
+            arrays=tuple(_array(array, reading) for array in running.arrays),
             vms=(*placed, *coming),
             faults=None,
-            starts_at=launched.starts_at + timedelta(seconds=now_s),
-            network=network_of(launched.network, reading.network),
-            clients=tuple(one for one in launched.clients if names.keys() & set(one.vms)),
-            services=with_members(launched.services, names),
+            starts_at=running.starts_at + timedelta(seconds=now_s),
+            network=network_of(running.network, reading.network),
+            clients=tuple(one for one in running.clients if names.keys() & set(one.vms)),
+            services=with_members(running.services, names),
         )
         return with_own_volumes(with_active(found, reading.active))
 
@@ -171,14 +173,12 @@ def _hosts(
 ) -> Iterator[HostSpec]:
     state_of = {host.spec.name: HOST_STATE_OF[host.state] for host in hosts}
     standby = {host.spec.name for host in hosts if host.standby}
-    for spec in specs:
+    for spec in (each for each in specs if each.name in state_of):  # the VRM removes a host first
         yield replace(
             spec,
             start=spec.name not in off,
             standby=spec.name in standby,
             maintenance=state_of[spec.name] is HostState.MAINTENANCE,
-            added=False,
-            resumed_incarnation=0,
         )
 
 

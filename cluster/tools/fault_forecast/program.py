@@ -1,6 +1,6 @@
 """A forecast for the library, in a process of its own, since the simulation makes copies of it.
 
-It reads a pickle from its input: the launched datacenter, its present state, its active faults, and
+It reads a pickle from its input: the running datacenter, its present state, its active faults, and
 the new fault. It prints the document of the forecast, or one with an ``error``.
 """
 
@@ -17,9 +17,9 @@ from fusion.errors import FusionError
 
 
 def main() -> None:
-    launched, reading, active, fault = pickle.load(sys.stdin.buffer)
+    running, reading, active, fault = pickle.load(sys.stdin.buffer)
     try:
-        document = document_of(forecast(present_with(launched, reading, active), fault))
+        document = document_of(forecast(present_with(running, reading, active), fault))
     except FusionError as error:
         document = {"error": str(error)}
     sys.stdout.write(f"\n{json.dumps(document)}\n")  # policies of users may have printed

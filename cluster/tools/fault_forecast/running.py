@@ -12,7 +12,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.runtime.faults import StartedFault
 from cluster.tools.fault_forecast.present import ActiveFault, Present, present
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 
 async def read_running(run: RunState) -> Present:
@@ -20,17 +20,19 @@ async def read_running(run: RunState) -> Present:
 
     Raises ``FusionError`` if its VRM does not answer.
     """
-    launched = load_datacenter(Path(run.folder))
+    running = load_datacenter(Path(run.folder))
     network = network_beside(run)
     try:
-        reading = await read(network, switched=launched.network is not None)
+        reading = await read(network, switched=running.network is not None)
         faults = await fault_control(run, network).under_way(examined=False)
     finally:
         await network.close()
-    return present_with(launched, reading, faults)
+    return present_with(running, reading, faults)
 
 
-def present_with(launched: Datacenter, reading: Reading, faults: Sequence[StartedFault]) -> Present:
+def present_with(
+    running: PresentDatacenter, reading: Reading, faults: Sequence[StartedFault]
+) -> Present:
     """Return the present state, in which those of ``faults`` last that are not over."""
     lasting = [ActiveFault(it.fault, it.age_s, it.left_s) for it in faults if it.left_s > 0]
-    return present(launched, reading, lasting)
+    return present(running, reading, lasting)

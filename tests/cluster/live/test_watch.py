@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import grpc
 import pytest
@@ -69,3 +72,16 @@ def test_a_vrm_that_gives_no_answer_in_time_is_asked_again() -> None:
         assert asyncio.run(outcome(code)) is None
     with pytest.raises(FusionError, match="the VRM failed: INTERNAL"):
         asyncio.run(outcome(grpc.StatusCode.INTERNAL))
+
+
+def test_a_host_that_begins_in_maintenance_is_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    launch = watched(monkeypatch, [])
+    first, second, *_ = launch._datacenter.hosts
+    launch._datacenter = launch._datacenter.with_hosts([replace(first, maintenance=True), second])
+    hosts = [vrm_pb2.Host(state=f"HOST_STATE_{state}") for state in ("MAINTENANCE", "NORMAL")]
+    stub = SimpleNamespace(ListHosts=AsyncMock(return_value=SimpleNamespace(hosts=hosts)))
+    monkeypatch.setattr(launch, "_stub", lambda: stub)
+    asyncio.run(launch.wait_for_hosts())
+    hosts[1].state = "HOST_STATE_BOOTING"
+    with pytest.raises(FusionError, match="1 of 2 hosts do not start"):
+        asyncio.run(launch.wait_for_hosts())

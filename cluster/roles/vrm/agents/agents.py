@@ -15,7 +15,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.runtime.network import Network
 from fusion.hosts.chassis import chassis_of
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class Agents:
 
 
 def build(
-    core: Core, datacenter: Datacenter, network: Network, lost: Callable[[Host, str], None]
+    core: Core, datacenter: LaunchedDatacenter, network: Network, lost: Callable[[Host, str], None]
 ) -> Agents:
     """Connect to the hosts and arrays of ``datacenter``; ``lost`` is called with a host that does
     not answer, and the reason.

@@ -24,7 +24,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
 from fusion.policy.availability.detector import detector_of
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 class ComputeParts:
@@ -37,7 +37,7 @@ class ComputeParts:
     def __init__(
         self,
         core: Core,
-        datacenter: Datacenter,
+        datacenter: LaunchedDatacenter,
         network: Network,
         *,
         power: Power,

@@ -25,7 +25,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.network import Network
 from cluster.runtime.role import Endpoint
 from cluster.telemetry.metrics.vrm import Lateness, heartbeat_lateness
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build_registry(
@@ -71,7 +71,7 @@ def build_registry(
 
 def build_service(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     endpoint: Endpoint,

@@ -12,7 +12,7 @@ from cluster.roles.vrm.migration import build as migration
 from cluster.roles.vrm.vms.recovery import VmRecovery
 from cluster.runtime.network import Network
 from cluster.runtime.policies.interface import CustomPolicies
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 class SchedulingParts:
@@ -24,7 +24,7 @@ class SchedulingParts:
     def __init__(
         self,
         core: Core,
-        datacenter: Datacenter,
+        datacenter: LaunchedDatacenter,
         network: Network,
         compute: ComputeParts,
         *,

@@ -17,12 +17,12 @@ from cluster.roles.vrm.snapshots import build as snapshots
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog
 from cluster.roles.vrm.volumes import build as volumes
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     compute: ComputeParts,
     *,

@@ -24,7 +24,7 @@ from cluster.roles.vrm.migration.build import MigrationParts
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.telemetry.metrics.vrm_balancing import planned_clusters
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ class BalancingParts:
 
 def build(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     *,
     placer: Placer,
     migration: MigrationParts,

@@ -23,13 +23,13 @@ from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.vms.build import VmParts
 from cluster.roles.vrm.vms.group_start import GroupStart
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build(
     core: Core,
     agents: Agents,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     log: SnapshotLog,

@@ -12,12 +12,12 @@ from cluster.roles.vrm.datastores.service import DatastoresService
 from cluster.roles.vrm.volumes.repetition import Repetition
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 from fusion.storage.catalog import Catalog
 from fusion.storage.growth import users_of
 
 
-def build(core: Core, agents: Agents, datacenter: Datacenter, network: Network) -> None:
+def build(core: Core, agents: Agents, datacenter: LaunchedDatacenter, network: Network) -> None:
     """Build the parts, after those for volumes."""
     log, published = agents.datastores, core.published
     procedure = LayoutProcedure(

@@ -15,13 +15,13 @@ from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.vms.build import VmParts
 from cluster.runtime.network import Network
 from fusion.networks.switching.config import NetworkConfig
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build(
     core: Core,
     agents: Agents,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     networks: Networks,

@@ -21,7 +21,7 @@ from cluster.roles.vrm.migration.build import MigrationParts
 from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_PROTECTED
 from cluster.runtime.network import Network
 from cluster.telemetry.metrics.vrm_fault_tolerance import ProtectedVm, protected_vms
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ def build(
     core: Core,
     agents: Agents,
     *,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     migration: MigrationParts,
     availability: HighAvailability,

@@ -10,10 +10,10 @@ from cluster.roles.vrm.guest_clusters.watch import ClusterWatch
 from cluster.roles.vrm.volumes.sharing import SharedVolumes
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub
 from cluster.runtime.network import Network, Stubs
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
-def build(core: Core, datacenter: Datacenter, network: Network) -> None:
+def build(core: Core, datacenter: LaunchedDatacenter, network: Network) -> None:
     """Give members their volume before their first start, and watch their roles."""
     clusters, published = datacenter.guest_clusters, core.published
     hosts = Stubs(network, ClusterMembersStub)

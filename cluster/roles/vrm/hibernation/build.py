@@ -17,7 +17,7 @@ from cluster.roles.vrm.inventory.image_orders import ImageOrderLog
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ class HibernationParts:
 def build(
     core: Core,
     agents: Agents,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     *,
     placer: Placer,
     resync: HostResync,

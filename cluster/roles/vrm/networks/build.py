@@ -24,7 +24,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.parties import ARBITER, GATEWAY, VRM
 from fusion.errors import InvalidInput
 from fusion.networks.traffic.specification import TrafficIndex
-from fusion.spec import Datacenter, VmSpec
+from fusion.spec import LaunchedDatacenter, VmSpec
 
 #: Check of the network cards in a specification, see ``Networks.check_cards``.
 CheckCards = Callable[[VmSpec, Vm | None], None]
@@ -63,7 +63,7 @@ class Networks:
             )
 
 
-def build(core: Core, datacenter: Datacenter, annotations: AnnotationStore) -> Networks:
+def build(core: Core, datacenter: LaunchedDatacenter, annotations: AnnotationStore) -> Networks:
     """Build the distributed switch of ``datacenter``.
 
     ``annotations`` has the names that REST clients gave port groups.
@@ -92,7 +92,7 @@ def build(core: Core, datacenter: Datacenter, annotations: AnnotationStore) -> N
     return Networks(switch, service, updates, counters, parts.shown_ports)
 
 
-def serve(core: Core, datacenter: Datacenter, network: Network, networks: Networks) -> None:
+def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks: Networks) -> None:
     """Offer the services of ``networks``, and those for requests between VMs."""
     switch = networks.switch
     partners = TrafficIndex.of(datacenter.traffic).partners

@@ -32,7 +32,7 @@ from cluster.roles.vrm.sites.stopping import GroupStop
 from cluster.roles.vrm.vms.build import VmParts
 from cluster.roles.vrm.vms.group_start import GroupStart
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 #: Heartbeats until the other site has to answer.
 LIMIT = 2
@@ -40,7 +40,7 @@ LIMIT = 2
 
 def build(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     copies: GroupCopies,

@@ -14,7 +14,7 @@ from cluster.roles.vrm.vms.deployment import KIND as DEPLOY
 from cluster.rpc.v1 import sites_pb2 as pb
 from fusion.availability.sites import SecondSite, SiteGroup
 from fusion.errors import FusionError
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 #: Heartbeats between two attempts.
 PAUSE = 2
@@ -25,7 +25,7 @@ class SiteLaunch:
     """Pairs both sites and protects the groups, each once: operators may change that later."""
 
     core: Core
-    datacenter: Datacenter
+    datacenter: LaunchedDatacenter
     _: KW_ONLY
     log: GroupLog
     partner: Partner

@@ -14,13 +14,13 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog
 from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.snapshots.taking import SnapshotTaking
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build(
     core: Core,
     agents: Agents,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     log: SnapshotLog,

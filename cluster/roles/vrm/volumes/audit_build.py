@@ -9,12 +9,14 @@ from cluster.roles.vrm.volumes.corrections import VolumeCorrections
 from cluster.roles.vrm.volumes.swap_files import SwapArrays, VmSwapFiles
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 _ASPECTS = ("attachment", "size", "limits", "load")
 
 
-def build_audit(core: Core, datacenter: Datacenter, network: Network, log: VolumeLog) -> None:
+def build_audit(
+    core: Core, datacenter: LaunchedDatacenter, network: Network, log: VolumeLog
+) -> None:
     """Build the parts that keep hosts and arrays as the VRM has stored them."""
     names, limit_s = [array.name for array in datacenter.arrays], datacenter.renewal_s
     hosts = AuditHosts(core, network=network, seed=datacenter.seed, lost=lambda host, why: None)

@@ -38,13 +38,13 @@ from cluster.roles.vrm.volumes.sources import CopySources
 from cluster.roles.vrm.volumes.unlinking import Unlinking
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build(
     core: Core,
     agents: Agents,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     images: SnapshotLog,

@@ -13,12 +13,12 @@ from cluster.roles.vrm.volumes.live_moves import PAUSE_S, LiveMoves
 from cluster.roles.vrm.volumes.move_clients import MoveArbiters, MoveHosts, RemainsClient
 from cluster.roles.vrm.volumes.orders import VolumeOrders
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 def build_live_moves(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     lost: Callable[[Host, str], None],
@@ -40,7 +40,11 @@ def build_live_moves(
 
 
 def build_evacuations(
-    core: Core, agents: Agents, datacenter: Datacenter, network: Network, orders: VolumeOrders
+    core: Core,
+    agents: Agents,
+    datacenter: LaunchedDatacenter,
+    network: Network,
+    orders: VolumeOrders,
 ) -> None:
     """Serve evacuations, and publish their figures and those of moves."""
     moves, published = orders.moves, core.published

@@ -16,7 +16,7 @@ from cluster.roles.vrm.hibernation.plans.reports import PlanReports
 from cluster.roles.vrm.hibernation.plans.schedule import HibernationSchedule
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.runtime.network import Network
-from fusion.spec import Datacenter
+from fusion.spec import LaunchedDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class PlanParts:
 
 def build(
     core: Core,
-    datacenter: Datacenter,
+    datacenter: LaunchedDatacenter,
     network: Network,
     *,
     hibernation: Hibernation,
