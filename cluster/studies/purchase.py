@@ -172,8 +172,7 @@ def _with_hosts(
     """Return the datacenter with other hosts, to which no rule and no pin refers."""
     names = {cluster.name for cluster in clusters}
     return replace(
-        present,
-        hosts=tuple(hosts),
+        present.with_hosts(hosts),
         clusters=tuple(map(_without_hosts, clusters)),
         vms=tuple(
             replace(vm, initial_host="", spec=replace(vm.spec, pinned_to=""))
