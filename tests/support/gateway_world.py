@@ -145,10 +145,7 @@ class LocatingVrm(vrm_pb2_grpc.VrmServicer):
 class World:
     """Parties around one gateway; ``disk`` survives it."""
 
-    def __init__(
-        self, *clients: ClientSpec, quality: Quality = AT_ONCE, watched: Sequence[str] = ()
-    ) -> None:
-        self.watched = watched
+    def __init__(self, *clients: ClientSpec, quality: Quality = AT_ONCE) -> None:
         loop = virtual_loop()
         self.wires = Wires(loop, 1, quality)
         self.fabric = Fabric(loop, self.wires, Trace())
@@ -181,7 +178,6 @@ class World:
             network=process.network,
             stores=process.stores,
             interval_s=INTERVAL_S,
-            watched=self.watched,
         )
         return self.gateway
 

@@ -15,6 +15,7 @@ __all__ = [
     "Client",
     "Clients",
     "Service",
+    "ServiceLeader",
     "ServiceState",
     "ServiceSummary",
     "Services",
@@ -40,6 +41,14 @@ class SilentVm(Record):
     host: str | None
 
 
+class ServiceLeader(Record):
+    """The VM that leads a group of a service."""
+
+    group: str
+    vm: str
+    host: str | None
+
+
 class ServiceFields(Fields):
     """Attributes of a service."""
 
@@ -55,6 +64,12 @@ class ServiceFields(Fields):
     lost_s: float
     #: Availability that it should have.
     objective: float
+    #: Time since the launch in which its state was unknown. ``lost_s`` does not cover it.
+    unmeasured_s: float
+    #: Its leading VM, if it has exactly one.
+    leader: str | None
+    #: The leaders of all its groups; none while its state is unknown.
+    leaders: Records[ServiceLeader]
 
 
 class ServiceSummary(ServiceFields, Record):

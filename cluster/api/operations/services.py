@@ -6,6 +6,8 @@ from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import services_pb2 as pb
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
+from fusion.base.names import suggestion
+from fusion.errors import NotFound, Refused
 
 
 async def list_services(connection: Connection) -> list[Row]:
@@ -14,7 +16,22 @@ async def list_services(connection: Connection) -> list[Row]:
     return [service_row(each) for each in answer.services]
 
 
+async def find_leader(connection: Connection, service: str) -> Row:
+    """Return the only leader of ``service``. Raises ``NotFound`` and ``Refused``."""
+    rows = {row["name"]: row for row in await list_services(connection)}
+    if service not in rows:
+        hint = suggestion(service, rows, "'fusion status --json' lists all")
+        raise NotFound(f"there is no service {service!r}; {hint}")
+    leaders: list[Row] = rows[service]["leaders"]
+    if rows[service]["state"] == "unknown":
+        raise Refused(f"the leader of {service} is unknown, since the service is not measured now")
+    if len(leaders) != 1:
+        raise Refused(f"{service} has {len(leaders) or 'no'} groups with a leader; name the target")
+    return leaders[0]
+
+
 def service_row(service: pb.Service) -> Row:
+    leaders = [{"group": it.group, "vm": it.vm, "host": it.host or None} for it in service.leaders]
     return {
         "name": service.name,
         "state": state_of(service),
@@ -24,6 +41,9 @@ def service_row(service: pb.Service) -> Row:
         "answered_share": None if state_of(service) == "unknown" else service.answered_share,
         "lost_s": service.lost_s,
         "objective": service.objective,
+        "unmeasured_s": service.unmeasured_s,
+        "leader": leaders[0]["vm"] if len(leaders) == 1 else None,
+        "leaders": leaders,
     }
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import tempfile
+import warnings
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
@@ -15,6 +16,7 @@ from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.site_launcher import SiteLaunchers
 from cluster.files.datacenter.resolved import resolved_text
+from cluster.rpc.first_answers import SILENT
 from fusion.errors import FusionError
 
 
@@ -41,7 +43,9 @@ def launched(
         launcher = SiteLaunchers([*arguments, *further], detached=False, warn=notes.append)
         held.callback(launcher.end)
         with closing(LoopThread()) as thread:
-            thread.run(_until_up(launcher))
+            message = thread.run(_until_up(launcher))
+        if SILENT in message:  # the warning points to the caller of ``Datacenter.launch``
+            warnings.warn(message, RuntimeWarning, stacklevel=3)
         if (run := launcher.run()) is None:
             raise FusionError("the datacenter was shut down at the end of its launch")
         return RemoteDriver(run, held.pop_all().close)
@@ -63,6 +67,9 @@ def _source(
     return str(file), []
 
 
-async def _until_up(launcher: SiteLaunchers) -> None:
-    async for _ in launcher.progress():
-        pass
+async def _until_up(launcher: SiteLaunchers) -> str:
+    """Return the last message of the launch."""
+    message = ""
+    async for progress in launcher.progress():
+        message = progress.text
+    return message

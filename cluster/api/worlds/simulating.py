@@ -11,7 +11,9 @@ from cluster.api.sources import Beginning
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.services.service import ServicesService
 from cluster.roles.vrm.sites.service import SitesService
+from cluster.rpc.first_answers import longest_wait_s, silent_services
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.programs.published import Published
@@ -82,8 +84,8 @@ def launch_steps(
 ) -> Iterator[LaunchProgress]:
     """Let time pass until all sites are up, and yield the progress after each look.
 
-    The last one is ``UP``, with a message on VMs that have not started, and on steps that have
-    reached their time limit. ``warn`` also gets the sentence on each of these steps.
+    The last one is ``UP``, with a message on VMs that have not started, on steps that have
+    reached their time limit, and on silent services. ``warn`` also gets the last two.
     """
     world = simulation.world
     began_s = simulation.now()
@@ -104,9 +106,28 @@ def launch_steps(
                     warn(unfinished[-1])
                     break
                 simulation.run(_LOOK_S)
+    silent = _wait_for_services(simulation) if world.datacenter.services else ""
+    if silent:
+        warn(silent)
     with simulation.turn():
         failures = [text for site in world.sites for text in _shortfalls(site, began_s)]
-    yield LaunchProgress(LaunchStep.UP, 1, 1, "; ".join((*unfinished, *failures)))
+    yield LaunchProgress(
+        LaunchStep.UP, 1, 1, "; ".join(filter(None, (*unfinished, *failures, silent)))
+    )
+
+
+def _wait_for_services(simulation: Simulation) -> str:
+    """Wait briefly for the first answers of services; return a warning about silent ones."""
+    until_s = simulation.now() + longest_wait_s(simulation.world.datacenter)
+    while True:
+        with simulation.turn():
+            facts = simulation.world.vrm_facts
+            if facts is None:
+                return ""  # an earlier step has warned of that
+            found = facts.part(ServicesService).listed()
+        if not found.awaits_answers or simulation.now() >= until_s:
+            return silent_services(found)
+        simulation.run(_LOOK_S)
 
 
 def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int) -> str:

@@ -66,6 +66,14 @@ def inject(
             "chaos heal'.",
         ),
     ] = "",
+    leader_of: Annotated[
+        str,
+        typer.Option(
+            metavar="SERVICE",
+            help="Target the VM that leads this service now; for a fault of hosts or links, its "
+            "host.",
+        ),
+    ] = "",
     peer: Peers = None,
     plane: Planes = None,
     direction: Way = None,
@@ -171,6 +179,8 @@ def inject(
     lasts_s = duration(lasts, "--for") if lasts else 0.0
     if lasts_s and not kind.spec.has_duration:
         output.note(f"--for: ignored, since {kind} has no duration")
+    if leader_of:
+        targets = [*(targets or []), by_hand.leader_target(datacenter, leader_of, kind)]
     wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast

@@ -71,7 +71,7 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     for violation in evidence.run.violations:
         yield from paragraph(f"violation of {violation}", "  ", indent=4)
     for service in evidence.run.services:
-        if when := service.unknown or periods(service):
+        if when := periods(service):
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault), "  ", indent=4)
@@ -124,8 +124,8 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 
 
 def _downtime(service: ServiceResult) -> str:
-    known = service.outages and not service.unknown
-    return f"down for {format_seconds(service.lost_s)}, " if known else ""
+    least = "at least " if service.unknown else ""
+    return f"down for {least}{format_seconds(service.lost_s)}, " if service.outages else ""
 
 
 def _fault(fault: ObservedFault) -> str:
@@ -186,6 +186,9 @@ def _aim_line(aim: ExpectedTargets) -> str:
         targets = names(aim.targets)
         if len(aim.targets) < len(aim.candidates):
             targets += f", chosen at random from {len(aim.candidates)}"
+    elif selector.leader_of:
+        host = "" if PartyRole.VM in fault.kind.spec.targets else "the host of "
+        targets = f"{host}the VM that leads {selector.leader_of} at that time"
     elif selector.host_of:
         targets = f"the host that runs {selector.host_of} at that time"
     else:

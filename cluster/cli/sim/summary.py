@@ -110,14 +110,21 @@ def _states(cluster: ClusterMeasures) -> str:
 
 def _services(measures: Sequence[ServiceMeasures]) -> str:
     """Return the services with the most downtime, and the number of those without any."""
-    struck = sorted((each for each in measures if each.lost_s), key=lambda each: -each.lost_s)
-    lost = [f"{each.name} was down for {_time(each.lost_s)}" for each in struck]
+    struck = sorted(measures, key=lambda each: (-each.lost_s, -each.unmeasured_s))
+    lost = [f"{each.name} was {words}" for each in struck if (words := _trouble(each))]
     if not lost:
         return "no downtime"
     well = len(measures) - len(lost)
     return format_names(lost, MOST_SERVICES) + (
         f"; no downtime for the other {well:,}" if well else ""
     )
+
+
+def _trouble(service: ServiceMeasures) -> str:
+    parts = [f"down for {_time(service.lost_s)}"] if service.lost_s else []
+    if service.unmeasured_s:
+        parts.append(f"not measured for {_time(service.unmeasured_s)}")
+    return " and ".join(parts) or ("not up yet" if service.state == "unknown" else "")
 
 
 def _failovers(measures: Availability) -> str:

@@ -27,7 +27,6 @@ from cluster.live.timing.patience import Patience
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.runtime.parties import GATEWAY, LAUNCHER
 from cluster.telemetry.metrics.discovery import Target
-from fusion.availability.services.spec import vms_of
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, HostSpec
 
@@ -154,9 +153,9 @@ class RoleProcesses:
                 args = spec, datacenter.lease_s, datacenter.standby_vrm
                 yield _PinnedActor(pinned, None, ArrayActor, args)
         if layout.gateway is not None:
-            clients, watched = datacenter.clients, vms_of(datacenter.services)
+            measured = datacenter.clients, datacenter.services, datacenter.traffic.requests
             interval_s = datacenter.heartbeat_interval_s
-            yield _PinnedActor(layout.gateway, None, GatewayActor, (clients, watched, interval_s))
+            yield _PinnedActor(layout.gateway, None, GatewayActor, (*measured, interval_s))
 
     def _neighbours(self) -> tuple[Target, ...]:
         """Return the targets of Prometheus besides the VRM and its hosts."""

@@ -85,11 +85,12 @@ class Supervision:
             self._datacenter, self._placement.network(), self.supply, report, self._record.clock
         )
         if resumes:
-            return await watch.wait_for_resume()
-        await watch.wait_for_hosts()
-        shortfall = await watch.wait_for_vms()
-        await watch.wait_for_date()
-        return shortfall
+            shortfall = await watch.wait_for_resume()
+        else:
+            await watch.wait_for_hosts()
+            shortfall = await watch.wait_for_vms()
+            await watch.wait_for_date()
+        return "; ".join(filter(None, (shortfall, await watch.wait_for_services())))
 
     def close(self) -> None:
         """Refuse further requests for power, and expect hosts to end."""

@@ -91,12 +91,17 @@ class ClientGroups:
                 group.clients.remove(client)
 
     async def _join(self, client: LedgerClient, rank: int) -> None:
-        """Add a client to a group once its VM is on a host, or a request may wake it."""
+        """Add a client to a group once its VM is on a host, or a request may wake it.
+
+        A client that had answers before this gateway started goes on counting its failures.
+        """
         spec = client.spec
         while (host := await self._first_host(spec.vms)) is None:
+            if client.number > 1 and all(map(self._guests.locations.last_location, spec.vms)):
+                break
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
         del self._joining[client]
-        self._assign(client, _GroupKey(host, spec.every_s, spec.time_limit_s, rank))
+        self._assign(client, _GroupKey(host or "", spec.every_s, spec.time_limit_s, rank))
 
     async def _first_host(self, vms: Sequence[str]) -> str | None:
         """Return the host of the first of ``vms`` that takes requests; empty if it has to wake."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from prometheus_client.registry import Collector
@@ -16,8 +16,7 @@ from cluster.roles.gateway.inspection import GatewayInspection
 from cluster.roles.gateway.log import ClientLog
 from cluster.roles.gateway.quiet import QuietClients
 from cluster.roles.gateway.service import GatewayService
-from cluster.roles.gateway.silence_reports import SilenceReports
-from cluster.roles.gateway.silences import paces
+from cluster.roles.gateway.services.measurement import ServiceMeasurement
 from cluster.roles.gateway.sites import FollowedSites, NetworkOfSite, SiteClients
 from cluster.roles.gateway.sure_outcomes import SureOutcomes
 from cluster.rpc.services import add_services
@@ -27,13 +26,15 @@ from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
 from cluster.telemetry.metrics.gateway import ClientCounters, GatewayMetrics
+from fusion.availability.services.spec import ServiceSpec
+from fusion.networks.traffic.specification import RequestSpec
 from fusion.spec import ClientSpec
 
 
 class Gateway:
     """Role of the gateway. ``interval_s`` is the heartbeat interval of hosts.
 
-    Silences of the VMs of services, ``watched``, are reported to the VRM. Clients follow VMs that
+    It measures ``services``, some of them by the ``requests`` between VMs. Clients follow VMs that
     are taken over by ``second_site``. Where that is paired later, ``find_site`` returns its name
     from then on.
 
@@ -49,12 +50,14 @@ class Gateway:
         network: Network,
         stores: Stores,
         interval_s: float,
-        watched: Collection[str] = (),
+        services: Sequence[ServiceSpec] = (),
+        requests: Sequence[RequestSpec] = (),
         second_site: str = "",
         find_site: Callable[[], str] | None = None,
     ) -> None:
         self._clients = tuple(clients)
-        self._paces = paces(clients, watched)
+        self._services = services
+        self._requests = requests
         self._endpoint = endpoint
         self._clock = clock
         self._network = network
@@ -67,7 +70,8 @@ class Gateway:
         #: Results of the clients, for checks in the same thread; ``None`` until the gateway serves.
         self.facts: GatewayInspection | None = None
         self._quiet: QuietClients | None = None
-        self._reports: SilenceReports | None = None
+        #: Measurement of the services; ``None`` until the gateway serves.
+        self.measurement: ServiceMeasurement | None = None
 
     def collectors(self, datacenter: str) -> list[Collector]:
         """Return the metrics of the gateway of ``datacenter``."""
@@ -77,16 +81,18 @@ class Gateway:
         """Add the conditions of the clients for a skip of quiet time."""
         if self._quiet is not None:
             self._quiet.judge(outlook)
+        if self.measurement is not None:
+            self.measurement.judge_quiet(outlook)
 
     def skip(self, skip: Skip) -> None:
         """Count the requests of skipped time."""
-        if self._reports is not None:
-            self._reports.skip(skip)
+        if self.measurement is not None:
+            self.measurement.skip(skip)
         if self._quiet is not None:
             self._quiet.skip(skip)
 
     def spare_requests(self, sure: SureOutcomes) -> None:
-        """Send no more requests whose outcome is ``sure``, and no more reports of silences, which
+        """Send no more requests whose outcome is ``sure``, and no more reports of services, which
         only raise alarms. The gateway has to serve.
         """
         assert self._groups is not None
@@ -111,9 +117,19 @@ class Gateway:
         self.facts = GatewayInspection(self._clients, log, guests, self._clock)
         self._quiet = QuietClients(log, self.facts, self._counters)
         service = GatewayService(guests, self.facts, self._clock)
+        measurement = self.measurement = ServiceMeasurement(
+            self._services,
+            self._requests,
+            clock=self._clock,
+            network=self._network,
+            connection=log.connection,
+            interval_s=self._interval_s,
+            facts=self.facts,
+            locations=guests.locations,
+        )
         server = await self._network.serve(
             self._endpoint.name,
-            lambda server: add_services(server, service),
+            lambda server: add_services(server, service, measurement),
             Plane.SERVICE,
         )
         try:
@@ -128,16 +144,9 @@ class Gateway:
                 service.added = AddedClients(
                     groups, self.facts, self._clock, lambda spec: self._added(spec, log, guests)
                 )
-                if self._paces:
-                    reports = self._reports = SilenceReports(
-                        clock=self._clock,
-                        network=self._network,
-                        interval_s=self._interval_s,
-                        facts=self.facts,
-                        locations=guests.locations,
-                        paces=self._paces,
-                    )
-                    self._reporting = work.create_task(reports.keep_reporting())
+                if self._services:
+                    work.create_task(measurement.keep_measuring())
+                    self._reporting = work.create_task(measurement.keep_reporting())
                 serving()
         finally:
             await server.stop()

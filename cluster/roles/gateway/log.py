@@ -11,6 +11,7 @@ from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
+from cluster.roles.gateway.services import store as service_store
 from cluster.runtime.stores import Stores, opening
 from fusion.arrays import Ints, grown
 from fusion.errors import FusionError
@@ -56,7 +57,7 @@ _SUMS = "CREATE TABLE sums (client INTEGER PRIMARY KEY, data BLOB NOT NULL);"
 _UNVERIFIED = "ALTER TABLE clients ADD COLUMN unverified INTEGER NOT NULL DEFAULT 0;"
 
 #: Statements from each schema to the next, beginning with an empty database.
-STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED)
+STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED, service_store.TABLES)
 
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))
@@ -115,6 +116,11 @@ class ClientLog:
         title, remedy = "the gateway's store", "remove it and launch again"
         with opening(stores, NAME, STEPS, title=title, remedy=remedy) as connection:
             return ClientLog(connection, clients, now_s)
+
+    @property
+    def connection(self) -> sqlite3.Connection:
+        """The gateway's store, which has other tables too."""
+        return self._connection
 
     def followed_groups(self) -> dict[str, FollowedGroup]:
         """Return the groups that clients follow, by name."""

@@ -111,10 +111,15 @@ class ServiceReportsStub(object):
         Args:
             channel: A grpc.Channel.
         """
-        self.ReportSilences = channel.unary_unary(
-                '/fusion.v1.ServiceReports/ReportSilences',
-                request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesRequest.SerializeToString,
-                response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesResponse.FromString,
+        self.ReadReport = channel.unary_unary(
+                '/fusion.v1.ServiceReports/ReadReport',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadReportRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.FromString,
+                _registered_method=True)
+        self.ReportServices = channel.unary_unary(
+                '/fusion.v1.ServiceReports/ReportServices',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesResponse.FromString,
                 _registered_method=True)
 
 
@@ -123,7 +128,14 @@ class ServiceReportsServicer(object):
     services.
     """
 
-    def ReportSilences(self, request, context):
+    def ReadReport(self, request, context):
+        """The states that the VRM has received last. FAILED_PRECONDITION: it still resumes VMs.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ReportServices(self, request, context):
         """Missing associated documentation comment in .proto file."""
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -132,10 +144,15 @@ class ServiceReportsServicer(object):
 
 def add_ServiceReportsServicer_to_server(servicer, server):
     rpc_method_handlers = {
-            'ReportSilences': grpc.unary_unary_rpc_method_handler(
-                    servicer.ReportSilences,
-                    request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesRequest.FromString,
-                    response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesResponse.SerializeToString,
+            'ReadReport': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReadReport,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadReportRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.SerializeToString,
+            ),
+            'ReportServices': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportServices,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -151,7 +168,7 @@ class ServiceReports(object):
     """
 
     @staticmethod
-    def ReportSilences(request,
+    def ReadReport(request,
             target,
             options=(),
             channel_credentials=None,
@@ -164,9 +181,111 @@ class ServiceReports(object):
         return grpc.experimental.unary_unary(
             request,
             target,
-            '/fusion.v1.ServiceReports/ReportSilences',
-            cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesRequest.SerializeToString,
-            cluster_dot_rpc_dot_v1_dot_services__pb2.ReportSilencesResponse.FromString,
+            '/fusion.v1.ServiceReports/ReadReport',
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ReadReportRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ReportServices(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.ServiceReports/ReportServices',
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ReportServicesResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+
+class ServiceMeasurementsStub(object):
+    """Served by the gateway, which measures the services, for experiments and the console.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ReadServiceHistory = channel.unary_unary(
+                '/fusion.v1.ServiceMeasurements/ReadServiceHistory',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryResponse.FromString,
+                _registered_method=True)
+
+
+class ServiceMeasurementsServicer(object):
+    """Served by the gateway, which measures the services, for experiments and the console.
+    """
+
+    def ReadServiceHistory(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_ServiceMeasurementsServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ReadServiceHistory': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReadServiceHistory,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryResponse.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.ServiceMeasurements', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.ServiceMeasurements', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class ServiceMeasurements(object):
+    """Served by the gateway, which measures the services, for experiments and the console.
+    """
+
+    @staticmethod
+    def ReadServiceHistory(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.ServiceMeasurements/ReadServiceHistory',
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ReadServiceHistoryResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -276,6 +276,11 @@ class HostTrafficStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadResultsRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.Results.FromString,
                 _registered_method=True)
+        self.ReadRequests = channel.unary_unary(
+                '/fusion.v1.HostTraffic/ReadRequests',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsResponse.FromString,
+                _registered_method=True)
 
 
 class HostTrafficServicer(object):
@@ -303,6 +308,13 @@ class HostTrafficServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReadRequests(self, request, context):
+        """Requests that have ended here lately, for the measurement of services.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_HostTrafficServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -320,6 +332,11 @@ def add_HostTrafficServicer_to_server(servicer, server):
                     servicer.ReadResults,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadResultsRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.Results.SerializeToString,
+            ),
+            'ReadRequests': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReadRequests,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -404,6 +421,33 @@ class HostTraffic(object):
             '/fusion.v1.HostTraffic/ReadResults',
             cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadResultsRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_traffic__pb2.Results.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ReadRequests(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.HostTraffic/ReadRequests',
+            cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_traffic__pb2.ReadRequestsResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -1,28 +1,47 @@
-"""Downtime of services in a run, as the VRM has measured it."""
+"""Downtime of services in a run, at its end."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from cluster.roles.vrm.services.watch import ServiceWatch
+from cluster.roles.vrm.services.watch import PATIENCE, ServiceWatch
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.availability.services.states import ServiceState
 
 
 @dataclass(frozen=True, slots=True)
 class ServiceMeasures:
     """A service at the end of a run. ``lost_s`` is the time without answers, times the share of its
-    users that had none.
+    users that had none. It does not cover ``unmeasured_s``.
     """
 
     name: str
     state: str
     lost_s: float
+    unmeasured_s: float = 0.0
 
 
 def service_measures(world: SimulatedWorld) -> tuple[ServiceMeasures, ...]:
-    """Return the measures of each service; none while the VRM starts."""
-    facts = world.vrm_facts
-    if facts is None or not world.datacenter.services:
+    """Return the measures of each service, as the VRM shows them; without it, the gateway's."""
+    if not world.datacenter.services:
         return ()
-    states = facts.part(ServiceWatch).states()
-    return tuple(ServiceMeasures(name, str(one.state), one.lost_s) for name, one in states.items())
+    facts, now_s = world.vrm_facts, world.loop.now_s
+    watch = facts.part(ServiceWatch) if facts is not None else None
+    measurement = world.gateway.measurement if world.gateway is not None else None
+    if watch is not None and (
+        watch.known or not (measurement and measurement.meter.history.states)
+    ):
+        states = watch.states()
+    elif measurement is not None and measurement.meter.history.states:
+        last = measurement.meter.checkpoint()
+        is_recent = now_s - last.at_s <= PATIENCE * world.datacenter.heartbeat_interval_s
+        states = {
+            name: each.at(last.at_s) if is_recent else each.unmeasured_from(last.at_s).at(now_s)
+            for name, each in last.states.items()
+        }
+    else:
+        states = {each.name: ServiceState().at(now_s) for each in world.datacenter.services}
+    found = ((each.name, states[each.name]) for each in world.datacenter.services)
+    return tuple(
+        ServiceMeasures(name, str(it.state), it.lost_s, it.unmeasured_s) for name, it in found
+    )

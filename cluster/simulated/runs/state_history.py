@@ -13,7 +13,7 @@ import grpc
 from cluster.files.datacenter_json import to_json
 from cluster.roles.gateway.log import KEPT_S
 from cluster.roles.gateway.service import attempts_answer
-from cluster.rpc.v1 import service_pb2
+from cluster.rpc.v1 import service_pb2, services_pb2
 from cluster.simulated.network.direct import DirectChannel, at_once, failure
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.present_parties import PresentParties
@@ -21,8 +21,7 @@ from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.history_file import HistoryFileWriter
-from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
-from cluster.telemetry.state_history.sections.clients import Clients
+from cluster.telemetry.state_history.recorder import Recorder, about, all_sections
 from cluster.telemetry.state_history.sections.faults import Faults
 from cluster.telemetry.state_history.settings import settings
 from cluster.telemetry.state_history.struck import SitePower
@@ -56,9 +55,8 @@ class HistoryObserver:
         }
         self.history_file = HistoryFileWriter(folder, facts)
         self._channel, self._gateway = PresentVrm(), _Gateway()
-        clients = [lambda _: Clients(self._gateway)] if request.datacenter.clients else []
         self._parties = PresentParties()
-        sections = (*SECTIONS, *clients)
+        sections = all_sections(self._gateway, request.datacenter)
         self._recorder = Recorder(self._channel, request.datacenter, sections, self._parties)
         self._faults = Faults()
         self._power = SitePower(request.datacenter.name)
@@ -127,10 +125,16 @@ def _settings(request: RunRequest) -> dict[str, str]:
 
 
 class _Gateway(DirectChannel):
-    """Channel to the log of the clients."""
+    """Channel to the log of the clients, and to the history of services."""
 
     def __init__(self) -> None:
-        super().__init__(Handlers(), {"/fusion.v1.Gateway/ReadAttempts": self._attempts})
+        super().__init__(
+            Handlers(),
+            {
+                "/fusion.v1.Gateway/ReadAttempts": self._attempts,
+                "/fusion.v1.ServiceMeasurements/ReadServiceHistory": self._services,
+            },
+        )
         self.world: SimulatedWorld | None = None
 
     def _attempts(self, request: service_pb2.ReadAttemptsRequest) -> service_pb2.ReadAttemptsReply:
@@ -138,3 +142,12 @@ class _Gateway(DirectChannel):
         if gateway is None or gateway.facts is None:
             raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not run")
         return attempts_answer(gateway.facts, request)
+
+    def _services(
+        self, request: services_pb2.ReadServiceHistoryRequest
+    ) -> services_pb2.ReadServiceHistoryResponse:
+        assert self.world is not None
+        gateway, process = self.world.living_gateway, self.world.gateway_process
+        if not (gateway and gateway.measurement and process) or process.party.frozen:
+            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not answer")
+        return gateway.measurement.read_history(request)

@@ -45,7 +45,6 @@ from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.program_data import WorldData
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
-from fusion.availability.services.spec import vms_of
 from fusion.availability.sites import SecondSite
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
@@ -428,7 +427,8 @@ class SimulatedWorld:
             network=process.network,
             stores=process.stores,
             interval_s=self.datacenter.heartbeat_interval_s,
-            watched=vms_of(self.datacenter.services),
+            services=self.datacenter.services,
+            requests=self.datacenter.traffic.requests,
             second_site=second.datacenter.name if second is not None else "",
         )
         return self.gateway

@@ -7,7 +7,7 @@ simulation answers in the same step (``cluster.simulated.runs``).
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 import grpc
@@ -17,7 +17,6 @@ import structlog
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
-from cluster.telemetry.state_history.health.downtimes import service_facts
 from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.sections.alarms import Alarms
 from cluster.telemetry.state_history.sections.balance import Balance
@@ -46,7 +45,6 @@ SECTIONS: Sequence[MakeSection] = (
     Events,
     Alarms,
     Tasks,
-    Services,
     Failovers,
     Moves,
     Balance,
@@ -57,6 +55,16 @@ SECTIONS: Sequence[MakeSection] = (
     HostSpecs,
     Rules,
 )
+
+
+def all_sections(gateway: grpc.aio.Channel, datacenter: Datacenter) -> list[MakeSection]:
+    """Return the sections of the VRM, and those of the gateway that ``datacenter`` needs."""
+    sections = list(SECTIONS)
+    if datacenter.clients:
+        sections.append(lambda _: Clients(gateway))
+    if datacenter.services:
+        sections.append(lambda _: Services(gateway, datacenter.services))
+    return sections
 
 
 @dataclass(slots=True)
@@ -82,7 +90,7 @@ class Recorder:
         self._vrm = VrmStub(channel)
         made = [make(channel) for make in sections]
         # The gateway answers also while the VRM is away, when its clients matter most.
-        self._of_gateway = [each for each in made if isinstance(each, Clients)]
+        self._of_gateway = [each for each in made if isinstance(each, Clients | Services)]
         self._sections = [each for each in made if each not in self._of_gateway]
         self._parties = Parties(channel, datacenter, parties) if parties else None
         self._places = _places(datacenter)
@@ -198,5 +206,5 @@ def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
         **_host_facts(_places(datacenter)),
         "clusters": [cluster.name for cluster in datacenter.clusters],
         "other_site": datacenter.second_site.datacenter.name if datacenter.second_site else "",
-        **service_facts(datacenter),
+        "service_specs": [asdict(service) for service in datacenter.services],
     }

@@ -37,10 +37,6 @@ class ClientGauges:
         self._ended_s[requests.client] = requests.ended_s
         self._answered[requests.client] = requests.answered
 
-    def unanswered(self, now_s: float) -> Bools:
-        """Return the clients whose last request failed, or whose next one is overdue."""
-        return ~self._answered | ~(now_s - self._ended_s <= self._usual_s)
-
     def forget(self) -> None:
         """Forget the last values: the gateway does not respond."""
         self._last = {}

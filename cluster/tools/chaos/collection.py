@@ -29,7 +29,12 @@ from cluster.tools.chaos.outcomes import (
 from cluster.tools.chaos.retries import retry_until_answered
 from cluster.tools.chaos.sites import recovery_outcomes
 from cluster.tools.chaos.vm_traffic import traffic_outcomes
-from fusion.chaos.experiment.classes import all_classes, requested_alarms, service_classes
+from fusion.chaos.experiment.classes import (
+    all_classes,
+    requested_alarms,
+    requested_services,
+    service_classes,
+)
 from fusion.chaos.experiment.evidence import (
     ClientResult,
     Measurement,
@@ -39,7 +44,7 @@ from fusion.chaos.experiment.evidence import (
 )
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.reaction_times import alarmed_after_s
-from fusion.chaos.experiment.service_outages import service_outcomes, service_results
+from fusion.chaos.experiment.service_outages import service_outcomes, with_final_gauges
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import FusionError
 
@@ -100,10 +105,12 @@ async def collect_run(
     )
     first_s = {str(FigureKey("alarm_s", each)): alarmed_after_s(run, each) for each in patterns}
     outcomes.update({key: after_s for key, after_s in first_s.items() if after_s is not None})
-    services = service_results(run, observer.datacenter, lasts_s)
+    services = await observer.service_results(lasts_s)
+    if services:
+        looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))
-    return replace(run, outcomes=outcomes, services=services)
+    return replace(run, looks=looks, outcomes=outcomes, services=services)
 
 
 async def _of_sites(

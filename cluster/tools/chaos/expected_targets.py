@@ -62,7 +62,7 @@ def _drawn(
     fault: PlannedFault, before: list[ExpectedTargets], parties: Parties, seed: int
 ) -> tuple[str, ...]:
     """Return the targets that the seed draws; empty if the run influences them."""
-    if fault.targets.host_of or not all(each.targets for each in before):
+    if fault.targets.depends_on_run or not all(each.targets for each in before):
         return ()
     barred = frozenset(name for each in before for name in each.targets)
     rng = target_generator(fault, seed)

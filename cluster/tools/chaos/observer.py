@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
 import grpc
@@ -34,11 +35,13 @@ from cluster.tools.chaos.measurements import (
     vm_samples,
     vrm_gauges,
 )
-from cluster.tools.chaos.service_gauges import ServiceGauges
+from cluster.tools.chaos.services import ObservedServices
 from cluster.tools.chaos.sites import SecondSiteObserver, SiteMeasurement
 from cluster.tools.chaos.spans import Spans
 from cluster.tools.chaos.vm_traffic import Pairs, VmTraffic
-from fusion.chaos.experiment.evidence import Measurement, Span, TrafficResult
+from fusion.chaos.experiment.evidence import Measurement, ServiceResult, Span, TrafficResult
+from fusion.chaos.experiment.service_outages import present_gauges, service_results
+from fusion.chaos.experiment.spec import Selector
 from fusion.programs.measured import with_probes
 from fusion.spec import ClientSpec, Datacenter
 
@@ -59,6 +62,9 @@ EARLIER = 20
 
 #: Longest wait for an attempt of each probe before a run.
 FIRST_ATTEMPTS_S = 5.0
+
+#: Heartbeat intervals for which the end of a run waits for a gateway that is late.
+LAST_INTERVALS = 5
 
 #: Position after the end of every list.
 END = 1 << 62
@@ -121,9 +127,13 @@ class Observer:
         self._client_gauges = ClientGauges(
             self.clients, {pattern: matching_rows(pattern, vms) for pattern in classes}
         )
-        self._services = (
-            ServiceGauges(datacenter, self.clients, services) if datacenter.services else None
+        #: Services, if there are any.
+        self.services = (
+            ObservedServices(datacenter, clock, network, has_gateway=bool(own_clients))
+            if datacenter.services
+            else None
         )
+        self._service_patterns = tuple(services)
         self._look_s, self._limit_s = look_s, LOOK_SHARE * look_s
         rows = range(own_clients) if client_rows is None else client_rows
         self._index_of = {row: index for index, row in enumerate(rows)}  # of clients, by number
@@ -156,6 +166,8 @@ class Observer:
                 probes = self.clients[self._first_probe :]
                 usual_s = max(it.every_s + it.time_limit_s for it in probes)
                 await self._clock.sleep(min(usual_s, FIRST_ATTEMPTS_S))
+        if self._gateway is None and self.services is not None:
+            await self.services.begin(self._clock.now(), self._look_s, ONCE_S)
         if self._gateway is not None:
             request = service_pb2.ReadAttemptsRequest(after=END)
             reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
@@ -164,6 +176,8 @@ class Observer:
             request = service_pb2.ReadAttemptsRequest(after=earlier)
             reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
             self._client_gauges.remember(self._ours(reply))
+            if self.services is not None:
+                await self.services.begin(reply.now_s, self._look_s, ONCE_S)
             await self._clock.sleep(self._look_s)
             request = service_pb2.ReadAttemptsRequest(after=END)
             reply = await self._gateway.ReadAttempts(request, timeout=ONCE_S)
@@ -189,6 +203,13 @@ class Observer:
         """The host of each VM at the last measurement, by name."""
         return {vm.name: vm.host for vm in self._vms if vm.host}
 
+    async def aim(self, selector: Selector) -> Selector:
+        """Return ``selector`` with the present leader of its service, if any, in ``host_of``."""
+        if not selector.leader_of or self.services is None:
+            return selector
+        await self.services.read(min(self._limit_s, self.datacenter.heartbeat_interval_s))
+        return replace(selector, host_of=self.services.leader_of(selector.leader_of))
+
     def existing_vms(self, lasts_s: float) -> frozenset[str]:
         """Return the VMs that exist during a run of ``lasts_s``, whether or not they should run."""
         return frozenset(
@@ -204,11 +225,12 @@ class Observer:
         """Measure all gauges. Those of parties that do not respond in time are missing."""
         at_s = self.now_s()
         sites = self.sites and asyncio.ensure_future(self.sites.measure(self._limit_s))
-        states, datastores, attempts, pairs = await asyncio.gather(
+        states, datastores, attempts, pairs, _ = await asyncio.gather(
             self._try(self._vrm.GetStates(vrm_pb2.GetStatesRequest(), timeout=self._limit_s)),
             self._datastores(),
             self._attempts(),
             self._pairs(),
+            self._read_services(),
         )
         if states is not None and at_s >= self._records_read_s + READ_RECORDS_S:
             self._records_read_s = at_s
@@ -231,14 +253,27 @@ class Observer:
             values.update(self._client_gauges.measure(requests, attempts.now_s))
         if pairs is not None and self.traffic is not None:
             values.update(self.traffic.gauges(pairs, at_s))
-        if attempts is not None and self._services is not None:
-            unanswered = self._client_gauges.unanswered(attempts.now_s)
-            sent = self.traffic.unanswered(at_s) if pairs is not None and self.traffic else None
-            values.update(self._services.measure(at_s, unanswered, sent))
+        if self.services is not None:
+            await self._measure_services(self.services, attempts, requests)
+            values.update(present_gauges(self.services.present, self._service_patterns))
         if states is not None:
             values.update(self.loads.measure(hosts, at_s))
         self._measured = True
         return Measurement(at_s, values)
+
+    async def _read_services(self) -> None:
+        if self.services is not None:
+            await self.services.read(self._limit_s)
+
+    async def _measure_services(
+        self,
+        services: ObservedServices,
+        attempts: service_pb2.ReadAttemptsReply | None,
+        requests: ClientRequests | None,
+    ) -> None:
+        if services.measures_itself:
+            now_s = attempts.now_s if attempts is not None else 0.0
+            await services.measure(requests, now_s, self.host_of, self._limit_s)
 
     def _requests_of(self, attempts: service_pb2.ReadAttemptsReply | None) -> ClientRequests | None:
         """Record the requests since the last measurement, if the gateway responded."""
@@ -353,6 +388,25 @@ class Observer:
             return ()
         pairs = await self.traffic.read(ONCE_S)
         return self.traffic.results(pairs, self.vrm_zero_s, lasts_s, self.existing_vms(lasts_s))
+
+    async def service_results(self, lasts_s: float) -> tuple[ServiceResult, ...]:
+        """Return the results of services, once silences at the end of the run are known."""
+        services = self.services
+        if services is None:
+            return ()
+        interval_s = self.datacenter.heartbeat_interval_s
+        until_s = self._clock.now() + services.delay_s + LAST_INTERVALS * interval_s
+        while True:
+            await services.read(interval_s)
+            if services.measures_itself:
+                attempts = await self._attempts()
+                requests = await self._with_probes(self._requests_of(attempts))
+                await self._measure_services(services, attempts, requests)
+            if services.has_settled(self.gateway_zero_s + lasts_s) or self._clock.now() > until_s:
+                break
+            await self._clock.sleep(interval_s / 2)
+        services.end()
+        return service_results(services.states, self.gateway_zero_s, lasts_s)
 
     async def read_back(self) -> list[service_pb2.ReadClientsReply.Client]:
         """Have all ledgers compared with the acknowledged entries. Raises ``AioRpcError``."""

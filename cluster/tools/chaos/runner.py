@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from cluster.api.connection import Connection
 from cluster.programs.client import SupervisorGone
+from cluster.rpc.first_answers import wait_for_services
 from cluster.runtime.clock import Clock
 from cluster.runtime.injector import Health, Injector
 from cluster.runtime.network import Network
@@ -30,7 +31,7 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
-from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFault
+from fusion.chaos.experiment.spec import Experiment, ExperimentStep, Order, PlannedFault
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
@@ -106,7 +107,10 @@ async def settle(experiment: Experiment, context: RunContext) -> None:
     if context.programs is not None:
         context.watcher(ExperimentProgress("starting programs", 0.0, READY_S))
         await context.programs.wait_until_ready()
-    await context.clock.sleep(experiment.settle_s)
+    settled_s = context.clock.now() + experiment.settle_s
+    if context.datacenter.services:
+        await wait_for_services(context.network, context.clock, context.datacenter)
+    await context.clock.sleep(settled_s - context.clock.now())
 
 
 async def wait_until_up(experiment: Experiment, context: RunContext) -> None:
@@ -224,11 +228,16 @@ class _ExperimentRun:
             case Step(kind=StepKind.INJECT, fault=PlannedFault() as fault):
                 if not self._was_steady():
                     return False
+                targets = await self._observer.aim(fault.targets)
+                peers = fault.peers and await self._observer.aim(fault.peers)
+                fault = replace(fault, targets=targets, peers=peers)
                 host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._faults.start(fault, host_of, now_s))
             case Step(kind=StepKind.HEAL, fault=PlannedFault() as fault):
                 under_way.create_task(self._faults.heal(fault, now_s))
             case Step(order=ExperimentStep() as order):
+                if isinstance(order, Order):
+                    order = replace(order, targets=await self._observer.aim(order.targets))
                 host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._orders.send(order, step.number, host_of, now_s()))
         return not self._abort_reason

@@ -16,7 +16,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
-from fusion.availability.services.outages import Periods
+from fusion.availability.services.silences import Periods
 from fusion.chaos.experiment.evidence import TrafficResult
 from fusion.networks.traffic.latencies import CLASSES, percentiles_s
 from fusion.networks.traffic.specification import RequestSpec
@@ -104,10 +104,6 @@ class VmTraffic:
             for key in (share, latency):
                 if key in self._last:
                     yield key, self._last[key]
-
-    def unanswered(self, at_s: float) -> tuple[Bools, Bools]:
-        """Return the pairs whose last requests were lost, and those that send any."""
-        return self._lost, at_s - self._changed_s <= self._usual_s
 
     def results(
         self, pairs: Pairs, zero_s: float, lasts_s: float, existing: AbstractSet[str]

@@ -67,7 +67,7 @@ class LiveState:
         self._facts = {"time": time_facts, "dashboards": dashboards}
         self._sampled_s = -math.inf
         self._tables = CurrentTables()
-        self._health = HealthTables(about)
+        self._health = HealthTables()
         self._power = SitePower(about.get("datacenter", ""))
         self.history = History(len(about["hosts"]), KEPT_S, MOST_BYTES)
         self.pages = Broadcast()

@@ -37,8 +37,7 @@ from cluster.live.time_control import TimeControl
 from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
-from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about
-from cluster.telemetry.state_history.sections.clients import Clients
+from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, all_sections
 from cluster.telemetry.state_history.sections.section import MakeSection
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
@@ -54,6 +53,7 @@ from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.time_requests import TimeRequests, time_facts
 from cluster.tools.console.users import LoggedIn
+from fusion.spec import Datacenter
 
 #: Wall time limit for the launcher's answer: a sample is taken once a second.
 _POWER_S = 0.5
@@ -79,7 +79,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     parties = LiveParties(run, connection)
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
-        Recorder(connection.channel, datacenter, _sections(run, everybody), parties),
+        Recorder(connection.channel, datacenter, _sections(run, datacenter, everybody), parties),
         clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,
@@ -133,12 +133,11 @@ class _Server(uvicorn.Server):
         await super().shutdown(sockets)
 
 
-def _sections(run: RunState, network: LiveNetwork) -> Sequence[MakeSection]:
+def _sections(run: RunState, datacenter: Datacenter, network: LiveNetwork) -> Sequence[MakeSection]:
     """Return the tables of the VRM, and those of the gateway where there are clients."""
     if GATEWAY not in run.addresses:
         return SECTIONS
-    gateway = network.channel(GATEWAY, Plane.SERVICE)
-    return (*SECTIONS, lambda _: Clients(gateway))
+    return all_sections(network.channel(GATEWAY, Plane.SERVICE), datacenter)
 
 
 def _certificate(folder: Path, place: Place) -> dict[str, Any]:

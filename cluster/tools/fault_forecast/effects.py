@@ -100,7 +100,8 @@ def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:
 def service_effects(run: Run, course: FaultInstants) -> Iterator[ServiceEffect]:
     """Yield the effect on each service that loses time, or is degraded."""
     for service in run.services:
-        outage = Outage(tuple(step for step in service.outages if step.to_s > course.began_s))
+        steps = service.at_worst.steps
+        outage = Outage(tuple(step for step in steps if step.to_s > course.began_s))
         lost_s = outage.within(course.began_s, course.end_s)
         stuck = outage.within(course.healed_s - 2.0, course.healed_s - 1.0)
         if stuck:  # these users wait for the end of the fault

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
+from cluster.rpc.v1.services_pb2 import Service
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 
 
@@ -29,3 +30,21 @@ def with_members(services: Sequence[ServiceSpec], vms: Collection[str]) -> tuple
         return replace(service, needs=needs, wants=wants)
 
     return tuple(map(service_now, services))
+
+
+def with_leaders(services: Sequence[ServiceSpec], now: Iterable[Service]) -> list[ServiceSpec]:
+    """Return ``services`` with their present leaders first, so that those lead after a launch."""
+    leaders = {(each.name, it.group): it.vm for each in now for it in each.leaders}
+
+    def groups_now(name: str, groups: Sequence[ServiceGroup]) -> tuple[ServiceGroup, ...]:
+        return tuple(
+            replace(group, vms=tuple(dict.fromkeys((leader, *group.vms))))
+            if (leader := leaders.get((name, str(group))))
+            else group
+            for group in groups
+        )
+
+    return [
+        replace(it, needs=groups_now(it.name, it.needs), wants=groups_now(it.name, it.wants))
+        for it in services
+    ]

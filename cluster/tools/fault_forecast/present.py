@@ -14,7 +14,7 @@ from cluster.rpc.layouts import with_layout
 from cluster.rpc.v1 import network_pb2, registry_pb2, vrm_pb2
 from cluster.tools.fault_forecast.guest_clusters import with_active
 from cluster.tools.fault_forecast.loads import later
-from cluster.tools.fault_forecast.members import with_members
+from cluster.tools.fault_forecast.members import with_leaders, with_members
 from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
 from fusion.base.names import format_names
@@ -116,7 +116,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
             starts_at=running.starts_at + timedelta(seconds=now_s),
             network=network_of(running.network, reading.network),
             clients=tuple(one for one in running.clients if names.keys() & set(one.vms)),
-            services=with_members(running.services, names),
+            services=with_members(with_leaders(running.services, status.services), names),
         )
         return with_own_volumes(with_active(found, reading.active))
 

@@ -150,7 +150,7 @@ class Result:
         repaired_s = max((fault.ended_s for fault in lasting), default=0.0)
         if case.last_s < repaired_s < min(case.repair_s, run.looks[-1].at_s):
             case = replace(case, lasted_s=repaired_s - case.last_s)
-        found = {each.name: Outage(each.outages, each.degraded) for each in run.services}
+        found = {each.name: each.at_worst for each in run.services}
         return Result(
             case,
             {name: Harm.of(outage, case) for name, outage in found.items()},

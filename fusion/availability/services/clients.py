@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Iterator, Sequence
 from typing import Protocol, TypeVar
 
 from fusion.availability.services.spec import ServiceSpec
@@ -54,3 +55,15 @@ def with_service_clients(
         for vm in vms
     )
     return (*clients, *added)
+
+
+def frequent(clients: Sequence[ClientSpec]) -> Iterator[ClientSpec]:
+    """Yield the clients that notice the silence of their VM first: others can miss an outage."""
+
+    def rank(client: ClientSpec) -> tuple[bool, float]:
+        return client.every_s > OFTEN_S, client.every_s + client.time_limit_s
+
+    best: dict[str, tuple[bool, float]] = {}
+    for each in clients:
+        best[each.vm] = min(rank(each), best.get(each.vm, (True, math.inf)))
+    return (each for each in clients if rank(each) == best[each.vm])

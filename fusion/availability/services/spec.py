@@ -62,6 +62,11 @@ class ServiceSpec:
         return (*self.needs, *self.wants)
 
     @property
+    def asked(self) -> tuple[tuple[str, str], ...]:
+        """The VMs of its groups, each with the traffic over which it is asked."""
+        return tuple((vm, group.over) for group in self.groups for vm in group.vms)
+
+    @property
     def vms(self) -> tuple[str, ...]:
         """The VMs of its groups, without those of other services."""
         return tuple(dict.fromkeys(vm for group in self.groups for vm in group.vms))

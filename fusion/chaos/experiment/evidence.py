@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from fusion.availability.services.outages import Step
+from fusion.availability.services.outages import Outage, Step
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis
 
@@ -268,12 +268,20 @@ class TrafficResult:
 
 
 @dataclass(frozen=True, slots=True)
+class ServiceLeader:
+    """VM that leads a group of a service from an instant on."""
+
+    from_s: float
+    vm: str
+
+
+@dataclass(frozen=True, slots=True)
 class ServiceResult:
     """Outages of a service, and when it was degraded.
 
     ``lost_s`` is the time without answers, weighted with the share of the users.
     ``longest_outage_s`` is the longest time for which not everybody had one. ``unknown`` is a
-    clause on requests that are missing to judge it, or empty.
+    clause on the ``unmeasured`` time, or empty. With such time, its figures are lower bounds.
     """
 
     name: str
@@ -283,6 +291,15 @@ class ServiceResult:
     outages: tuple[Step, ...] = ()
     degraded: tuple[Step, ...] = ()
     unknown: str = ""
+    unmeasured_s: float = 0.0
+    unmeasured: tuple[Step, ...] = ()
+    leaders: tuple[ServiceLeader, ...] = ()
+
+    @property
+    def at_worst(self) -> Outage:
+        """Its outage if the unmeasured time was lost too."""
+        steps = sorted((*self.outages, *self.unmeasured), key=lambda step: step.from_s)
+        return Outage(tuple(steps), self.degraded)
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,8 @@ from fusion.availability.services.clients import own_clients
 from fusion.chaos.experiment.evidence import UNDER_WAY, Run
 from fusion.chaos.experiment.spec import Condition
 
+_OF_SERVICES = ("service_lost_s", "service_longest_outage_s", "service_degraded_s")
+
 
 @dataclass(frozen=True, slots=True)
 class LastingOutage:
@@ -38,7 +40,7 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
                 ),
                 lasts_s,
             )
-        case "service_lost_s" | "service_longest_outage_s" | "service_degraded_s" as figure:
+        case figure if figure in _OF_SERVICES:
             found = _services(run, figure, pattern, lasts_s)
         case _:
             return None
@@ -56,8 +58,10 @@ def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[L
         steps, state = each.outages, "down"
         if figure == "service_degraded_s":
             steps, state = each.degraded, "degraded"
-        if steps and steps[-1].to_s >= lasts_s and fnmatchcase(each.name, pattern):
-            value_s = getattr(each, figure.removeprefix("service_"))
+        if not fnmatchcase(each.name, pattern):
+            continue
+        value_s = getattr(each, figure.removeprefix("service_"))
+        if steps and steps[-1].to_s >= lasts_s:
             yield LastingOutage(value_s, f"{each.name} was still {state}")
 
 
@@ -67,3 +71,12 @@ def _gaps(
     for name, gaps in parties:
         if gaps and gaps[-1][1] >= lasts_s:
             yield LastingOutage(gaps[-1][1] - gaps[-1][0], f"{name} still had no answer")
+
+
+def least_of_services(condition: Condition, run: Run) -> float | None:
+    """Return the figure of ``condition`` in the measured time, if it is an outcome of services."""
+    if condition.figure not in _OF_SERVICES:
+        return None
+    ours = (each for each in run.services if fnmatchcase(each.name, condition.pattern or "*"))
+    name = condition.figure.removeprefix("service_")
+    return max((getattr(each, name) for each in ours), default=None)

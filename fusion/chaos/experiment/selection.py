@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING
 
+from fusion.availability.services.spec import ServiceGroup, ServiceSpec
 from fusion.availability.sites import sites_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.spec import Selector
@@ -40,6 +41,7 @@ class Parties:
     guest_clusters: tuple[str, ...] = ()  # which stand for their active member in ``host_of``
     has_programs: bool = False  # whose packets pass between hosts, and to the clients
     has_idle_gateway: bool = False  # an end of their links, without a process
+    services: Sequence[ServiceSpec] = ()
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
@@ -75,6 +77,7 @@ class Parties:
             tuple(each.name for each in datacenter.guest_clusters),
             has_programs,
             has_programs and not datacenter.clients,
+            datacenter.services,
         )
 
     @property
@@ -134,7 +137,9 @@ def candidates(
         if selector.rack not in racks:
             raise NotFound(f"{selector.rack!r} is not a rack; {_existing(racks)}")
         found = tuple(name for name in found if parties.rack_of.get(name) == selector.rack)
-    if selector.host_of:
+    if selector.leader_of:
+        found = _leading(selector, found, parties, host_of, is_vm=PartyRole.VM in wanted)
+    elif selector.host_of:
         found = _hosting(selector.host_of, found, parties, host_of)
     if not found:
         raise NotFound(f"no {_either(wanted)} matches all of these conditions; leave some out")
@@ -174,6 +179,43 @@ def size_of(selector: Selector, found: int) -> int:
     if selector.count:
         return selector.count
     return max(1, math.ceil(selector.share * found)) if selector.share else found
+
+
+def led_group(service: str, services: Sequence[ServiceSpec]) -> ServiceGroup:
+    """Return the group of ``service`` that has a leader. Raises ``NotFound`` unless it has one."""
+    led = {each.name: [group for group in each.groups if group.led] for each in services}
+    if service not in led:
+        raise NotFound(f"{service!r} is not the name of any service; {_existing([*led])}")
+    if not led[service]:
+        raise NotFound(
+            f"the service {service} has no leader: none of its own groups is 'primary', or "
+            "'majority' with 'takeover'"
+        )
+    if len(led[service]) > 1:
+        raise NotFound(
+            f"the service {service} has {len(led[service])} groups with a leader; move the one "
+            "that you mean into a service of its own"
+        )
+    return led[service][0]
+
+
+def _leading(
+    selector: Selector,
+    found: tuple[str, ...],
+    parties: Parties,
+    host_of: Mapping[str, str] | None,
+    *,
+    is_vm: bool,
+) -> tuple[str, ...]:
+    """Return the leader or its host; before a run, all that it may be."""
+    vms, leader = led_group(selector.leader_of, parties.services).vms, selector.host_of
+    if host_of is None and leader:
+        raise NotFound("write either host_of or leader_of")
+    if host_of is not None and not leader:
+        raise NotFound(f"the leader of {selector.leader_of} is unknown")
+    if is_vm:
+        return tuple(name for name in found if name in ((leader,) if leader else vms))
+    return _hosting(leader or vms[0], found, parties, host_of)
 
 
 def _hosting(

@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 
-from fusion.availability.services.outages import outages
-from fusion.availability.services.spec import groups_of
-from fusion.chaos.experiment.evidence import Run, ServiceResult
-from fusion.chaos.experiment.silences import Silences
-from fusion.spec import Datacenter
+from fusion.availability.services.outages import Outage, Step
+from fusion.availability.services.states import ServiceState, State
+from fusion.availability.services.tracker import Changes
+from fusion.chaos.experiment.evidence import Measurement, ServiceLeader, ServiceResult
+from fusion.chaos.experiment.formatting import FigureKey, format_seconds
+
+SERVICE_GAUGE = "service_up_share"
 
 
-def service_results(run: Run, datacenter: Datacenter, to_s: float) -> tuple[ServiceResult, ...]:
-    """Return the outage of each service from the beginning of ``run`` to ``to_s``."""
-    services = datacenter.services
-    if not services:
-        return ()
-    silences = Silences(run, datacenter)
-    found = outages(services, silences.by_vm(), to_s)
+def service_results(states: Changes, zero_s: float, lasts_s: float) -> tuple[ServiceResult, ...]:
+    """Return the result of each service in the run of ``lasts_s`` that began at ``zero_s``."""
+    outages = {name: Outage.of(own, zero_s, lasts_s) for name, own in states.items()}
     return tuple(
         ServiceResult(
             name=name,
@@ -27,16 +27,52 @@ def service_results(run: Run, datacenter: Datacenter, to_s: float) -> tuple[Serv
             degraded_s=outage.degraded_s,
             outages=outage.steps,
             degraded=outage.degraded,
-            unknown=silences.missing(groups_of(name, services)),
+            unknown=_why_unknown(name, outage),
+            unmeasured_s=outage.unmeasured_s,
+            unmeasured=outage.unmeasured,
+            leaders=_leaders(states[name], zero_s, lasts_s),
         )
-        for name, outage in found.items()
+        for name, outage in outages.items()
+    )
+
+
+def present_gauges(states: Mapping[str, ServiceState], patterns: Sequence[str]) -> dict[str, float]:
+    """Return the gauges of all services, and of each of ``patterns``, by their last states."""
+    shares = {
+        name: None if each.state is State.UNKNOWN else each.share
+        for name, each in states.items()
+        if each.share < 1.0
+    }
+    return _gauges(shares, patterns)
+
+
+def with_final_gauges(
+    looks: Sequence[Measurement], results: Sequence[ServiceResult], patterns: Sequence[str]
+) -> tuple[Measurement, ...]:
+    """Return ``looks`` with the gauges that follow from ``results``.
+
+    Those during the run lag, since a silence becomes known late.
+    """
+    shares: list[dict[str, float | None]] = [{} for _ in looks]
+    instants_s = [look.at_s for look in looks]
+    for result in results:
+        for step in result.outages:
+            for row in _rows_during(step, instants_s):
+                before = shares[row].get(result.name)
+                shares[row][result.name] = step.share if before is None else min(before, step.share)
+        for step in result.unmeasured:
+            for row in _rows_during(step, instants_s):
+                shares[row].setdefault(result.name, None)
+    return tuple(
+        replace(look, values=_without_gauges(look.values) | _gauges(own, patterns))
+        for look, own in zip(looks, shares, strict=True)
     )
 
 
 def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator[tuple[str, float]]:
     """Yield the outcomes of services that match ``pattern`` (empty: all): those of the worst one.
 
-    There are none if requests that show the answers of one of them are missing.
+    There are none if one of them was not measured all the time.
     """
     ours = [each for each in results if not pattern or fnmatchcase(each.name, pattern)]
     if not ours or any(each.unknown for each in ours):
@@ -45,3 +81,50 @@ def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator
     yield f"service_lost_s{suffix}", max(each.lost_s for each in ours)
     yield f"service_longest_outage_s{suffix}", max(each.longest_outage_s for each in ours)
     yield f"service_degraded_s{suffix}", max(each.degraded_s for each in ours)
+
+
+def _why_unknown(name: str, outage: Outage) -> str:
+    if not outage.unmeasured:
+        return ""
+    first = outage.unmeasured[0]
+    why = f", because {first.reason} had never answered" if first.reason else ""
+    return (
+        f"{name} was not measured for {format_seconds(outage.unmeasured_s)}, starting at "
+        f"{format_seconds(first.from_s)}{why}"
+    )
+
+
+def _leaders(
+    states: Sequence[ServiceState], zero_s: float, lasts_s: float
+) -> tuple[ServiceLeader, ...]:
+    """Return the leaders at the beginning of the run, and each new one."""
+    first = max(bisect_right(states, zero_s, key=lambda each: each.at_s) - 1, 0)
+    found: list[ServiceLeader] = []
+    last: dict[int, str] = {}  # by group
+    for each in states[first:]:
+        for group, vm in enumerate(each.leaders):
+            if vm and vm != last.get(group) and each.at_s < zero_s + lasts_s:
+                last[group] = vm
+                found.append(ServiceLeader(max(each.at_s - zero_s, 0.0), vm))
+    return tuple(found)
+
+
+def _rows_during(step: Step, instants_s: Sequence[float]) -> range:
+    """Return the measurements during ``step``. One between two of them counts for the later."""
+    first = bisect_left(instants_s, step.from_s)
+    return range(first, max(bisect_right(instants_s, step.to_s), first + 1))
+
+
+def _gauges(shares: Mapping[str, float | None], patterns: Sequence[str]) -> dict[str, float]:
+    """Return the gauges, given the ``shares`` below 1. An unknown one leaves its gauges out."""
+    found = {}
+    for pattern in ("", *patterns):
+        ours = [share for name, share in shares.items() if fnmatchcase(name, pattern or "*")]
+        known = [share for share in ours if share is not None]
+        if len(known) == len(ours) or 0.0 in known:
+            found[str(FigureKey(SERVICE_GAUGE, pattern))] = min(known, default=1.0)
+    return found
+
+
+def _without_gauges(values: Mapping[str, float]) -> dict[str, float]:
+    return {key: value for key, value in values.items() if not key.startswith(SERVICE_GAUGE)}

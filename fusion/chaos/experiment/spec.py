@@ -88,6 +88,12 @@ class Selector:
     host_of: str = ""  # the host that has this VM when the fault begins
     count: int = 0  # 0: all
     share: float = 0.0  # 0: all
+    leader_of: str = ""  # the VM that leads this service when the fault begins, or its host
+
+    @property
+    def depends_on_run(self) -> bool:
+        """Whether its matches are only known when the fault begins."""
+        return bool(self.host_of or self.leader_of)
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,8 +27,9 @@ from fusion.chaos.experiment.formatting import (
     format_outcome,
     format_seconds,
 )
-from fusion.chaos.experiment.lasting_outages import lasting_outage
+from fusion.chaos.experiment.lasting_outages import lasting_outage, least_of_services
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
+from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 
 #: Modes that cover the time before the first fault, and modes that cover the end.
@@ -132,6 +133,11 @@ def _streaks(
     return found
 
 
+def _recent(key: str) -> int:
+    """Return ``RECENT`` for a gauge. That of services is only missing where nobody measured."""
+    return 1 if key.startswith(SERVICE_GAUGE) else RECENT
+
+
 def _missing(key: str, looks: Sequence[Measurement]) -> set[int]:
     """Return the rows of ``looks`` without a value of ``key`` that are not single exceptions."""
     rows, run = set[int](), list[int]()
@@ -139,7 +145,7 @@ def _missing(key: str, looks: Sequence[Measurement]) -> set[int]:
         if look is not None and key not in look.values:
             run.append(row)
             continue
-        if len(run) >= RECENT:
+        if len(run) >= _recent(key):
             rows.update(run)
         run = []
     return rows
@@ -157,7 +163,7 @@ def _too_long(hypothesis: Hypothesis, streak: _Streak) -> bool:
 def _at_last(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> _Found:
     """Judge by the last of ``looks``. A failure there counts once it exceeds the tolerance."""
     key = key_of(hypothesis.condition)
-    values = [look.values[key] for look in looks[-RECENT:] if key in look.values]
+    values = [look.values[key] for look in looks[-_recent(key) :] if key in look.values]
     if not values:
         return _Found(None)
     value = values[-1]
@@ -257,15 +263,15 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     if value is None and _proves_no_alarm(condition, run):
         value = math.inf
     shown = figure.shown_bare(value) if value != math.inf else "no alarm was raised"
-    lasting = lasting_outage(condition, run)
-    if lasting is not None and (value is None or lasting.lasts_s >= value):
-        value, shown = lasting.lasts_s, f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
-        if (
-            condition.comparison.holds(value, condition.bound)
-            is not condition.comparison.wants_more
-        ):
-            sentence = f"{UNMEASURED}: {shown}."
-            return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+    least = least_of_services(condition, run) if value is None else None
+    if least is not None and _decides(condition, least):
+        value, shown = least, f"at least {figure.shown_bare(least)}"
+    elif (lasting := lasting_outage(condition, run)) is not None:
+        still = f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
+        if value is None or lasting.lasts_s >= value:
+            value, shown = lasting.lasts_s, still
+        if not _decides(condition, value):
+            return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {still}.", value, beside)
     if value is None:
         missing = (
             missing_requests(condition, run)
@@ -282,6 +288,12 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         sentence += f", but {figure.shown_bare(beside)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
+
+
+def _decides(condition: Condition, least: float) -> bool:
+    """Return whether ``condition`` has the same result for all values from ``least`` on."""
+    holds, bound = condition.comparison.holds, condition.bound
+    return len({holds(value, bound) for value in (least, max(least, bound), math.inf)}) == 1
 
 
 def _unread_ledgers(condition: Condition, run: Run) -> str:

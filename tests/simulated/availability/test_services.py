@@ -155,6 +155,7 @@ def test_without_a_gateway_nobody_knows(tmp_path: Path) -> None:
         assert {service.state for service in found.values()} == {UP}
         # The VM was restarted meanwhile; nobody knows when.
         assert found["web"].lost_s == pytest.approx(before.lost_s, abs=1.0)
+        assert found["web"].unmeasured_s == pytest.approx(8.0, abs=1.0)
         assert place.alarms() == {}
         assert [alarm.times for alarm in place.alarms(active=False).values()] == [1]
 
@@ -211,8 +212,7 @@ def test_states_agree_with_the_log_of_all_clients(seed: int, tmp_path: Path) -> 
                 client.every_s + client.time_limit_s
             )
             periods = zip((gaps.from_s + client.every_s).tolist(), gaps.to_s.tolist(), strict=True)
-            boots = (0.0, float(attempts["ended_s"][0]))  # the first VM to answer leads
-            silent[client.vm, ""] = [boots, *periods]
+            silent[client.vm, ""] = list(periods)
         expected = outages(place.world.datacenter.services, silent, 120.0)
         lost_s = {name: outage.within(20.0, 120.0) for name, outage in expected.items()}
         assert sum(lost_s.values()) > 5.0
@@ -235,7 +235,7 @@ def test_the_counter_of_lost_time_survives_a_restart_of_the_vrm(tmp_path: Path) 
         place.world.kill_vrm()
         place.wait(1.0)
         place.world.run(place.world.start_vrm())
-        assert lost_s() == []
+        assert lost_s() == [before_s]
         place.wait(2.0)
         [after_s] = lost_s()
         assert after_s > before_s
@@ -250,7 +250,12 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
     assert web.lost_s == pytest.approx(13.0, abs=1.5)
 
     outcome = run(RunRequest(load(str(tmp_path / "shop.yaml")), 20.0))
-    assert document_of(outcome)["services"][1] == {"name": "data", "state": "up", "lost_s": 0.0}
+    assert document_of(outcome)["services"][1] == {
+        "name": "data",
+        "state": "up",
+        "lost_s": 0.0,
+        "unmeasured_s": 0.0,
+    }
     assert list(outcome_lines(outcome))[-2] == "services      no downtime"
     struck = replace(outcome, services=(web, data))
     assert list(outcome_lines(struck))[-2].startswith("services      web was down for 1")
@@ -259,20 +264,18 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "report",
     [
-        pb.ReportSilencesRequest(vm=["web-1"]),
-        pb.ReportSilencesRequest(vm=["web-1"], began_ago_s=[math.nan], ended_ago_s=[-1.0]),
-        pb.ReportSilencesRequest(known_s=-1.0),
+        pb.ServiceChanges(changes=[{"service": "other"}], now_s=20.0),
+        pb.ServiceChanges(changes=[{"service": "web", "lost_s": math.nan}], now_s=20.0),
+        pb.ServiceChanges(now_s=math.inf),
     ],
 )
-def test_a_report_without_sense_changes_nothing(
-    report: pb.ReportSilencesRequest, tmp_path: Path
-) -> None:
+def test_a_report_without_sense_changes_nothing(report: pb.ServiceChanges, tmp_path: Path) -> None:
     with shop(tmp_path, BOTH_WEB) as place:
         stub = ServiceReportsStub(place.world.network("stranger").channel(VRM))
 
         async def send() -> grpc.StatusCode:
             with pytest.raises(grpc.aio.AioRpcError) as refused:
-                await stub.ReportSilences(report)
+                await stub.ReportServices(pb.ReportServicesRequest(states=report))
             return refused.value.code()
 
         assert place.world.run(send()) is grpc.StatusCode.INVALID_ARGUMENT

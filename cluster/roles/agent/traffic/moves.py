@@ -40,7 +40,7 @@ class TrafficStates:
         """Return the state of a VM that leaves these hosts."""
         peers = self._context.peers
         found = [peers.message(other) for other in self._index.partners.get(vm, ())]
-        state = pb.TrafficState(peers=[peer for peer in found if peer is not None])
+        state = pb.TrafficState(peers=[peer for peer in found if peer is not None and peer.host])
         rows = self._results.rows_of(self._index.requests_of.get(vm, ()))
         if len(rows):
             results = self._results.read(rows, calendar_s(self._context.clock))

@@ -17,6 +17,7 @@ from cluster.roles.agent.traffic.calls import ReceiverCalls
 from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.plan import plan_batches
 from cluster.roles.agent.traffic.receivers import ANSWERED, PROTECTED
+from cluster.roles.agent.traffic.recent import EndedRequests, RecentRequests
 from cluster.runtime.interruption import Interruption
 from fusion.arrays import Bools, Codes, Floats, every, grown, places, some
 from fusion.errors import Refused
@@ -61,6 +62,7 @@ class RequestSenders:
         calls: ReceiverCalls,
         exchanges: PortExchanges,
     ) -> None:
+        self.recent = RecentRequests(context.interval_s)
         self._context = context
         self._results = results
         self._calls = calls
@@ -233,20 +235,22 @@ class RequestSenders:
         late = latency_s > batch.limit_s
         ended_s = sent_s + np.minimum(latency_s, batch.limit_s)
         self._busy_until_s[batch.rows] = np.where(late, np.maximum(ended_s, now_s), ended_s)
-        if some(late):
-            latency_s = np.where(late, math.inf, latency_s)
-            counts = self._counts(batch, late)
-            if not some(counts):
+        copies, ends = self._context.copies, batch.ends
+        if not (copies.version() is batch.states and ends.all_able(copies, now_s)):
+            here = np.array(ends.able(now_s)) & [copies.has(copy) for copy in ends.copies]
+            if not some(here):
                 return
-            batch, ended_s, latency_s = batch.some(counts), ended_s[counts], latency_s[counts]
+            batch, late = batch.some(here), late[here]
+            ended_s, latency_s = ended_s[here], latency_s[here]
+        rows = batch.rows
+        self.recent.note(EndedRequests(now_s, self._results.pair[rows], sent_s, ended_s, ~late))
+        if some(late):
+            counts = self._counts(batch, late)
+            latency_s = np.where(late, math.inf, latency_s)
+            rows, ended_s, latency_s = rows[counts], ended_s[counts], latency_s[counts]
         if skipped_s := self._clock.skipped_s:
             ended_s = ended_s + skipped_s
-        copies, ends = self._context.copies, batch.ends
-        if copies.version() is batch.states and ends.all_able(copies, now_s):  # the usual case
-            self._results.note(batch.rows, ended_s, latency_s)
-            return
-        here = np.array(ends.able(now_s)) & [copies.has(copy) for copy in ends.copies]
-        self._results.note(batch.rows[here], ended_s[here], latency_s[here])
+        self._results.note(rows, ended_s, latency_s)
 
     def _counts(self, batch: Batch, lost: Bools) -> Bools:
         """Return the requests that count: all but those ``lost`` before their receivers booted."""

@@ -6,6 +6,7 @@ import numpy as np
 
 from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.receivers import RequestReceivers
+from cluster.roles.agent.traffic.senders import RequestSenders
 from cluster.rpc.errors import unary
 from cluster.rpc.request_results import results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
@@ -18,9 +19,14 @@ class HostTrafficService(traffic_pb2_grpc.HostTrafficServicer):
     """Answers requests, and returns the results of the VMs here."""
 
     def __init__(
-        self, context: TrafficContext, receivers: RequestReceivers, results: RequestResults
+        self,
+        context: TrafficContext,
+        senders: RequestSenders,
+        receivers: RequestReceivers,
+        results: RequestResults,
     ) -> None:
         self._context = context
+        self._senders = senders
         self._receivers = receivers
         self._results = results
 
@@ -47,3 +53,8 @@ class HostTrafficService(traffic_pb2_grpc.HostTrafficServicer):
         ]
         rows = self._results.rows_of(pairs)
         return results_to_message(self._results.read(rows, calendar_s(self._context.clock)))
+
+    @unary
+    async def ReadRequests(self, request: pb.ReadRequestsRequest) -> pb.ReadRequestsResponse:
+        self._senders.evaluate()
+        return self._senders.recent.read(set(request.pair), self._context.clock.now())

@@ -91,7 +91,7 @@ OF_PARTIES = frozenset(
             "Peers": "FindPeers",
             "Recoveries": "FollowGroups",
             "Registry": "Register Report",
-            "ServiceReports": "ReportSilences",
+            "ServiceReports": "ReadReport ReportServices",
             "SitePeer": "CompareSeats StoreGroup RemoveGroup",
             "TrafficReports": "ReportResults",
             "Vrm": "WakeForClient",

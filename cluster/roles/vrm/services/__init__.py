@@ -2,5 +2,5 @@
 
 A service here is a set of VMs that answer users together, not an interface of gRPC. A running VM
 may still be unreachable, so the state of a service follows from the answers that its VMs give.
-Start with ``watch``; the rules are in ``fusion.availability.services``.
+The gateway measures them; ``watch`` keeps its reports.
 """

@@ -8,7 +8,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.runtime.quiet import Outlook
-from fusion.availability.services.present import ServiceState, State
+from fusion.availability.services.states import ServiceState, State
 from fusion.base.names import format_names
 
 #: Kinds of events about services, each with an alarm of its name.
@@ -36,8 +36,8 @@ class ServiceAlarms:
     def _judge_quiet(self, outlook: Outlook) -> None:
         outlook.is_early |= self._is_patient
 
-    def check(self, states: Mapping[str, ServiceState]) -> None:
-        now_s = self._core.clock.now()
+    def check(self, states: Mapping[str, ServiceState], now_s: float) -> None:
+        """Raise and clear alarms by the ``states`` that were measured at ``now_s``."""
         self._is_patient = False
         for name, one in states.items():
             before = self._active.get(name)

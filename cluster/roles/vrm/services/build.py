@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.networks.traffic import TrafficResults
 from cluster.roles.vrm.services.alarms import ServiceAlarms
-from cluster.roles.vrm.services.requests import RequestSilences
 from cluster.roles.vrm.services.service import ServiceReportsService, ServicesService
 from cluster.roles.vrm.services.watch import ServiceWatch
 from fusion.spec import Datacenter
@@ -14,11 +12,10 @@ from fusion.spec import Datacenter
 def build(core: Core, datacenter: Datacenter) -> None:
     """Offer the states of services, and their metrics."""
     services, published = datacenter.services, core.published
-    alarms, started_s = ServiceAlarms(core), core.clock.now()
-    watch = ServiceWatch(core, {each.name: each for each in services}, alarms.check)
-    requests = RequestSilences(published.part(TrafficResults), services, core.interval_s, started_s)
+    alarms = ServiceAlarms(core)
+    watch = ServiceWatch(core, {each.name: each for each in services})
     service = ServicesService(watch, alarms, core.clock)
-    reports = ServiceReportsService(watch, requests, core.clock)
+    reports = ServiceReportsService(core, watch, alarms)
     published.serve(service, reports)
     published.show(watch)
     if not services:
@@ -27,5 +24,9 @@ def build(core: Core, datacenter: Datacenter) -> None:
     published.gauge("fusion_service_up", text, watch.answered, "service")
     text = "Downtime, weighted by the share of users affected (emulated seconds)"
     published.counter("fusion_service_lost_seconds", text, watch.lost_s, "service")
+    text = "Time in which the state of a service was unknown (emulated seconds)"
+    published.counter("fusion_service_unmeasured_seconds", text, watch.unmeasured_s, "service")
+    text = "1 for each VM that leads a group of a service; missing while its state is unknown"
+    published.gauge("fusion_service_leader", text, watch.leaders, "service", "vm")
     text = "Availability objective of a service, as a share of the time"
     published.gauge("fusion_service_objective_ratio", text, watch.objectives, "service")

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import math
-
+from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.services.alarms import ServiceAlarms
-from cluster.roles.vrm.services.requests import RequestSilences
 from cluster.roles.vrm.services.watch import ServiceWatch
+from cluster.roles.vrm.vms import deployment
 from cluster.rpc.errors import unary
+from cluster.rpc.service_states import STATES, states_from_message, states_to_message
 from cluster.rpc.v1 import services_pb2 as pb
 from cluster.rpc.v1.services_pb2_grpc import ServiceReportsServicer, ServicesServicer
 from cluster.runtime.clock import Clock
-from fusion.availability.services.outages import Periods
-from fusion.availability.services.present import ServiceState, State
-from fusion.errors import InvalidInput
-
-STATES = {state: pb.ServiceState.Value("SERVICE_STATE_" + state.name) for state in State}
+from fusion.availability.services.states import ServiceState, State
+from fusion.errors import InvalidInput, Refused
 
 
 class ServicesService(ServicesServicer):
@@ -28,7 +25,14 @@ class ServicesService(ServicesServicer):
 
     @unary
     async def ListServices(self, request: pb.ListServicesRequest) -> pb.ListServicesResponse:
-        return pb.ListServicesResponse(services=self.present(), now_s=self._clock.now())
+        return self.listed()
+
+    def listed(self) -> pb.ListServicesResponse:
+        return pb.ListServicesResponse(
+            services=self.present(),
+            now_s=self._clock.now(),
+            awaits_answers=self._watch.awaits_answers,
+        )
 
     def present(self) -> list[pb.Service]:
         """Return all services as they are now, in the order of the file."""
@@ -50,40 +54,38 @@ class ServicesService(ServicesServicer):
             answered_share=one.share,
             lost_s=one.lost_s,
             objective=self._watch.services[name].objective,
+            unmeasured_s=one.unmeasured_s,
+            leaders=[
+                pb.Service.Leader(group=str(group), vm=vm, host=self._alarms.host_of(vm))
+                for group, vm in one.leading(self._watch.services[name])
+                if one.state is not State.UNKNOWN
+            ],
         )
 
 
 class ServiceReportsService(ServiceReportsServicer):
-    """Receives the silences that the gateway has measured."""
+    """Receives the states that the gateway has measured."""
 
-    def __init__(self, watch: ServiceWatch, requests: RequestSilences, clock: Clock) -> None:
+    def __init__(self, core: Core, watch: ServiceWatch, alarms: ServiceAlarms) -> None:
+        self._core = core
         self._watch = watch
-        self._requests = requests
-        self._clock = clock
+        self._alarms = alarms
 
     @unary
-    async def ReportSilences(self, request: pb.ReportSilencesRequest) -> pb.ReportSilencesResponse:
-        now_s = self._clock.now()
-        silences = _silences(request, now_s)
-        silences |= await self._requests.read(silences, self._watch.settled_s)
-        self._watch.apply(
-            silences,
-            known_from_s=now_s - request.known_s,
-            settled_s=now_s - max(request.delay_s, self._requests.delay_s),
-        )
-        return pb.ReportSilencesResponse()
+    async def ReadReport(self, request: pb.ReadReportRequest) -> pb.ServiceChanges:
+        now_s = self._core.clock.now()
+        if 0.0 < now_s <= self._core.hooks.resumed_until_s():
+            raise Refused("the datacenter is being resumed, which is no outage")
+        return states_to_message(self._watch.after_last_report(), self._watch.measured_s)
 
-
-def _silences(request: pb.ReportSilencesRequest, now_s: float) -> dict[tuple[str, str], Periods]:
-    """Return the silences in a report. Raises ``InvalidInput``."""
-    if not len(request.vm) == len(request.began_ago_s) == len(request.ended_ago_s):
-        raise InvalidInput("vm, began_ago_s, ended_ago_s: these are no columns of one table")
-    ages_s = (*request.began_ago_s, request.known_s, request.delay_s)
-    if not all(0.0 <= age_s < math.inf for age_s in ages_s):
-        raise InvalidInput("began_ago_s, known_s, delay_s: these are no ages")
-    found: dict[tuple[str, str], list[tuple[float, float]]] = {}
-    rows = zip(request.vm, request.began_ago_s, request.ended_ago_s, strict=True)
-    for vm, began_ago_s, ended_ago_s in rows:
-        until_s = float("inf") if ended_ago_s < 0.0 else now_s - ended_ago_s
-        found.setdefault((vm, ""), []).append((now_s - began_ago_s, until_s))
-    return dict(found)
+    @unary
+    async def ReportServices(self, request: pb.ReportServicesRequest) -> pb.ReportServicesResponse:
+        watch, changed = self._watch, states_from_message(request.states)
+        if unknown := sorted(changed.keys() - watch.services.keys()):
+            raise InvalidInput(f"states: there is no service {unknown[0]!r}")
+        if not watch.has_report and len(changed) < len(watch.services):
+            return pb.ReportServicesResponse(needs_all=True)
+        watch.apply(changed, request.states.now_s, list(request.awaited_vms))
+        self._alarms.check(watch.states(), watch.measured_s)
+        deploys = any(task.kind == deployment.KIND for task in self._core.tasks.under_way())
+        return pb.ReportServicesResponse(is_launched=not deploys)

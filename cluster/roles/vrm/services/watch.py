@@ -1,107 +1,105 @@
-"""Present states of services, from the silences of their VMs."""
+"""States of services, as the gateway has reported them last."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import math
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.services import state_store
 from cluster.runtime.quiet import Skip
-from fusion.availability.services.present import (
-    ServiceState,
-    ServiceStates,
-    ServiceTracker,
-    Silences,
-    State,
-)
 from fusion.availability.services.spec import ServiceSpec
+from fusion.availability.services.states import ServiceState, State
 
-#: Heartbeat intervals without a report after which nobody knows how services are.
+#: Heartbeat intervals without a report after which the states are unknown.
 PATIENCE = 3.5
-#: Heartbeat intervals by which instants in two reports can differ, since messages take time.
-SLACK = 0.1
 
 
 class ServiceWatch:
-    """Follows services.
+    """Keeps the last report, also in the store, so that totals do not fall at a restart."""
 
-    Silences become known late. So ``_settled`` are the states at the last instant before which all
-    are known, and ``_present`` those that follow from what is known now.
-    """
-
-    def __init__(
-        self,
-        core: Core,
-        services: Mapping[str, ServiceSpec],
-        changed: Callable[[Mapping[str, ServiceState]], None],
-    ) -> None:
-        """``changed`` gets the states at each report."""
+    def __init__(self, core: Core, services: Mapping[str, ServiceSpec]) -> None:
         self.services = services
-        self._store = core.store
-        self._clock = core.clock
-        self._patience_s = PATIENCE * core.interval_s
-        self._slack_s = SLACK * core.interval_s
-        self._changed = changed
-        self._resumed_until_s = core.hooks.resumed_until_s
-        self._course = ServiceTracker([*services.values()])
-        self._settled = state_store.load(core.store, services, self._course.begin(core.clock.now()))
-        self._present = self._settled
-        self._reported_s = -float("inf")
+        self._core = core
+        now_s = core.clock.now()
+        rows = core.store.read("SELECT name, at_s, state FROM services")
+        stored = {name: ServiceState.from_json(text, at_s) for name, at_s, text in rows}
+        first = ServiceState(at_s=now_s, since_s=now_s, is_launching=True)
+        #: Instant of the last measurement, by the clock of the gateway.
+        self.measured_s: float = max((at_s for _, at_s, _ in rows), default=0.0)
+        #: The totals of a service that is not up or degraded are those of that instant.
+        self._states = {name: stored.get(name, first) for name in services}
+        self._awaited: Sequence[str] = ()
+        self._reported_s = -math.inf
+        self._started_s = now_s
         self._changes = 1
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
-        self._reported_s = skip.moved(self._reported_s)
+        if self.known:
+            self._reported_s += skip.lasting_s
 
-    def apply(self, silences: Silences, *, known_from_s: float, settled_s: float) -> None:
-        """Apply what is known at present.
-
-        All silences are known that lasted after ``known_from_s``, if they began before
-        ``settled_s``. In times of which nothing is known, nothing counts as lost.
-        """
-        now_s, before, settled = self._clock.now(), self._present, self._settled
-        if resumed_s := self._resumed_until_s():
-            # A resume is no outage. Clients need as long to find their VMs as silences to be known.
-            answered_s = resumed_s + (now_s - settled_s)
-            if now_s < answered_s:
-                return
-            known_from_s = max(known_from_s, answered_s)
-        if known_from_s - settled.at_s > self._slack_s:  # what was known until then stays
-            settled = replace(before, at_s=max(before.at_s, known_from_s))
-        if settled.at_s < settled_s:
-            settled = self._course.advance(settled, silences, settled_s)
-        if _shown(settled) != _shown(self._settled):
-            state_store.save(self._store, self.services, settled)
-        self._settled = settled
-        self._present = self._course.advance(settled, silences, max(now_s, settled.at_s))
-        if _shown(before) != _shown(self._present):
-            self._changes += 1
-        self._reported_s = now_s
-        self._changed(self._present.services)
+    def apply(
+        self, changed: Mapping[str, ServiceState], measured_s: float, awaited: Sequence[str]
+    ) -> None:
+        """Apply a report. One that a later report has overtaken changes nothing."""
+        if measured_s < self.measured_s:
+            return
+        losing = {name: it for name, it in self._states.items() if it.share < 1.0}
+        rows = []
+        for name, state in (losing | dict(changed)).items():
+            now, before = state.at(measured_s), self._states[name]
+            # The last seconds of a report are provisional, and counters must not fall.
+            self._states[name] = now = replace(
+                now,
+                lost_s=max(now.lost_s, before.lost_s),
+                unmeasured_s=max(now.unmeasured_s, before.unmeasured_s),
+            )
+            rows.append((name, measured_s, now.to_json()))
+        if rows:
+            statement = "REPLACE INTO services (name, at_s, state) VALUES (?, ?, ?)"
+            self._core.store.write_many(statement, rows)
+        self._changes += bool(changed)
+        self.measured_s, self._reported_s = measured_s, self._core.clock.now()
+        self._awaited = awaited
 
     @property
-    def settled_s(self) -> float:
-        """Instant before which nothing is calculated again."""
-        return self._settled.at_s
+    def has_report(self) -> bool:
+        """Whether a report has arrived since the start of this VRM."""
+        return self._reported_s > -math.inf
 
     @property
     def known(self) -> bool:
         """Whether the states are known at present."""
-        return self._clock.now() - self._reported_s <= self._patience_s
+        return self._core.clock.now() - self._reported_s <= PATIENCE * self._core.interval_s
 
     @property
     def changes(self) -> int:
         """Number that differs after each change of a state."""
         return 2 * self._changes + self.known
 
+    @property
+    def awaits_answers(self) -> bool:
+        """Whether a measurement is still to come, or the first answer of a running VM."""
+        states = self.states().values()
+        if any(each.state is State.UNKNOWN and not each.reason for each in states):
+            return True
+        vms = map(self._core.inventory.known_vm, self._awaited)
+        return any(vm is not None and vm.works for vm in vms)
+
     def states(self) -> Mapping[str, ServiceState]:
-        """Return the present states. Of those that are not known, only what was lost stays."""
-        found, since_s = self._present.services, self._present.at_s
+        """Return the present states. The time since an overdue report counts as unmeasured."""
         if self.known:
-            return found
+            return self._states
+        now_s = self._core.clock.now()
+        return {name: each.at(now_s) for name, each in self.after_last_report().items()}
+
+    def after_last_report(self) -> Mapping[str, ServiceState]:
+        """Return the states that hold if no further report comes."""
+        from_s = self.measured_s if self.has_report else self._started_s
         return {
-            name: ServiceState(since_s=since_s, lost_s=one.lost_s) for name, one in found.items()
+            name: replace(each, at_s=from_s).unmeasured_from(from_s)
+            for name, each in self._states.items()
         }
 
     # Metrics
@@ -112,19 +110,16 @@ class ServiceWatch:
         return {(name,): one.share for name, one in states if one.state is not State.UNKNOWN}
 
     def lost_s(self) -> Mapping[tuple[str], float]:
-        """Return the time that each service has lost. It never decreases, so there is none before
-        the first report after a restart.
-        """
-        if self._reported_s < 0.0:
-            return {}
-        return {(name,): one.lost_s for name, one in self._settled.services.items()}
+        return {(name,): one.lost_s for name, one in self._states.items()}
+
+    def unmeasured_s(self) -> Mapping[tuple[str], float]:
+        """Return only reported time: a gateway that is merely cut off still measures."""
+        return {(name,): one.unmeasured_s for name, one in self._states.items()}
+
+    def leaders(self) -> Mapping[tuple[str, str], float]:
+        states = self.states().items()
+        known = ((name, one) for name, one in states if one.state is not State.UNKNOWN)
+        return {(name, vm): 1.0 for name, one in known for vm in one.leaders if vm}
 
     def objectives(self) -> Mapping[tuple[str], float]:
         return {(name,): service.objective for name, service in self.services.items()}
-
-
-def _shown(states: ServiceStates) -> object:
-    """Return the states without their instants, which vary by the time that messages take."""
-    services = states.services.values()
-    shown = [(one.state, one.share, one.reason, one.silent) for one in services]
-    return shown, states.leaders

@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from cluster.telemetry.state_history.health.downtimes import DOWN as SERVICE_DOWN
 from cluster.telemetry.state_history.health.losses import host_periods
 from cluster.telemetry.state_history.health.source import Counts, Row, Source, count_of, end_of
 from cluster.telemetry.state_history.states import DOWN, HostDisplayState, VmDisplayState
@@ -18,6 +17,9 @@ from fusion.health.verdict import ActiveAlarm, Observations, ProgramTroubles, Vm
 
 #: Something that holds for a time: its sort, its value, its beginning and its end.
 Condition = tuple[str, Any, float, float]
+
+#: States of a service in which some users have no answers.
+SERVICE_DOWN = ("down", "partly down")
 
 _OF_VMS = (
     *(VmDisplayState.SILENT, VmDisplayState.FROZEN, VmDisplayState.ABANDONED),
@@ -36,7 +38,7 @@ def conditions_of(
         for period in host_periods(source, states):
             yield sort, period.name, period.from_s, period.to_s
     for row in source.table("services").values():
-        # Downtimes have the exact instants; a row of the VRM begins and ends later.
+        # Downtimes have the exact instants; in older records, a row begins and ends later.
         state = "up" if row["state"] in SERVICE_DOWN else row["state"]
         yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
     for name, steps in downtimes.items():

@@ -13,7 +13,7 @@ from cluster.telemetry.state_history.health.course import (
     next_change_s,
     signature,
 )
-from cluster.telemetry.state_history.health.downtimes import Downtimes
+from cluster.telemetry.state_history.health.downtimes import downtimes_of
 from cluster.telemetry.state_history.health.losses import (
     injected_faults,
     platform_losses,
@@ -42,8 +42,7 @@ _INPUTS = frozenset(
 class HealthTables:
     """Adds the changes of the tables of health to the samples of one state history."""
 
-    def __init__(self, about: Mapping[str, Any]) -> None:
-        self._downtimes = Downtimes(about)
+    def __init__(self) -> None:
         self._health = StateTimeline("health", digits=3)
         self._rows: dict[str, dict[str, Row]] = {"outages": {}, "downtimes": {}}
         self._conditions: Sequence[Condition] = ()
@@ -67,7 +66,7 @@ class HealthTables:
 
     def add(self, source: Source, counts: Sequence[Counts], patch: Patch) -> None:
         """Add all outages and downtimes that have changed, and the health of ``counts``."""
-        downtimes, losses = self._downtimes.of(source), platform_losses(source)
+        downtimes, losses = downtimes_of(source), platform_losses(source)
         self._conditions = list(conditions_of(source, losses, downtimes))
         for at_s, row in course(self._conditions, counts):
             self._health.put("", row, at_s, patch)
@@ -108,7 +107,7 @@ def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
     counts = [[*row[:-1], *[0] * (states + 2 - len(row)), row[-1]] for row in document["counts"]]
     about, tables, facts = document["about"], document["tables"], document["facts"]
     patch = Patch({"health": {}, "outages": {}, "downtimes": {}})
-    HealthTables(about).add(Source(about, tables, document["logs"], facts, counts), counts, patch)
+    HealthTables().add(Source(about, tables, document["logs"], facts, counts), counts, patch)
     derived = {"tables": tables | patch.tables, "facts": patch.facts | facts, "counts": counts}
     return {**document, **derived}
 

@@ -1,44 +1,69 @@
-"""Services of the datacenter file, with the VMs that do not answer."""
+"""Services of the datacenter file, as the gateway measures them."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
-from cluster.rpc.v1 import services_pb2 as pb
+from cluster.rpc.service_history import HistoryReader
 from cluster.rpc.v1 import vrm_pb2
-from cluster.rpc.v1.services_pb2_grpc import ServicesStub
-from cluster.telemetry.state_history.sections.section import Channel, Patch, word
-from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from cluster.telemetry.state_history.sections.clients import PATIENCE_S, PAUSE
+from cluster.telemetry.state_history.sections.section import Channel, Patch
+from fusion.availability.services.spec import ServiceSpec
+from fusion.availability.services.states import ServiceState
 
 
 class Services:
-    """The table ``services``, without rows where the file names none."""
+    """The table ``services``, with a row for each state of a service.
 
-    def __init__(self, channel: Channel) -> None:
-        self._services = ServicesStub(channel)
-        self._states = StateTimeline("services")
-        self._changes: tuple[int, int] | None = None
+    ``lost`` and ``unmeasured`` are the totals at its beginning. The latest rows are provisional,
+    and may be replaced.
+    """
+
+    def __init__(self, gateway: Channel, services: Sequence[ServiceSpec]) -> None:
+        self._reader = HistoryReader(gateway)
+        self._services = {service.name: service for service in services}
+        self._rows: dict[str, dict[str, Any]] = {}  # that may still change, by service and key
+        self._pause = 0
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
-        changes = (states.generation, states.service_changes)
-        if not states.service_changes or changes == self._changes:
+        if self._pause:
+            self._pause -= 1
             return
-        answer = await self._services.ListServices(pb.ListServicesRequest())
-        self._changes = changes
-        for service in answer.services:
-            state = _state(service)
-            before = self._states.state(service.name) or {}
-            if state.items() <= before.items():
-                continue  # only its instants differ, by the time that messages take
-            since = {"since": round(service.since_s, 3)}
-            self._states.put(service.name, {**state, **since}, states.now_s, patch)
+        changed = await self._reader.read(PATIENCE_S)
+        # At the launch, the gateway starts after the VRM.
+        self._pause = PAUSE if self._reader.checksums and not self._reader.was_answered else 0
+        for name in changed if self._rows else self._services:
+            before, rows = self._rows.get(name, {}), self._rows_of(name)
+            patch.tables.setdefault("services", {}).update(
+                (key, rows.get(key)) for key in before | rows if before.get(key) != rows.get(key)
+            )
+            if name in self._reader.history.states:
+                self._reader.history.forget(name, kept=1)
+            self._rows[name] = self._rows_of(name)
 
+    def _rows_of(self, name: str) -> dict[str, Any]:
+        states = self._reader.history.states.get(name) or [ServiceState(is_launching=True)]
+        ends_s = [*(round(each.at_s, 3) for each in states[1:]), None]
+        return {
+            f"{each.at_s:.3f} {name}": {**self._row(name, each), "ended": end_s}
+            for each, end_s in zip(states, ends_s, strict=True)
+        }
 
-def _state(service: pb.Service) -> dict[str, Any]:
-    return {
-        "name": service.name,
-        "state": word(pb.ServiceState, service.state, "SERVICE_STATE_").replace("-", " "),
-        "share": round(service.answered_share, 4),
-        "reason": service.reason,
-        "silent": [[each.vm, each.host] for each in service.silent],
-    }
+    def _row(self, name: str, state: ServiceState) -> dict[str, Any]:
+        # A VM is named with the host on which it fell silent.
+        known = self._rows.get(name, {}).get(f"{state.at_s:.3f} {name}", {})
+        hosts = self._reader.hosts | dict(known.get("silent", ())) if state.silent else {}
+        return {
+            "began": round(state.at_s, 3),
+            "name": name,
+            "state": state.state.value,
+            "since": round(state.since_s, 3),
+            "share": round(state.share, 6),
+            "reason": state.reason,
+            "silent": [[vm, hosts.get(vm, "")] for vm in state.silent],
+            "leaders": [[str(group), vm] for group, vm in state.leading(self._services[name])],
+            "lost": round(state.lost_s, 3),
+            "unmeasured": round(state.unmeasured_s, 3),
+            "launching": state.is_launching,
+        }

@@ -74,7 +74,7 @@ def _too_many(first: PlannedFault, second: PlannedFault, parties: Parties) -> st
         theirs = candidates(second.targets, second.kind.spec.targets, parties)
     except NotFound:  # reported by the check of the selector
         return ""
-    if first.targets.host_of or second.targets.host_of:
+    if first.targets.depends_on_run or second.targets.depends_on_run:
         return ""
     wanted = size_of(first.targets, len(ours)) + size_of(second.targets, len(theirs))
     there = len({*ours, *theirs})
@@ -114,7 +114,7 @@ def _certain(fault: PlannedFault, selector: Selector, parties: Parties) -> tuple
         found = candidates(selector, fault.kind.spec.targets, parties)
     except NotFound:  # reported by the check of the selector
         return ()
-    if selector.host_of or size_of(selector, len(found)) < len(found):
+    if selector.depends_on_run or size_of(selector, len(found)) < len(found):
         return ()
     return found
 

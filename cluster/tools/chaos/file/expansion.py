@@ -106,6 +106,7 @@ def selector(entry: SelectorEntry) -> Selector:
         rack=entry.rack or "",
         role=entry.role or "",
         host_of=entry.host_of or "",
+        leader_of=entry.leader_of or "",
         count=entry.count or 0,
         share=entry.share or 0.0,
     )

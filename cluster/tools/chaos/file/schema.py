@@ -60,6 +60,9 @@ class SelectorEntry(Entry):
     host_of: str | None = None
     """Selects the host that runs this VM when the fault begins, or the host of the active member of
     this guest cluster."""
+    leader_of: str | None = None
+    """Selects the VM that leads this service when the fault begins; for a fault of hosts or links,
+    the host of that VM."""
     count: Count | None = None
     """Number of the matching components that are drawn at random, by the seed. Default: all."""
     share: Annotated[float, Parsed(quantity(parse_share, positive=True), ShareText)] | None = None

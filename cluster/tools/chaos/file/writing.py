@@ -30,6 +30,7 @@ def selector_entry(selector: Selector) -> dict[str, Any]:
         "rack": selector.rack,
         "role": selector.role,
         "host_of": selector.host_of,
+        "leader_of": selector.leader_of,
         "count": selector.count,
         "share": selector.share,
     }

@@ -10,11 +10,12 @@ from fusion.availability.services.outages import Step
 from fusion.chaos.experiment.evidence import ServiceResult
 from fusion.chaos.experiment.formatting import format_count, format_seconds, format_share
 
-_DOWN, _PARTLY, _DEGRADED = "broken", "doubtful", "wanted"
+_DOWN, _PARTLY, _DEGRADED, _UNMEASURED = "broken", "doubtful", "wanted", "off"
 _EXPLAINED = {
     _DOWN: "down for all users",
     _PARTLY: "down for some users",
     _DEGRADED: "degraded",
+    _UNMEASURED: "not measured",
 }
 
 #: Limit of the periods that a sentence lists.
@@ -22,11 +23,11 @@ MOST_PERIODS = 3
 
 
 def service_rows(results: Sequence[ServiceResult]) -> list[Row]:
-    """Return a row for each service that was ever down or degraded."""
+    """Return a row for each service that was ever down, degraded or not measured."""
     return [
-        Row(each.name, _bars(each), format_seconds(each.lost_s))
+        Row(each.name, _bars(each), ("≥ " if each.unknown else "") + format_seconds(each.lost_s))
         for each in results
-        if each.outages or each.degraded
+        if each.outages or each.degraded or each.unmeasured
     ]
 
 
@@ -43,11 +44,16 @@ def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
 
 
 def periods(result: ServiceResult) -> str:
-    """Return all periods in words, with the group that was missing in each."""
+    """Return all periods in words, with the group that was missing in each, and new leaders."""
     down = [f"{_when(step)}{_whom(step)} ({step.reason})" for step in result.outages]
     degraded = [f"{_when(step)} ({step.reason})" for step in result.degraded]
-    parts = [_listed(down)] if down else []
-    return "; ".join([*parts, f"degraded {_listed(degraded)}"] if degraded else parts)
+    unmeasured = [
+        _when(step) + (f" ({step.reason} had never answered)" if step.reason else "")
+        for step in result.unmeasured
+    ]
+    leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
+    parts = {"": down, "degraded ": degraded, "not measured ": unmeasured, "led by ": leaders}
+    return "; ".join(words + _listed(several) for words, several in parts.items() if several)
 
 
 def _bars(result: ServiceResult) -> list[Bar]:
@@ -64,6 +70,9 @@ def _bars(result: ServiceResult) -> list[Bar]:
         what = f"{result.name} down{_whom(step)} because of {step.reason}, {_when(step)}"
         style = _PARTLY if step.share else _DOWN
         bars.append(Bar(step.from_s, step.to_s, style, what, step.reason))
+    for step in result.unmeasured:
+        what = f"{result.name} not measured {_when(step)}"
+        bars.append(Bar(step.from_s, step.to_s, _UNMEASURED, what, _EXPLAINED[_UNMEASURED]))
     return bars
 
 

@@ -96,10 +96,10 @@ def _services(run: Run) -> list[Cells]:
         (
             each.name,
             *(
-                NOTHING if each.unknown else format_seconds(value_s)
+                ("at least " if each.unknown else "") + format_seconds(value_s)
                 for value_s in (each.lost_s, each.longest_outage_s, each.degraded_s)
             ),
-            each.unknown or periods(each) or NOTHING,
+            periods(each) or NOTHING,
         )
         for each in run.services
     ]

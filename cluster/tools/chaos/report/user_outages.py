@@ -58,8 +58,7 @@ def outage_table(run: Run, found: list[Outage], shown: str) -> list[Markup]:
 
 def _losses(run: Run) -> Iterator[Loss]:
     for service in run.services:
-        if not service.unknown:
-            yield from service_losses(service.name, service.outages)
+        yield from service_losses(service.name, service.outages)
     for client in run.clients:
         for from_s, to_s in client.gaps if client.complete else ():
             if client.expected or from_s > client.began_s:  # a VM that boots has lost nothing

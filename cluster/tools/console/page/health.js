@@ -1,6 +1,8 @@
 /**
  * Health, and downtimes of services. `fusion/health/` defines them; the page only looks them up.
  * @import { Run } from "./run.js"
+ * @import { Service } from "./rows.js"
+ * @typedef {{ from: number, lost: number, unmeasured: number }} Totals
  * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string][],
  *   unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
@@ -21,14 +23,30 @@ export const downtimes = ({ about }) => Map.groupBy(/** @type {Downtime[]} */ (a
 /** @param {Downtime[] | undefined} own @param {number} time */
 export const downAt = (own, time) => own?.find(({ began, ended }) => began <= time && !isOver(ended, time));
 
-/** Time without answers until `time`, weighted with the share of the users. @param {Run} run @param {Downtime[]} own @param {number} time */
-export const lostUntil = ({ first }, own, time) =>
-  own.reduce((sum, { began, ended, share }) => sum + Math.max(0, Math.min(time, ended ?? time) - Math.max(began, first)) * (1 - share), 0);
+/** Rows of the states of each service. @param {Run} run @returns {Map<string, Service[]>} */
+export const serviceRows = ({ about }) => Map.groupBy(/** @type {Service[]} */ (about.services ?? []), ({ name }) => name);
 
-/** Time lost, and what the objective allows in the time that is shown. @param {Run} run @param {string} name @param {number} lost @param {number} time */
-export function againstObjective({ about, first }, name, lost, time) {
-  const objective = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name)?.objective;
+/**
+ * Returns a function for the lost and the unmeasured time of a service from `from` until an instant.
+ * Records of version 0.2 have no totals: there, the downtimes since the first sample count.
+ * @param {Run} run @returns {(name: string, time: number) => Totals}
+ */
+export function totalsOf(run) {
+  const rows = serviceRows(run), down = downtimes(run), from = run.first;
+  return (name, time) => {
+    const row = rows.get(name)?.find(({ began, ended }) => began <= time && !isOver(ended, time));
+    if (row?.lost == null) return { from, unmeasured: 0, lost: (down.get(name) ?? []).reduce((sum, { began, ended, share }) => sum + Math.max(0, Math.min(time, ended ?? time) - Math.max(began, from)) * (1 - share), 0) };
+    const passed = time - row.began, known = row.state !== "unknown";
+    return { from: 0, lost: row.lost + (known ? passed * (1 - row.share) : 0), unmeasured: (row.unmeasured ?? 0) + (known || row.launching ? 0 : passed) };
+  };
+}
+
+/** Time lost, and what the objective allows in the same period. @param {Run} run @param {string} name @param {Totals} totals @param {number} time */
+export function againstObjective({ about }, name, { from, lost, unmeasured }, time) {
+  const objective = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name)?.objective,
+    unknown = `${exact(unmeasured)} not measured`;
+  if (unmeasured && !lost) return unknown;
   if (objective == null) return `${exact(lost)} lost`;
   const share = objective > .99 ? `${Number((objective * 100).toFixed(4))}\u00a0%` : percent(objective);
-  return `${exact(lost)} of downtime; its objective of ${share} allows ${exact((1 - objective) * Math.max(0, time - first))}`;
+  return `${exact(lost)} of downtime${unmeasured ? `, ${unknown}` : ""}; its objective of ${share} allows ${exact((1 - objective) * Math.max(0, time - from))}`;
 }

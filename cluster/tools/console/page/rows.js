@@ -10,7 +10,8 @@
  *
  * `silent` are VMs without answers, each with its host.
  * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,
- *   silent: [vm: string, host: string][] }} Service
+ *   silent: [vm: string, host: string][], share: number, leaders?: [group: string, vm: string][],
+ *   lost?: number, unmeasured?: number, launching?: boolean }} Service
  *
  * What a planner proposes. `loads` are those of source and destination before and after it, in per cent.
  * @typedef {{ number: number, cluster: string, action: string, vm_name: string, host: string, destination: string, reason: string,

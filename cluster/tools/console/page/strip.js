@@ -6,7 +6,7 @@
 import { colours, prepare } from "./canvas.js";
 import { labelsOf } from "./charts/axis.js";
 import { number, short } from "./format.js";
-import { againstObjective, downtimes, lostUntil } from "./health.js";
+import { againstObjective, downtimes, serviceRows, totalsOf } from "./health.js";
 import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
 import { news } from "./words.js";
 
@@ -122,16 +122,22 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
  * @param {number} width @param {number} top @param {number} room lanes that fit @param {number} now
  */
 function drawServices(c, look, run, width, top, room, now) {
-  const down = downtimes(run), names = [...new Set(/** @type {{ name: string }[]} */ (run.about.services ?? []).map(({ name }) => name))];
-  const all = names.map((name) => ({ name, own: down.get(name) ?? [], lost: lostUntil(run, down.get(name) ?? [], run.last) })).sort((a, b) => b.lost - a.lost),
+  const down = downtimes(run), rows = serviceRows(run), totals = totalsOf(run), names = [...rows.keys()];
+  const all = names.map((name) => ({ name, own: down.get(name) ?? [], lost: totals(name, run.last).lost })).sort((a, b) => b.lost - a.lost),
     lanes = Math.max(0, Math.min(room, all.length)), end = width - RIGHT;
   c.font = `11px ${look.font}`;
   c.textBaseline = "middle";
   c.textAlign = "left";
   for (let lane = 0; lane < lanes; lane++) {
-    const ours = lane === lanes - 1 ? all.slice(lane) : [all[lane]], [{ name, own }] = ours, y = top + lane * LANE, lost = lostUntil(run, own, now);
+    const ours = lane === lanes - 1 ? all.slice(lane) : [all[lane]], [{ name }] = ours, y = top + lane * LANE, total = totals(name, now), lost = total.lost + total.unmeasured;
     c.fillStyle = look.raised;
     c.fillRect(LEFT, y, end - LEFT, LANE - 1);
+    c.fillStyle = look.quiet;
+    c.globalAlpha = .3;
+    for (const { began, ended, state, launching } of ours.flatMap((each) => rows.get(each.name) ?? [])) {
+      const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
+      if (state === "unknown" && launching === false && from < to) c.fillRect(from, y, to - from, LANE - 1);
+    }
     for (const { began, ended, share } of ours.flatMap((each) => each.own)) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
       if (from > end) continue;
@@ -144,7 +150,7 @@ function drawServices(c, look, run, width, top, room, now) {
     c.globalAlpha = 1;
     c.fillStyle = lost ? look.ink : look.quiet;
     const others = ours.length > 1 ? ` (and ${number(ours.length - 1)} more)` : "";
-    c.fillText(`${short(name, 20)}${others}${lost ? `: ${againstObjective(run, name, lost, now)}` : ""}`, LEFT + 4, y + LANE / 2 - 1, width - LEFT - 8);
+    c.fillText(`${short(name, 20)}${others}${lost ? `: ${againstObjective(run, name, total, now)}` : ""}`, LEFT + 4, y + LANE / 2 - 1, width - LEFT - 8);
   }
   return lanes * LANE;
 }

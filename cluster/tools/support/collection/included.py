@@ -119,6 +119,8 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "clients": "number name unverified",
         "sessions": "number began_s",
         "attempts": "client vm_number session number sent_s ended_s outcome epoch durable",
+        "services": "name state",
+        "service_checkpoint": "number at_s silences",
         "followed_groups": "name number elsewhere vms",
         "restores": "vm since_s epoch vm_number",
     },

@@ -5,7 +5,7 @@
  * @import { Page } from "../types.js"
  */
 import { number, seconds } from "../format.js";
-import { againstObjective, downAt, downtimes, lostUntil } from "../health.js";
+import { againstObjective, downAt, downtimes, totalsOf } from "../health.js";
 import { isOver } from "../past.js";
 import { h } from "../ui.js";
 
@@ -20,8 +20,9 @@ export function servicesAt(run, time) {
   const down = downtimes(run);
   /** @type {Service[]} */
   const measured = (run.about.services ?? []).filter((/** @type {Service} */ { began, ended }) => began <= time + .05 && !isOver(ended, time + .05));
-  // Downtimes have the exact instants, and are also known while the VRM is away.
   return measured.map((row) => {
+    if (row.lost != null) return row;
+    // In records of version 0.2, only downtimes have the exact instants.
     const now = downAt(down.get(row.name), time), agrees = row.state.endsWith("down");
     if (now) return { ...row, state: now.share ? "partly down" : "down", since: agrees ? Math.min(row.since, now.began) : now.began, reason: now.reason, silent: agrees ? row.silent : [] };
     return agrees ? { ...row, state: "up", reason: "", silent: [] } : row;
@@ -33,20 +34,21 @@ export const answers = ({ state }) => state === "up" || state === "degraded";
 
 /** @param {Page} page */
 export function Services({ run, time, state, go }) {
-  const all = servicesAt(run, time), others = all.filter((each) => each.state !== "up"), whole = state.services === "all", past = downtimes(run),
-    lost = (/** @type {string} */ name) => lostUntil(run, past.get(name) ?? [], time),
-    shown = whole || all.length === 1 ? all : all.filter((each) => each.state !== "up" || lost(each.name) > 0).slice(0, SHOWN), down = all.filter((each) => !answers(each) && each.state !== "unknown"), rest = all.length - shown.length;
+  const all = servicesAt(run, time), others = all.filter((each) => each.state !== "up"), whole = state.services === "all", totals = totalsOf(run),
+    hasTotals = (/** @type {string} */ name) => totals(name, time).lost + totals(name, time).unmeasured > 0,
+    shown = whole || all.length === 1 ? all : [...new Set([...others, ...all.filter((each) => hasTotals(each.name)), ...all.filter((each) => each.leaders?.length)])].slice(0, SHOWN), down = all.filter((each) => !answers(each) && each.state !== "unknown"), rest = all.length - shown.length;
   if (!all.length) return null;
   const title = all.length === 1 ? "Service" : down.length
     ? `${number(down.length)} of ${number(all.length)} services ${down.length === 1 ? "is" : "are"} down`
     : others.length ? `${number(all.length)} services` : `All ${number(all.length)} services answer`;
   return h("section", h("h2", title),
-    h("div.list", shown.map(({ name, state, since, reason, silent }) => {
-      const [[vm = "", host = ""] = []] = silent;
+    h("div.list", shown.map(({ name, state, since, reason, silent, leaders = [] }) => {
+      const [[vm = leaders[0]?.[1] ?? "", host = ""] = []] = silent;
       return h("button.item", { key: name, title: name, onclick: () => vm && go({ vm, host: host || null }) },
         h("b", h("i.sign", { class: SIGNS[state] }), ` ${name}`), h("span.push", { class: down.some((each) => each.name === name) && "bad" }, state === "up" ? "up" : `${state} for ${seconds(Math.max(0, time - since))}`),
         reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${reason}${silent.length ? `; no answer from ${sentence(silent)}` : ""}`),
-        lost(name) > 0 && h("small", againstObjective(run, name, lost(name), time)));
+        leaders.length > 0 && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
+        hasTotals(name) && h("small", againstObjective(run, name, totals(name, time), time)));
     })),
     (rest > 0 || whole) && h("button.button", { onclick: () => go({ services: whole ? null : "all" }) }, whole ? "Show fewer" : `Show all ${number(all.length)}`));
 }

@@ -5,7 +5,7 @@
  */
 import { clock, number, plural, short } from "../format.js";
 import { nothing } from "../notes.js";
-import { againstObjective, downtimes, healthAt, lostUntil } from "../health.js";
+import { againstObjective, downtimes, healthAt, totalsOf } from "../health.js";
 import { causeOf, exact, faultOf, gapOf, lasted, lossOf, outageAt, outages, phaseAt, phasesOf, takeovers } from "../outages.js";
 import { isOver } from "../past.js";
 import { serviceOf } from "../run.js";
@@ -57,7 +57,7 @@ export function main(page) {
         h("div.lane", ticks(span).map((s) => h("small", { style: `left:${left(outage.at + s)}` }, `${s}`)))),
       outage.services.length > 0 && h("h3", "Services", h("span.quiet", "time in which not all users had answers")),
       outage.services.slice(0, state.all ? Infinity : SERVICES).map((period) => {
-        const { name, began, ended } = period, own = downtimes(run).get(name) ?? [], said = againstObjective(run, name, lostUntil(run, own, time), time);
+        const { name, began, ended } = period, own = downtimes(run).get(name) ?? [], said = againstObjective(run, name, totalsOf(run)(name, time), time);
         return h("div.row", { key: `${name} ${began}`, title: `${name}: ${said}` }, h("span", short(name, NAME)),
           lane(own.filter((step) => step.began >= began && step.began < (ended ?? Infinity)).map((step) => part(step.share ? "partly" : "down", step.began, step.ended))),
           h("em", began > time ? "…" : exact(lasted(period, time))), h("em.way", own.find((step) => step.began === began)?.reason));

@@ -1,7 +1,8 @@
-"""Present states of services agree with the outages that are calculated afterwards."""
+"""States of services from silences, step by step and at once."""
 
 from __future__ import annotations
 
+import itertools
 import math
 
 import pytest
@@ -9,8 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.availability.services.outages import outages
-from fusion.availability.services.present import ServiceState, ServiceTracker, State
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.availability.services.states import ServiceState, State
+from fusion.availability.services.tracker import ServiceTracker
 
 END_S = 100.0
 VMS = ("vm-1", "vm-2", "vm-3", "vm-4")
@@ -52,20 +54,26 @@ def silences(draw) -> dict[tuple[str, str], list[tuple[float, float]]]:
     return found
 
 
+def advanced(tracker, states, silent, from_s, to_s):
+    changes = tracker.changes(states, silent, from_s, to_s)
+    return {name: changes.get(name, [state])[-1].at(to_s) for name, state in states.items()}
+
+
 @given(estates(), silences(), st.lists(st.floats(0.0, END_S), max_size=20), st.floats(0.0, 5.0))
 def test_states_agree_with_outages(services, silent, looks, delay_s) -> None:
     """Silences are known ``delay_s`` late, and their ends only once they have ended."""
     course = ServiceTracker(services)
-    states = course.begin(0.0)
+    states, at_s = {each.name: ServiceState() for each in services}, 0.0
     for now_s in [*sorted(looks), END_S + delay_s]:
         known = {
             key: [(a, b if b <= now_s else math.inf) for a, b in periods if a + delay_s <= now_s]
             for key, periods in silent.items()
         }
-        states = course.advance(states, known, max(now_s - delay_s, states.at_s))
+        from_s, at_s = at_s, min(max(now_s - delay_s, at_s), END_S)
+        states = advanced(course, states, known, from_s, at_s)
     expected = outages(services, silent, END_S)
     for name, outage in expected.items():
-        found = states.services[name]
+        found = states[name]
         assert bool(found.reason) == bool(found.silent)
         assert found.lost_s == pytest.approx(outage.lost_s, abs=1e-6)
         last = outage.steps[-1] if outage.steps else None
@@ -83,11 +91,11 @@ def web(takeover_s: float = 0.0) -> ServiceGroup:
 def after(services: list[ServiceSpec], silent: dict[str, tuple[float, float]], *looks: float):
     """Return the state of the first service at the last of ``looks``; all VMs answer at 0."""
     course = ServiceTracker(services)
-    states = course.advance(course.begin(0.0), {}, 1.0)
+    states = {each.name: ServiceState() for each in services}
     periods = {(vm, ""): [period] for vm, period in silent.items()}
-    for at_s in looks:
-        states = course.advance(states, periods, at_s)
-    return states.services[services[0].name]
+    for from_s, to_s in itertools.pairwise((0.0, *looks)):
+        states = advanced(course, states, periods, from_s, to_s)
+    return states[services[0].name]
 
 
 def test_a_takeover_ends_an_outage_and_silence_of_all_lasts() -> None:
@@ -110,8 +118,19 @@ def test_a_service_counts_once_it_has_answered() -> None:
     shop = [ServiceSpec("shop", (ServiceGroup(GroupKind.ALL, "web-*", ("web-1", "web-2"), 2),))]
     course = ServiceTracker(shop)
     boots = {("web-2", ""): [(0.0, 20.0)], ("web-1", ""): [(0.0, 15.0), (40.0, 45.0)]}
-    states = course.advance(course.begin(0.0), boots, 10.0)
-    assert states.services["shop"].state is State.UNKNOWN
-    assert states.services["shop"].silent == ("web-1", "web-2")
-    states = course.advance(states, boots, 50.0)
-    assert states.services["shop"] == ServiceState(State.UP, 45.0, lost_s=5.0)
+    course.launched_s = 12.0
+    states = advanced(course, {"shop": ServiceState(is_launching=True)}, boots, 0.0, 10.0)
+    assert (states["shop"].state, states["shop"].silent) == (State.UNKNOWN, ("web-1", "web-2"))
+    found = advanced(course, states, boots, 10.0, 50.0)["shop"]
+    assert (found.state, found.since_s) == (State.UP, 45.0)
+    assert (found.lost_s, found.unmeasured_s) == (5.0, 8.0)
+
+
+@pytest.mark.parametrize(("boot_s", "leader"), [(29.0, "db-1"), (31.0, "db-2")])
+def test_the_first_vm_leads_if_it_answers_by_the_end_of_the_launch(boot_s, leader) -> None:
+    group = ServiceGroup(GroupKind.PRIMARY, "db-*", ("db-1", "db-2"), takeover_s=15.0)
+    tracker = ServiceTracker([ServiceSpec("data", (group,))])
+    tracker.launched_s = 30.0
+    boots = {("db-1", ""): [(-math.inf, boot_s)], ("db-2", ""): [(-math.inf, 20.0)]}
+    found = advanced(tracker, {"data": ServiceState(is_launching=True)}, boots, 0.0, 60.0)["data"]
+    assert (found.leaders, found.lost_s, found.unmeasured_s) == ((leader,), 0.0, 0.0)

@@ -1,0 +1,167 @@
+"""Procedure that measures the services at every heartbeat interval, and reports them."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import sqlite3
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass
+
+import grpc
+
+from cluster.roles.gateway.inspection import GatewayInspection
+from cluster.roles.gateway.services import store
+from cluster.roles.gateway.services.senders import SenderRequests
+from cluster.roles.vm_locations import VmLocations
+from cluster.rpc.errors import unary
+from cluster.rpc.service_states import (
+    changes_to_message,
+    checksums,
+    states_from_message,
+    states_to_message,
+)
+from cluster.rpc.v1 import services_pb2 as pb
+from cluster.rpc.v1.services_pb2_grpc import ServiceMeasurementsServicer, ServiceReportsStub
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Stubs
+from cluster.runtime.parties import VRM
+from cluster.runtime.quiet import Outlook, Skip
+from fusion.availability.services.meter import Checkpoint, ServiceMeter
+from fusion.availability.services.spec import ServiceSpec, vms_of
+from fusion.networks.traffic.specification import RequestSpec
+from fusion.vms.guest.client_log import Outcome
+
+#: Heartbeat intervals between two measurements after which this process has stood still, so that
+#: its clients have not asked.
+STALLED = 3.0
+
+#: Time limit for the requests that a host has, as a share of a heartbeat interval.
+READ_LIMIT = 0.8
+
+
+@dataclass(eq=False)
+class ServiceMeasurement(ServiceMeasurementsServicer):
+    """Measures ``services`` by the clients in ``facts``, and by the ``requests`` between VMs."""
+
+    services: Sequence[ServiceSpec]
+    requests: Sequence[RequestSpec]
+    _: KW_ONLY
+    clock: Clock
+    network: Network
+    connection: sqlite3.Connection
+    interval_s: float
+    facts: GatewayInspection
+    locations: VmLocations
+
+    def __post_init__(self) -> None:
+        self.meter = ServiceMeter(self.services, self.facts.clients, self.requests, self.interval_s)
+        self._senders = SenderRequests(self.meter, self.network, lambda: self.facts.now_s)
+        self._stubs = Stubs(self.network, ServiceReportsStub)
+        self._position = 0  # in the log of the clients
+        self._unstored: list[str] = []
+        self._unreported: dict[str, None] = {}
+        self._measured = asyncio.Event()
+
+    async def keep_measuring(self) -> None:
+        """Measure until cancelled."""
+        self._begin(await self._last_checkpoint())
+        last_s = self.clock.now()
+        while True:
+            await self.clock.sleep(last_s + self.interval_s - self.clock.now())
+            before_s, last_s = last_s, self.clock.now()
+            if last_s - before_s >= STALLED * self.interval_s:
+                self._begin(self.meter.checkpoint())
+                continue
+            if self.meter.pairs:
+                for vm in await self._senders.read(self._host_of, READ_LIMIT * self.interval_s):
+                    self.locations.request_location(vm)
+            self._note_clients()
+            # Requests between VMs are only known up to the instant before they were read.
+            self._store(self.meter.advance(last_s + self.clock.skipped_s))
+            self._measured.set()
+
+    async def keep_reporting(self) -> None:
+        """Report each measurement to the VRM, until cancelled."""
+        while True:
+            await self._measured.wait()
+            self._measured.clear()
+            history, names, self._unreported = self.meter.history, self._unreported, {}
+            states = {name: history.states[name][-1] for name in names}
+            request = pb.ReportServicesRequest(
+                states=states_to_message(states, history.now_s),
+                awaited_vms=self.meter.awaited_vms(),
+            )
+            try:
+                reply = await self._stubs[VRM].ReportServices(request, timeout=self.interval_s)
+            except grpc.aio.AioRpcError:
+                self._unreported = dict.fromkeys(history.states)
+                continue
+            if reply.is_launched:
+                self.meter.end_launch(self.facts.now_s + self.meter.warm_up_s)
+            if reply.needs_all:
+                self._unreported = dict.fromkeys(history.states)
+                self._measured.set()
+
+    @unary
+    async def ReadServiceHistory(
+        self, request: pb.ReadServiceHistoryRequest
+    ) -> pb.ReadServiceHistoryResponse:
+        return self.read_history(request)
+
+    def read_history(self, request: pb.ReadServiceHistoryRequest) -> pb.ReadServiceHistoryResponse:
+        part = self.meter.history.since(request.from_s)
+        states = (each for own in part.changes.values() for each in own)
+        return pb.ReadServiceHistoryResponse(
+            history=changes_to_message(part) if self.meter.history.states else None,
+            hosts={vm: self._host_of(vm) for each in states for vm in each.silent},
+            checksums=checksums(self.services) if request.from_s == -math.inf else None,
+            delay_s=self.meter.delay_s,
+        )
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        outlook.is_early |= not self.meter.is_steady
+
+    def skip(self, skip: Skip) -> None:
+        if self.meter.history.states:
+            self._note_clients()
+            self.meter.skip(skip.at_s, skip.lasting_s)
+
+    async def _last_checkpoint(self) -> Checkpoint:
+        """Return the result of earlier measurements, once clients can ask and a resume is over.
+
+        The copy of the VRM counts if it is newer: this store may be on another machine now.
+        """
+        while True:
+            vms = [vm for vm in vms_of(self.services) if not self.locations.last_location(vm)]
+            await asyncio.gather(*(self.locations.locate(vm, math.inf) for vm in vms))
+            with suppress(grpc.aio.AioRpcError):
+                request = pb.ReadReportRequest()
+                reported = await self._stubs[VRM].ReadReport(request, timeout=self.interval_s)
+                if all(map(self.locations.last_location, vms)):
+                    break
+            await self.clock.sleep(self.interval_s)
+        own, states = store.load(self.connection), states_from_message(reported)
+        if own is not None and own.at_s >= reported.now_s and own.states.keys() == states.keys():
+            return own
+        return Checkpoint(reported.now_s, states)
+
+    def _begin(self, before: Checkpoint) -> None:
+        self._position = self.facts.position
+        self.meter.begin(before, self.facts.now_s)
+        self._unstored = list(before.states)
+
+    def _note_clients(self) -> None:
+        new, self._position = self.facts.attempts_since(self._position), self.facts.position
+        columns = new["client"], new["sent_s"], new["ended_s"], new["outcome"] == Outcome.ANSWERED
+        self.meter.note_clients(zip(*(column.tolist() for column in columns), strict=True))
+
+    def _store(self, changed: Iterable[str]) -> None:
+        names, self._unstored = dict.fromkeys((*self._unstored, *changed)), []
+        store.save(self.connection, self.meter.checkpoint(), names)
+        self._unreported |= names
+
+    def _host_of(self, vm: str) -> str:
+        location = self.locations.last_location(vm)
+        return location.host if location is not None else ""

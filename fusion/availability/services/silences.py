@@ -1,0 +1,70 @@
+"""Silences: times in which a VM gave no answer to any of its clients."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+
+#: Periods as (from, to), in seconds. One that lasts ends at infinity.
+Periods = Sequence[tuple[float, float]]
+
+#: A VM, and the traffic over which it is asked; that is empty for its clients.
+Asked = tuple[str, str]
+
+Silences = Mapping[Asked, Periods]
+
+#: Beginning of the silence of a VM that has never answered.
+NEVER = -math.inf
+
+
+class ClientSilences:
+    """Finds the silences of one VM in the requests of its clients.
+
+    A silence begins with the first request without an answer, and only an answer ends it. It counts
+    once the time limit of that request has passed, or the next request has failed too. The VM is
+    silent from ``since_s`` until its first answer.
+    """
+
+    __slots__ = ("_due_s", "_ended", "_fails", "every_s", "limit_s")
+
+    def __init__(self, every_s: float, limit_s: float, since_s: float) -> None:
+        self.every_s = every_s
+        self.limit_s = limit_s
+        self._due_s = since_s  # of the request after the last answer
+        self._fails = True
+        self._ended: list[tuple[float, float]] = []
+
+    def note(self, sent_s: float, ended_s: float, answered: bool) -> None:
+        """Note a request that has ended."""
+        if answered:
+            if self._is_silent(ended_s) and self._due_s < ended_s:
+                self._ended.append((self._due_s, ended_s))
+            self._due_s, self._fails = max(self._due_s, ended_s + self.every_s), False
+        elif sent_s > self._due_s + self.every_s / 2:
+            self._fails = True
+
+    def read(self, now_s: float) -> Periods:
+        """Return the silences that are known at ``now_s``."""
+        return [*self._ended, (self._due_s, math.inf)] if self._is_silent(now_s) else self._ended
+
+    def forget(self, before_s: float) -> None:
+        self._ended = [period for period in self._ended if period[1] > before_s]
+
+    def skip(self, now_s: float, lasting_s: float) -> None:
+        """Let a VM that answers at ``now_s`` go on answering for ``lasting_s``."""
+        if not self._is_silent(now_s):
+            self._due_s += lasting_s
+
+    def _is_silent(self, at_s: float) -> bool:
+        return self._fails or at_s - self._due_s > self.limit_s
+
+
+def joined(periods: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
+    """Return the ``periods`` that are not empty, in order, with those in one that touch."""
+    found: list[tuple[float, float]] = []
+    for from_s, to_s in sorted(period for period in periods if period[0] < period[1]):
+        if found and from_s <= found[-1][1]:
+            found[-1] = found[-1][0], max(found[-1][1], to_s)
+        else:
+            found.append((from_s, to_s))
+    return found

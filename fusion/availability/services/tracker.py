@@ -1,0 +1,149 @@
+"""Rules by which the states of services follow from the silences of their VMs."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from fusion.availability.services.silences import Asked, Silences
+from fusion.availability.services.spec import ServiceGroup, ServiceSpec, in_order
+from fusion.availability.services.states import ServiceState, State
+
+#: States of services by their names, each in the order of time.
+Changes = Mapping[str, Sequence[ServiceState]]
+
+
+class _Answers(NamedTuple):
+    """Share of the users that a group serves; a loss that ``lasts`` is ended by no takeover."""
+
+    share: float
+    lasts: bool
+    silent: tuple[str, ...]
+    leader: str = ""
+
+
+class ServiceTracker:
+    """Derives the states of ``services``."""
+
+    def __init__(self, services: Sequence[ServiceSpec]) -> None:
+        #: End of the launch. Until then, the first VM of a group that answers is its leader, so
+        #: that the leader does not depend on which VM happens to boot first.
+        self.launched_s = -math.inf
+        #: Instants before which services are not measured, by their names.
+        self.measured_from_s: Mapping[str, float] = {}
+        self._services = [
+            (service, frozenset(service.asked), {each.service for each in service.groups} - {""})
+            for service in in_order(services)
+        ]
+
+    def changes(
+        self, states: Mapping[str, ServiceState], silences: Silences, from_s: float, to_s: float
+    ) -> Changes:
+        """Return the changes of ``states`` from ``from_s`` to just before ``to_s``."""
+        found: dict[str, Sequence[ServiceState]] = {}
+        troubled = set[str]()
+        for service, asked, needed in self._services:
+            state = states[service.name]
+            is_well = state.state is State.UP and troubled.isdisjoint(needed)
+            if is_well and silences.keys().isdisjoint(asked):
+                continue
+            troubled.add(service.name)
+            ours = {key: silences[key] for key in asked if key in silences}
+            others = {name: (states[name], *found.get(name, ())) for name in needed}
+            first_s = max(from_s, self.measured_from_s.get(service.name, from_s))
+            instants_s = sorted({first_s, self.launched_s, *_edges_s(service, ours, others)})
+            changed = []
+            for at_s in (at_s for at_s in instants_s if first_s <= at_s < to_s):
+                before = state.at(at_s)
+                if (after := self._next(service, before, ours, others)) != before:
+                    changed.append(state := after)
+            if changed:
+                found[service.name] = changed
+        return found
+
+    def _next(
+        self, service: ServiceSpec, before: ServiceState, silences: Silences, others: Changes
+    ) -> ServiceState:
+        """Return the state that replaces ``before`` at its instant."""
+        at_s, groups = before.at_s, service.groups
+        is_launching = at_s < self.launched_s
+        silent_s = {
+            key: from_s
+            for key, periods in silences.items()
+            for from_s, to_s in periods
+            if from_s <= at_s < to_s
+        }
+        answers = [
+            _of_service(state_at(others[group.service], at_s))
+            if group.service
+            else _of_vms(group, silent_s, at_s, leader, keeps_lead=not is_launching)
+            for group, leader in zip(groups, before.leaders or [""] * len(groups), strict=True)
+        ]
+        needs = range(len(service.needs))
+        share = math.prod(answers[row].share for row in needs)  # tiers pick VMs independently
+        failed = sorted((k for k in needs if answers[k].share < 1.0), key=lambda k: answers[k][0])
+        missing = [row for row in range(len(needs), len(groups)) if answers[row].share < 1.0]
+        causes, has_answered = failed or missing, before.has_answered or not failed
+        state = _state(share, bool(missing)) if has_answered else State.UNKNOWN
+        goes_on = state is before.state or (state.is_outage and before.state.is_outage)
+        return replace(
+            before,
+            state=state,
+            since_s=before.since_s if goes_on else at_s,
+            share=share,
+            reason=str(groups[causes[0]]) if causes else "",
+            silent=answers[causes[0]].silent if causes else (),
+            missing=str(groups[missing[0]]) if missing and share else "",
+            lasts=any(answers[row].lasts for row in causes),
+            leaders=tuple(each.leader for each in answers),
+            has_answered=has_answered,
+            is_launching=before.is_launching and is_launching and not has_answered,
+        )
+
+
+def state_at(states: Sequence[ServiceState], at_s: float) -> ServiceState:
+    """Return the one of ``states`` that holds at an instant; before all of them, the first."""
+    return states[max(bisect_right(states, at_s, key=lambda state: state.at_s) - 1, 0)]
+
+
+def _edges_s(service: ServiceSpec, silences: Silences, others: Changes) -> set[float]:
+    """Return the instants at which VMs and other services can change the state of ``service``."""
+    found = {state.at_s for states in others.values() for state in states}
+    for group in service.groups:
+        for vm in group.vms:
+            for from_s, to_s in silences.get((vm, group.over), ()):
+                found |= {from_s, from_s + group.takeover_s, to_s}
+    return found
+
+
+def _of_service(other: ServiceState) -> _Answers:
+    return _Answers(other.share, other.lasts, other.silent)
+
+
+def _of_vms(
+    group: ServiceGroup,
+    silent_s: Mapping[Asked, float],
+    at_s: float,
+    leader: str,
+    *,
+    keeps_lead: bool,
+) -> _Answers:
+    """Return the answers of a group. ``silent_s`` has the beginnings of all present silences."""
+    since_s = {vm: silent_s[vm, group.over] for vm in group.vms if (vm, group.over) in silent_s}
+    up = [vm for vm in group.vms if vm not in since_s]
+    still_asked = [vm for vm, from_s in since_s.items() if at_s < from_s + group.takeover_s]
+    if group.led and up and leader not in still_asked and not (keeps_lead and leader in up):
+        leader = up[0]
+    if not up or len(up) < group.least:
+        return _Answers(0.0, True, tuple(since_s), leader)
+    share = float(leader in up) if group.led else len(up) / (len(up) + len(still_asked))
+    return _Answers(share, False, tuple(since_s), leader)
+
+
+def _state(share: float, is_degraded: bool) -> State:
+    if share < 1.0:
+        return State.PARTLY_DOWN if share else State.DOWN
+    return State.DEGRADED if is_degraded else State.UP

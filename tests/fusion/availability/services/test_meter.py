@@ -1,0 +1,154 @@
+"""Measurement of services from single requests, when several things fail at once."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+
+import pytest
+
+from fusion.availability.services.clients import with_service_clients
+from fusion.availability.services.history import ServiceHistory
+from fusion.availability.services.meter import Checkpoint, ServiceMeter
+from fusion.availability.services.outages import Outage
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.availability.services.states import ServiceState, State
+from fusion.networks.traffic.specification import RequestSpec
+from fusion.spec import ClientSpec
+
+APPS = ("app-1", "app-2")
+DATA = ServiceSpec("data", (ServiceGroup(GroupKind.ANY, "db", ("db",), over="sql"),))
+FRONT = ServiceSpec("front", (ServiceGroup(GroupKind.ANY, "app-*", APPS, takeover_s=3.0),))
+ALWAYS = (-math.inf, math.inf)
+
+
+class Bench:
+    """Gives a meter requests that end at once. Each mapping has one period for some VMs.
+
+    ``dead`` VMs neither answer nor send, ``closed`` ones refuse clients, and the database refuses
+    the ``blocked`` senders.
+    """
+
+    def __init__(self, *, dead=(), closed=(), blocked=(), every_s=1.0, clients=()):
+        self.dead, self.closed, self.blocked = dict(dead), dict(closed), dict(blocked)
+        self.clients = with_service_clients(clients, (DATA, FRONT))
+        self.pairs = [replace(RequestSpec("sql", app, "db", 5432), every_s=every_s) for app in APPS]
+        first = {each.name: ServiceState(is_launching=True) for each in (DATA, FRONT)}
+        self.shown = []  # states of the service "data" at each second
+        self.start(Checkpoint(0.0, first), 0.0)
+        self.meter.end_launch(2.0)
+
+    def start(self, checkpoint, now_s):
+        self.now_s = now_s
+        self.meter = ServiceMeter((DATA, FRONT), self.clients, self.pairs, late_s=1.0)
+        self.meter.begin(checkpoint, now_s)
+
+    def during(self, periods, vm):
+        from_s, to_s = periods.get(vm, (0.0, 0.0))
+        return from_s <= self.now_s < to_s
+
+    def run(self, until_s):
+        while self.now_s < until_s:
+            now_s = self.now_s = self.now_s + 0.5
+            for row, each in enumerate(self.clients):
+                if not now_s % each.every_s:
+                    fails = self.during(self.dead, each.vm) or self.during(self.closed, each.vm)
+                    self.meter.note_clients([(row, now_s, now_s, not fails)])
+            for row, each in enumerate(self.pairs):
+                if not now_s % each.every_s and not self.during(self.dead, each.sender):
+                    fails = self.during(self.dead, "db") or self.during(self.blocked, each.sender)
+                    self.meter.note_traffic([(row, now_s, now_s, not fails)] * 2)
+            if now_s % 1.0:
+                self.meter.advance(now_s)
+                self.shown.append(self.state().state)
+        return self
+
+    def state(self, name="data"):
+        return self.meter.checkpoint().states[name].at(self.now_s)
+
+
+def both(period):
+    return dict.fromkeys(APPS, period)
+
+
+OVER_TRAFFIC = {
+    "another sender is answered": ({"blocked": {"app-1": (20, 40)}}, 0),
+    "all senders fail": ({"blocked": {"app-1": (20, 40), "app-2": (25, 45)}}, 15),
+    "a dead sender hides nothing": ({"dead": {"app-1": (10, 60)}, "blocked": both((25, 45))}, 20),
+    "a sender returns first": ({"dead": {"app-1": (10, 30), "db": (10, 70)}}, 60),
+    "all senders return first": ({"dead": both((10, 30)) | {"db": (10, 70)}}, 60),
+    "nobody asks, and clients are answered": ({"dead": both((10, 20))}, 0),
+    "nobody asks, and clients fail": ({"dead": both((10, 50)) | {"db": (15, 30)}}, 15),
+    "only clients are refused": ({"closed": {"db": (10, 50)}}, 0),
+    "clients are never admitted": ({"closed": {"db": ALWAYS}, "dead": {"db": (10, 30)}}, 20),
+    "senders admit no clients": ({"closed": both(ALWAYS), "blocked": both((10, 30))}, 20),
+    "the senders die in the outage": ({"blocked": both((10, 60)), "dead": both((30, 50))}, 50),
+    "the senders are cut off": ({"blocked": both((10, 30)), "closed": both((10, 30))}, 0),
+    "between rare requests": ({"every_s": 40.0, "dead": {"db": (45, 65)}}, 20),
+}
+
+
+@pytest.mark.parametrize("case", OVER_TRAFFIC)
+def test_a_vm_that_counts_by_the_requests_of_others(case):
+    troubles, expected_s = OVER_TRAFFIC[case]
+    bench = Bench(**troubles).run(100)
+    assert (bench.state().lost_s, bench.state().unmeasured_s) == (expected_s, 0)
+    down = [second for second, state in enumerate(bench.shown) if state is State.DOWN]
+    assert down == list(range(down[0], down[-1] + 1) if expected_s else ()), "a false all-clear"
+
+
+@pytest.mark.parametrize(("lasts_s", "expected_s"), [(1, 0), (2, 2), (20, 20)])
+def test_a_long_time_limit_hides_no_failures_but_a_single_one(lasts_s, expected_s):
+    clients = [ClientSpec(vm, vm, every_s=1.0, time_limit_s=30.0) for vm in APPS]
+    bench = Bench(clients=clients, dead=both((10, 10 + lasts_s))).run(100)
+    assert bench.state("front").lost_s == expected_s
+
+
+def test_a_slow_client_does_not_hide_an_outage():
+    bench = Bench(clients=[ClientSpec("nightly", "app-1", every_s=60.0)], dead=both((10, 30)))
+    assert bench.run(100).state("front").lost_s == 20
+
+
+def test_a_vm_that_is_started_later_is_not_missed_before():
+    bench = Bench(dead={"app-2": (0, 50)}).run(10)
+    assert bench.meter.awaited_vms() == ["app-2"]
+    assert (bench.run(100).state("front").lost_s, bench.meter.awaited_vms()) == (0, [])
+
+
+def test_a_service_that_never_answers_is_unmeasured_after_the_launch():
+    state = Bench(dead={"db": ALWAYS}).run(100).state()
+    assert (state.state, state.lost_s, state.unmeasured_s) == (State.UNKNOWN, 0, 98)
+
+
+OPEN = [{"dead": {"db": (10, 1e9)}}, {"blocked": both((10, 1e9)), "dead": both((20, 1e9))}]
+
+
+@pytest.mark.parametrize("troubles", OPEN, ids=["dead", "blocked"])
+def test_an_open_outage_goes_on_after_a_pause_of_the_measurement(troubles):
+    bench = Bench(**troubles).run(30.5)
+    bench.start(bench.meter.checkpoint(), 50.0)
+    state = bench.run(100).state()
+    assert State.UP not in bench.shown[15:]
+    assert state.unmeasured_s == pytest.approx(21, abs=0.5)
+    assert state.lost_s + state.unmeasured_s == pytest.approx(90)
+
+
+@pytest.mark.parametrize("troubles", [*OPEN, {"closed": {"db": ALWAYS}}, {}])
+def test_a_skip_counts_as_the_time_itself(troubles):
+    exact, skipping = Bench(**troubles).run(200), Bench(**troubles).run(40)
+    skipping.meter.skip(40.0, 120.0)
+    skipping.now_s += 120.0
+    assert skipping.run(200).meter.history.states == exact.meter.history.states
+
+
+@pytest.mark.parametrize("every_s", [1, 7])
+def test_a_reader_has_the_totals_of_a_meter_that_restarts(every_s):
+    bench, copy = Bench(dead={"db": (24, 70)}), ServiceHistory()
+    for until_s in (30.5, 100.5):
+        while bench.now_s + every_s < until_s:
+            copy.add(bench.run(bench.now_s + every_s).meter.history.since(copy.settled_s))
+        state = bench.run(until_s).state()
+        bench.start(bench.meter.checkpoint(), 50.0)
+    found = Outage.of(copy.states["data"], 2.0, 90.0)
+    assert (found.lost_s, found.unmeasured_s) == pytest.approx((state.lost_s, state.unmeasured_s))
+    assert found.lost_s + found.unmeasured_s == pytest.approx(46)
