@@ -31,7 +31,7 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
-from fusion.chaos.experiment.spec import Experiment, ExperimentStep, Order, PlannedFault
+from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFault
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
@@ -236,8 +236,8 @@ class _ExperimentRun:
             case Step(kind=StepKind.HEAL, fault=PlannedFault() as fault):
                 under_way.create_task(self._faults.heal(fault, now_s))
             case Step(order=ExperimentStep() as order):
-                if isinstance(order, Order):
-                    order = replace(order, targets=await self._observer.aim(order.targets))
+                if order.targets.leader_of:
+                    order = order.about(order.role, await self._observer.aim(order.targets))
                 host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._orders.send(order, step.number, host_of, now_s()))
         return not self._abort_reason

@@ -96,7 +96,7 @@ class TrafficSilences:
         fails_again = any(from_s > due_s + self.every_s / 2 for from_s, _ in failing)
         is_overdue = fails_again or until_s - last_s > usual_s
         if is_overdue:
-            yield from failing
+            yield from ((max(from_s, due_s), to_s) for from_s, to_s in failing)
         for from_s, to_s in own:
             if from_s >= last_s and (is_overdue or until_s - from_s > UNCONFIRMED_S):
                 yield from_s, to_s
