@@ -39,7 +39,7 @@ class Scrapes:
                 if key in self._counters:
                     self.mistakes.append(f"{sample} is there twice")
                 if sample.name.endswith("_total") and sample.value < before.get(key, 0.0):
-                    self.mistakes.append(f"{sample} has fallen at {world.loop.now_s} s")
+                    self.mistakes.append(f"{sample} has fallen from {before.get(key, 0.0)}")
                 self._counters[key] = sample.value
 
 
