@@ -13,10 +13,11 @@ from typing import TypeVar
 
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
+from cluster.simulated.runs.present_gateway import PresentGateway
 from cluster.simulated.runs.present_parties import PresentParties
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.telemetry.state_history.recorder import Recorder, about
+from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, all_sections
 from cluster.tools.console.app import build
 from cluster.tools.console.live import LiveState
 from fusion.chaos.faults.kinds import FaultKind
@@ -40,7 +41,10 @@ class LiveDatacenter:
         self.world = SimulatedWorld(datacenter, seed)
         self._vrm = PresentVrm()
         self._parties = PresentParties()
-        recorder = Recorder(self._vrm, datacenter, parties=self._parties)
+        gateway = PresentGateway()
+        gateway.world = self.world
+        sections = all_sections(gateway, datacenter) if datacenter.services else SECTIONS
+        recorder = Recorder(self._vrm, datacenter, sections, parties=self._parties)
         dispatcher, faults = dispatcher_of(self.world)
         facts = {**about(datacenter, "live"), "orders": True}
         self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)

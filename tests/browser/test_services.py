@@ -68,3 +68,23 @@ def test_a_recorded_run_has_the_services_of_each_second(page: Page, tmp_path: Pa
         page.show(f"map?at={recorded.CRASHED_S + 5}")
         page.shows("Services 1/2", "header")
         page.shows("1 of 2 services is down", "aside")
+
+
+def test_the_leader_and_unmeasured_time_are_shown(page: Page, tmp_path: Path) -> None:
+    halle(tmp_path)
+    with (file := tmp_path / "halle.yaml").open("a", encoding="utf-8") as text:
+        text.write('services: [{name: data, needs: [{primary: "web-*", takeover: 3s}]}]\n')
+    datacenter = load(str(file))
+    first, second, *_ = datacenter.services[0].vms
+    with launched(datacenter, for_s=20) as live:
+        page.open(live.url)
+        page.shows(f"leader: {first}", "aside")
+        live.fail(FaultKind.GUEST_HANG, first, lasts_s=0.0)
+        live.wait(8)
+        page.shows(f"leader: {second}", "aside")
+        page.shows("of downtime", "aside")
+        live.fail(FaultKind.GATEWAY_CRASH, "gateway", lasts_s=60.0)
+        live.wait(8)
+        page.shows("not measured", "aside")
+        page.lacks("leader", "aside")
+        page.leave()

@@ -93,11 +93,11 @@ class ClientGroups:
     async def _join(self, client: LedgerClient, rank: int) -> None:
         """Add a client to a group once its VM is on a host, or a request may wake it.
 
-        A client that had answers before this gateway started goes on counting its failures.
+        A VM that has stopped is not waited for, since the failures of its client count.
         """
         spec = client.spec
         while (host := await self._first_host(spec.vms)) is None:
-            if client.number > 1 and all(map(self._guests.locations.last_location, spec.vms)):
+            if client.misses_guests:
                 break
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
         del self._joining[client]

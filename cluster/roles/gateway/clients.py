@@ -124,6 +124,17 @@ class LedgerClient:
                 self.guests.locations.request_location(vm)
 
     @property
+    def misses_guests(self) -> bool:
+        """Return whether all its guests have booted before, or were deleted after an answer."""
+        locations = self.guests.locations
+
+        def is_deleted(vm: str) -> bool:
+            location = locations.last_location(vm)
+            return self.number > 1 and location is not None and not location.vm_number
+
+        return all(locations.has_worked(vm) or is_deleted(vm) for vm in self.spec.vms)
+
+    @property
     def _should_answer(self) -> bool:
         """Return whether the guest has worked before."""
         return self.number > 1 or any(map(self.guests.locations.has_worked, self.spec.vms))

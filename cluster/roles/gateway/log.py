@@ -11,7 +11,6 @@ from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
-from cluster.roles.gateway.services import store as service_store
 from cluster.runtime.stores import Stores, opening
 from fusion.arrays import Ints, grown
 from fusion.errors import FusionError
@@ -56,8 +55,16 @@ _SUMS = "CREATE TABLE sums (client INTEGER PRIMARY KEY, data BLOB NOT NULL);"
 #: Last entry of each client that is not verified, since a power failure may have lost it.
 _UNVERIFIED = "ALTER TABLE clients ADD COLUMN unverified INTEGER NOT NULL DEFAULT 0;"
 
+#: Result of the measurement of services.
+_SERVICES = """
+CREATE TABLE services (name TEXT PRIMARY KEY, state TEXT NOT NULL);
+CREATE TABLE service_checkpoint (
+    number INTEGER PRIMARY KEY, at_s REAL NOT NULL, silences TEXT NOT NULL
+);
+"""
+
 #: Statements from each schema to the next, beginning with an empty database.
-STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED, service_store.TABLES)
+STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED, _SERVICES)
 
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))

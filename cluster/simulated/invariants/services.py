@@ -80,9 +80,10 @@ class ServiceMeasurements(Invariant):
         at_s = watch.measured_s
         for name, state in watch.states().items():
             total_s = state.lost_s + state.unmeasured_s
-            if state.is_launching or name not in self._accounts:
-                self._accounts[name] = _Account(total_s, at_s)
-            account, since_s = self._accounts[name], self._starved_s.get(name, math.inf)
+            if state.is_launching:
+                continue
+            account = self._accounts.setdefault(name, _Account(total_s, at_s))
+            since_s = self._starved_s.get(name, math.inf)
             owed_s = max(at_s - max(account.until_s, since_s + self._slack_s), 0.0)
             account.least_s, account.until_s = account.least_s + owed_s, at_s
             if owed_s and state.state not in (State.DOWN, State.UNKNOWN):

@@ -8,14 +8,10 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-import grpc
-
 from cluster.files.datacenter_json import to_json
 from cluster.roles.gateway.log import KEPT_S
-from cluster.roles.gateway.service import attempts_answer
-from cluster.rpc.v1 import service_pb2, services_pb2
-from cluster.simulated.network.direct import DirectChannel, at_once, failure
-from cluster.simulated.network.serving import Handlers
+from cluster.simulated.network.direct import at_once
+from cluster.simulated.runs.present_gateway import PresentGateway
 from cluster.simulated.runs.present_parties import PresentParties
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.runs.run import RunRequest
@@ -54,7 +50,7 @@ class HistoryObserver:
             **(more or {}),
         }
         self.history_file = HistoryFileWriter(folder, facts)
-        self._channel, self._gateway = PresentVrm(), _Gateway()
+        self._channel, self._gateway = PresentVrm(), PresentGateway()
         self._parties = PresentParties()
         sections = all_sections(self._gateway, request.datacenter)
         self._recorder = Recorder(self._channel, request.datacenter, sections, self._parties)
@@ -122,32 +118,3 @@ def _settings(request: RunRequest) -> dict[str, str]:
     every_s = request.orders_every_s
     found["random operations"] = f"every {every_s:g} s" if every_s is not None else "none"
     return found
-
-
-class _Gateway(DirectChannel):
-    """Channel to the log of the clients, and to the history of services."""
-
-    def __init__(self) -> None:
-        super().__init__(
-            Handlers(),
-            {
-                "/fusion.v1.Gateway/ReadAttempts": self._attempts,
-                "/fusion.v1.ServiceMeasurements/ReadServiceHistory": self._services,
-            },
-        )
-        self.world: SimulatedWorld | None = None
-
-    def _attempts(self, request: service_pb2.ReadAttemptsRequest) -> service_pb2.ReadAttemptsReply:
-        gateway = self.world.gateway if self.world is not None else None
-        if gateway is None or gateway.facts is None:
-            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not run")
-        return attempts_answer(gateway.facts, request)
-
-    def _services(
-        self, request: services_pb2.ReadServiceHistoryRequest
-    ) -> services_pb2.ReadServiceHistoryResponse:
-        assert self.world is not None
-        gateway, process = self.world.living_gateway, self.world.gateway_process
-        if not (gateway and gateway.measurement and process) or process.party.frozen:
-            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not answer")
-        return gateway.measurement.read_history(request)

@@ -25,6 +25,7 @@ def figures(result: BranchResult) -> dict[str, float]:
     running = float(sum(states[state] for state in _RUNNING))
     found = {"vms_running": running} if result.vms else {}
     found |= {f"service_lost_s@{each.name}": each.lost_s for each in outcome.services}
+    found |= {f"service_unmeasured_s@{it.name}": it.unmeasured_s for it in outcome.services}
     if outcome.availability is not None:
         found |= _of_failures(outcome.availability)
     for cluster in outcome.clusters:

@@ -135,9 +135,12 @@ def simulate_year(
 
         running.interrupted = is_too_slow
         running.advance(START_S)
-        before_s = {each.name: each.lost_s for each in service_measures(world)}
+        before_s = {each.name: each.lost_s + each.unmeasured_s for each in service_measures(world)}
         outcome = running.finish()
-    lost_s = {each.name: each.lost_s - before_s.get(each.name, 0.0) for each in outcome.services}
+    lost_s = {
+        each.name: each.lost_s + each.unmeasured_s - before_s.get(each.name, 0.0)
+        for each in outcome.services
+    }
     return SimulatedYear(0, lasts_s, drawn, lost_s, outcome.skipped_s, _problem(outcome))
 
 

@@ -252,6 +252,13 @@ FIGURES: dict[str, Figure] = {
             by=FigureScope.SERVICE,
         ),
         Figure(
+            "service_unmeasured_s",
+            FigureKind.OUTCOME,
+            "s",
+            "time in which the state was unknown, for the worst service",
+            by=FigureScope.SERVICE,
+        ),
+        Figure(
             "migrations_moved", FigureKind.OUTCOME, "migrations", "live migrations that moved a VM"
         ),
         Figure(

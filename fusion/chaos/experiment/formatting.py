@@ -42,6 +42,7 @@ _PHRASES = {
     "service_lost_s": "service downtime",
     "service_longest_outage_s": "longest service outage",
     "service_degraded_s": "degraded service",
+    "service_unmeasured_s": "unmeasured time",
     "service_up_share": "users served",
 }
 _WORDS = {

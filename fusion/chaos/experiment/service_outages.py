@@ -72,12 +72,14 @@ def with_final_gauges(
 def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator[tuple[str, float]]:
     """Yield the outcomes of services that match ``pattern`` (empty: all): those of the worst one.
 
-    There are none if one of them was not measured all the time.
+    If one of them was not measured all the time, there is only that time.
     """
     ours = [each for each in results if not pattern or fnmatchcase(each.name, pattern)]
+    suffix = f"@{pattern}" if pattern else ""
+    if ours:
+        yield f"service_unmeasured_s{suffix}", max(each.unmeasured_s for each in ours)
     if not ours or any(each.unknown for each in ours):
         return
-    suffix = f"@{pattern}" if pattern else ""
     yield f"service_lost_s{suffix}", max(each.lost_s for each in ours)
     yield f"service_longest_outage_s{suffix}", max(each.longest_outage_s for each in ours)
     yield f"service_degraded_s{suffix}", max(each.degraded_s for each in ours)

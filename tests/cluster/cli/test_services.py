@@ -54,3 +54,18 @@ def test_a_datacenter_without_services_says_nothing_about_them(
 ) -> None:
     assert "service" not in fusion("status").out
     assert fusion("status", "--json").document["services"] == []
+
+
+def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion) -> None:
+    leaders = [pb.Service.Leader(group="primary db-*", vm="db-2", host="cna-01")]
+    served.vrm.services = [
+        pb.Service(name="data", state=pb.SERVICE_STATE_UP, lost_s=15, leaders=leaders),
+        pb.Service(name="web", state=pb.SERVICE_STATE_UP, lost_s=20, unmeasured_s=4),
+    ]
+    assert fusion("status").out.splitlines()[-3:] == [
+        "leaders: db-2 (cna-01) of data",
+        "lost time since the launch: web 20s, data 15s",
+        "not measured since the launch: web 4s",
+    ]
+    rows = fusion("status", "--json").document["services"]
+    assert [(row["leader"], row["unmeasured_s"]) for row in rows] == [("db-2", 0), (None, 4)]

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from cluster.roles.gateway.silences import Silences
 from cluster.simulated.network.wires import Wires
 from cluster.simulated.runs.run import RunRequest
+from fusion.availability.services.silences import ClientSilences
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.distributions import Exponential, LogNormal
 from fusion.chaos.faults.kinds import FaultKind
@@ -109,7 +109,7 @@ def test_an_hour_of_random_faults(seed):
 @pytest.mark.parametrize(
     ("part", "kind", "found"),
     [
-        ((Silences, "skip"), FaultKind.REBOOT, "time lost by services"),
+        ((ClientSilences, "skip"), FaultKind.REBOOT, "time lost by services"),
         ((Wires, "skip_delays"), FaultKind.SLOW_LINK, "heartbeat to the VRM failed"),
     ],
     ids=["silences", "latencies"],

@@ -9,13 +9,6 @@ from collections.abc import Iterable
 from fusion.availability.services.meter import Checkpoint
 from fusion.availability.services.states import ServiceState
 
-TABLES = """
-CREATE TABLE services (name TEXT PRIMARY KEY, state TEXT NOT NULL);
-CREATE TABLE service_checkpoint (
-    number INTEGER PRIMARY KEY, at_s REAL NOT NULL, silences TEXT NOT NULL
-);
-"""
-
 
 def load(connection: sqlite3.Connection) -> Checkpoint | None:
     row = connection.execute("SELECT at_s, silences FROM service_checkpoint").fetchone()

@@ -375,12 +375,12 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             reply.vm_number.append(vm.number if vm is not None else 0)
             # The host of a VM that wakes does not have it yet. Clients wait for a VM without a
             # host, so that they count no failure during a resume.
-            absent = vm is None or vm.image_epoch or self._inventory.hooks.is_resumed(vm)
-            host = None if vm is None or absent else vm.host
+            is_resumed = vm is not None and self._inventory.hooks.is_resumed(vm)
+            host = None if vm is None or vm.image_epoch or is_resumed else vm.host
             reply.host.append(name_of(host))
             reply.epoch.append(vm.epoch if vm is not None else 0)
             waits.append(vm is not None and self._client_requests.waits(vm))
-            reply.works.append(vm is not None and vm.works)
+            reply.works.append(vm is not None and vm.has_booted and not is_resumed)
         if any(waits):
             reply.waits.extend(waits)
         return reply

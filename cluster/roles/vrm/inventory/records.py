@@ -250,6 +250,12 @@ class Vm:
         return self.state in (VmState.RUNNING, VmState.MIGRATING)
 
     @property
+    def has_booted(self) -> bool:
+        """Return whether its first start is over, so that requests without an answer count."""
+        is_first_start = self.epoch == 1 and self.state is VmState.STARTING
+        return self.epoch > 0 and not is_first_start and self.state is not VmState.CREATING
+
+    @property
     def is_copy(self) -> bool:
         """Return whether it holds a complete copy of a VM that another datacenter serves."""
         return self.state is VmState.CREATING and bool(self.holds.barred)

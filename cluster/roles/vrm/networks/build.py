@@ -96,7 +96,7 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
     """Offer the services of ``networks``, and those for requests between VMs."""
     switch = networks.switch
     partners = TrafficIndex.of(datacenter.traffic).partners
-    peers = PeersService(core.inventory, switch, partners, core.hooks.is_resumed)
+    peers = PeersService(core.inventory, switch, partners)
     if switch is not None:
         core.hooks.ports_of.answer_with(peers.with_peers(switch.ports.message))
         core.hooks.look_at_conditions.follow(switch.mirrors.report)

@@ -11,7 +11,6 @@ from cluster.rpc import networks
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import network_pb2, traffic_pb2_grpc
 from cluster.rpc.v1 import traffic_pb2 as pb
-from fusion.vms.states import VmState
 
 #: Returns the ports of a VM for its host.
 PortsOf = Callable[[Vm], network_pb2.VmPorts | None]
@@ -25,12 +24,10 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
         inventory: Inventory,
         switch: DistributedSwitch | None,
         partners: Mapping[str, Sequence[str]],
-        is_resumed: Callable[[Vm], bool],
     ) -> None:
         """``partners`` are the VMs with which each VM exchanges traffic."""
         self._inventory = inventory
         self._switch = switch
-        self._is_resumed = is_resumed
         self._partners = partners
 
     @unary
@@ -65,10 +62,5 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
             host=name_of(vm.host),
             epoch=vm.epoch,
             ports=ports,
-            works=vm.works or (_has_booted(vm) and not self._is_resumed(vm)),
+            works=vm.has_booted and not self._inventory.hooks.is_resumed(vm),
         )
-
-
-def _has_booted(vm: Vm) -> bool:
-    """Return whether the first start of ``vm`` is over, so that lost requests to it count."""
-    return vm.epoch > 1 or (vm.epoch == 1 and vm.state is not VmState.STARTING)

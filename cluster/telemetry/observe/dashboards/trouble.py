@@ -201,12 +201,13 @@ ALARMS_NOW = Table(
 
 _OBJECTIVE = f"max by (service) (fusion_service_objective_ratio{{{HERE}}})"
 _LOST = f"max by (service) (fusion_service_lost_seconds_total{{{HERE}}})"
+_UNMEASURED = f"max by (service) (fusion_service_unmeasured_seconds_total{{{HERE}}})"
 _ALLOWED = f"(1 - {_OBJECTIVE}) * {NOW}"
 
 OBJECTIVES = Table(
     "Services and their objectives",
-    "Users without answers now, the downtime of each service since the launch, and the downtime "
-    "that its objective allows so far (emulated).",
+    "Users without answers now, the downtime and the unmeasured time of each service since the "
+    "launch, and the downtime that its objective allows so far (emulated).",
     (
         Column(
             f"1 - fusion_service_up{{{HERE}}}",
@@ -217,6 +218,7 @@ OBJECTIVES = Table(
         ),
         Column(_OBJECTIVE, "objective", Unit.RATIO, decimals=3),
         Column(_LOST, "lost", Unit.SECONDS, decimals=1),
+        Column(_UNMEASURED, "not measured", Unit.SECONDS, decimals=1),
         Column(_ALLOWED, "allowed", Unit.SECONDS, decimals=1),
         Column(
             f"{_LOST} / ({_ALLOWED} > 0)",

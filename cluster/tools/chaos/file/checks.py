@@ -50,6 +50,7 @@ OF_TRAFFIC = (
     *("traffic_availability", "traffic_errors", "traffic_longest_gap_s"),
 )
 OF_SERVICES = (
+    "service_unmeasured_s",
     *("service_up_share", "service_lost_s", "service_longest_outage_s", "service_degraded_s"),
 )
 OF_RECOVERIES = ("site_rto_s", "site_overrun_s", "starts_out_of_order")

@@ -47,13 +47,10 @@ def periods(result: ServiceResult) -> str:
     """Return all periods in words, with the group that was missing in each, and new leaders."""
     down = [f"{_when(step)}{_whom(step)} ({step.reason})" for step in result.outages]
     degraded = [f"{_when(step)} ({step.reason})" for step in result.degraded]
-    unmeasured = [
-        _when(step) + (f" ({step.reason} had never answered)" if step.reason else "")
-        for step in result.unmeasured
-    ]
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
-    parts = {"": down, "degraded ": degraded, "not measured ": unmeasured, "led by ": leaders}
-    return "; ".join(words + _listed(several) for words, several in parts.items() if several)
+    parts = {"": down, "degraded ": degraded, "led by ": leaders}
+    found = (words + _listed(several) for words, several in parts.items() if several)
+    return "; ".join(filter(None, (*found, result.unknown)))
 
 
 def _bars(result: ServiceResult) -> list[Bar]:
