@@ -49,6 +49,17 @@ def effect_of(fault: Fault) -> str:
 #: Reason why a fault has no effect on a VM.
 NO_WORKING_GUEST = "has no guest that works"
 
+#: Reasons why a fault of links has no effect on a party, and why a node is not lost entirely.
+NO_LINK = "has no link to these peers: it is gone, or shares their process"
+KEEPS_DISK = "keeps its disk, because no other node has all records"
+
+
+def other_ends(fault: Fault, party: str) -> tuple[str, ...]:
+    """Return the parties to which a fault of links impairs the links of ``party``."""
+    assert isinstance(fault.parameters, LinkFault)
+    targets, peers = fault.targets, fault.parameters.peers
+    return (*(peers if party in targets else ()), *(targets if party in peers else ()))
+
 
 class Injector(Protocol):
     """Starts and ends faults. Of the times of a fault only ``lasts_s`` is used: parties that can

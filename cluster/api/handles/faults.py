@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from datetime import timedelta
@@ -159,10 +160,13 @@ class WithFaults(Driven):
 
         It lasts until its ``with`` block ends, until it is healed, or for its ``duration``. Faults
         of VRM and gateway need no ``targets``. In a live datacenter this process keeps the
-        duration, so closing the datacenter heals such a fault early.
+        duration, so closing the datacenter heals such a fault early. A ``RuntimeWarning`` names
+        what it has not reached.
         """
         wanted = _wanted(self._driver, kind, targets, duration, options)
         started = self._driver.do(lambda it: faults.inject(it, wanted))
+        if warning := faults.shortfall(started):
+            warnings.warn(warning, RuntimeWarning, stacklevel=2)
         return Fault(self._driver, faults.status_row(started))
 
 

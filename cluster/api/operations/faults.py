@@ -17,7 +17,7 @@ from cluster.runtime.faults import HealResult, StartedFault
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC
 from fusion.chaos.faults.given import parameters
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import DISK_LOSSES, FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, InvalidInput, NotFound
 
@@ -86,6 +86,16 @@ async def crash_host(connection: Connection, host: str) -> None:
         await stub.Off(power_pb2.PowerRequest(host=host, by_operator=True), timeout=POWER_CUT_S)
     except grpc.aio.AioRpcError as failure:
         raise error_of(failure) from None
+
+
+def shortfall(started: StartedFault) -> str:
+    """Return a warning if ``started`` has passed over something; otherwise nothing."""
+    fault, health = started.fault, started.health
+    # A target that was down before is as the fault wants it.
+    down = fault.targets if fault.kind.spec.stops_target and fault.kind not in DISK_LOSSES else ()
+    if all(name in down for name in health.missed):
+        return ""
+    return f"{started.name} ({fault.kind}) is not fully applied: {health.detail}"
 
 
 def fault_row(started: StartedFault) -> Row:

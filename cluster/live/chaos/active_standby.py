@@ -13,7 +13,7 @@ from cluster.live.chaos.machines import ANSWER_S, LiveRoleCrashes
 from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
-from cluster.runtime.injector import Health
+from cluster.runtime.injector import KEEPS_DISK, Health
 from cluster.runtime.network import Network
 
 
@@ -41,8 +41,8 @@ class PairNodeLosses(LiveRoleCrashes):
         kept = [node for node in written.fault.targets if (self._folder / node).exists()]
         if not (health.acting and kept):
             return health
-        text = f"{health.detail}; {kept[0]} keeps its disk, because no other node has all records"
-        return replace(health, detail=text)
+        text = f"{health.detail}; {kept[0]} {KEEPS_DISK}"
+        return replace(health, detail=text, missed=tuple(dict.fromkeys((*health.missed, *kept))))
 
     async def _is_complete(self, pair: Sequence[str]) -> bool:
         """Return whether the standby has all records of the active node."""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from cluster.live.chaos.process_faults import RecordedFaultHandler
+from cluster.live.chaos.process_faults import RecordedFaultHandler, refuse_far_parties
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.saved_datacenter import load_datacenter
@@ -20,6 +20,7 @@ class UplinkFaultHandler(RecordedFaultHandler):
     """Faults of network cards and physical switches, applied by the agents of their hosts."""
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        refuse_far_parties(fault, self._lookup.elsewhere(self._parties(fault)))
         if not any(map(self._lookup.process, self._parties(fault))):
             raise Refused(
                 f"{', '.join(fault.targets)}: no host there has a process on this machine"

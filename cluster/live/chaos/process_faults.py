@@ -4,14 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 
 from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.cabling import CABLES
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import stopped
 from cluster.live.run.run_state import RecordedProcess
-from cluster.runtime.injector import NO_WORKING_GUEST, Health, effect_of, health_of
-from cluster.runtime.parties import GATEWAY
+from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.runtime.injector import (
+    NO_LINK,
+    NO_WORKING_GUEST,
+    Health,
+    effect_of,
+    health_of,
+    other_ends,
+)
+from cluster.runtime.parties import ARBITER, GATEWAY
+from fusion.base.names import format_names
+from fusion.chaos.experiment.links import planes_between
+from fusion.chaos.experiment.selection import NAMED, Parties
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
@@ -63,6 +75,7 @@ class LinkFaultHandler(RecordedFaultHandler):
     """
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
+        refuse_far_parties(fault, self._far_ends(fault))
         if not any(map(self._lookup.process, self._parties(fault))):
             raise Refused(f"{effect_of(fault)}: none of them has a living process on this machine")
         return ()
@@ -74,7 +87,26 @@ class LinkFaultHandler(RecordedFaultHandler):
             return Health(True, f"{written.fault.kind}: the cable of {names} is pulled out")
         if not applied:
             return Health(False, "no process has applied it")
-        return Health(True, effect_of(written.fault))
+        fault = written.fault
+        linked = [it for it in fault.targets if self._has_link(fault, it)]
+        health = health_of(fault, linked, NO_LINK)
+        return health if health.missed else Health(True, effect_of(fault))
+
+    def _has_link(self, fault: Fault, target: str) -> bool:
+        address_of = self._lookup.run.addresses.get
+        return any(address_of(it) != address_of(target) for it in other_ends(fault, target))
+
+    def _far_ends(self, fault: Fault) -> list[str]:
+        """Return the parties on other machines whose calls ``fault`` would have to affect."""
+        assert isinstance(fault.parameters, LinkFault)
+        callers = (name for name in dict.fromkeys(self._parties(fault)) if name != ARBITER)
+        if not (far := self._lookup.elsewhere(callers)):
+            return []
+        parties = Parties.of(load_datacenter(Path(self._lookup.run.folder)))
+        planes = set(fault.parameters.planes)
+        return [
+            it for it in far if planes & {*planes_between([it], other_ends(fault, it), parties)}
+        ]
 
     def _is_applied(self, written: WrittenFault) -> bool:
         if self._isolated(written.fault):
@@ -148,6 +180,15 @@ class RoleFaultHandler(RecordedFaultHandler):
 
     def _is_applied(self, written: WrittenFault) -> bool:
         return bool(self._book.applied_by(written.name))
+
+
+def refuse_far_parties(fault: Fault, far: Sequence[str]) -> None:
+    """Raise ``Refused`` if there are ``far`` parties: they cannot read the record of ``fault``."""
+    if far:
+        raise Refused(
+            f"{fault.kind} cannot be applied to {format_names(far, NAMED)} on another machine; "
+            "choose targets and peers on this machine, or use the simulated world"
+        )
 
 
 def awake_processes(lookup: ProcessLookup, names: Sequence[str]) -> frozenset[str]:

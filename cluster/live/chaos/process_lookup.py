@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
+from cluster.live.run.machine import is_here
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RecordedProcess, RunState, read
 from cluster.runtime.clock import Clock
@@ -46,6 +47,19 @@ class ProcessLookup:
         names = {run.active_nodes[name]} if name in run.active_nodes else self.sharing(name)
         living = (each for each in run.processes if each.what in names and alive(each))
         return next(living, None)
+
+    def elsewhere(self, names: Iterable[str]) -> list[str]:
+        """Return those of ``names`` that have a process on another machine."""
+        run = self.run
+        if not run.ray_address or run.cabling is not None:
+            return []
+
+        def is_far(name: str) -> bool:
+            address = run.addresses.get(name, "")
+            host = run.routes.get(address, address).rpartition(":")[0].strip("[]")
+            return bool(host) and not is_here(host)
+
+        return [it for it in names if any(map(is_far, (it, *run.nodes.get(it, ()))))]
 
     async def until(self, reached: Callable[[], bool], within_s: float, pending: str) -> None:
         """Wait until ``reached`` returns true. Raises ``FusionError`` with the ``pending`` state

@@ -14,6 +14,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.datastores_pb2 import ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.injector import NO_WORKING_GUEST
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.experiment.selection import Parties
@@ -21,6 +22,8 @@ from fusion.chaos.faults.kinds import FaultSort, PartyRole
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
+from fusion.programs.disk_faults import impaired_paths, programs_on
+from fusion.spec import Datacenter
 
 #: Time limit of questions to the VRM. Faults begin without its answer, too.
 ANSWER_S = 5.0
@@ -48,7 +51,7 @@ class Inventory:
         return replace(parties, names=names)
 
     async def check_guests(self, fault: Fault) -> None:
-        """Raise ``Refused`` where a VM is on no host, so that it has no guest to affect."""
+        """Raise ``Refused`` where a VM is on no host or paused: it has no guest to affect."""
         if fault.kind.spec.sort is not FaultSort.GUEST:
             return
         try:
@@ -61,6 +64,22 @@ class Inventory:
             if not vm.host:
                 state = common.VmState.Name(vm.state).removeprefix("VM_STATE_").lower()
                 raise Refused(f"VM {vm.spec.name} is {state.replace('_', '-')}; start it first")
+            if vm.state == common.VM_STATE_PAUSED and not vm.held:
+                raise Refused(
+                    f"VM {vm.spec.name} {NO_WORKING_GUEST}: it is paused; resume it first"
+                )
+
+    async def spared_programs(
+        self, fault: Fault, datacenter: Datacenter, others: Sequence[Fault]
+    ) -> tuple[str, ...]:
+        """Return the VMs whose disks ``fault`` impairs, though not for their real programs."""
+        if datacenter.programs is None:
+            return ()
+        vms = None
+        if paths := impaired_paths(fault, datacenter, others):
+            with suppress(FusionError):
+                vms = await self.running_vms()
+        return programs_on(paths, datacenter, vms)
 
     async def running_vms(self) -> list[RunningVm]:
         """Return the VMs that are on hosts; without the VRM, by its last answer.

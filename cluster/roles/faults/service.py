@@ -13,12 +13,14 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.faults import HealResult, Offer, StartedFault
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
+from fusion.base.names import format_names
 from fusion.chaos.experiment.chosen_fault import check_switch, chosen_fault
-from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.selection import NAMED, Parties
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.reach import Reach, reach
 from fusion.chaos.faults.schedule import Fault
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
+from fusion.programs.disk_faults import KEEP_WRITING, can_freeze
 from fusion.spec import PresentDatacenter
 
 #: Attempts to end a fault whose time is over, and the time between them.
@@ -62,6 +64,7 @@ class FaultService:
         self._inventory = Inventory(network)
         self._durations: dict[str, asyncio.Task[None]] = {}
         self._healing: dict[str, asyncio.Task[str]] = {}
+        self._spared: dict[str, tuple[str, ...]] = {}  # VMs with programs, by fault
         self._tasks: set[asyncio.Task[Any]] = set()  # the loop keeps no strong references
 
     async def offer(self) -> Offer:
@@ -85,12 +88,17 @@ class FaultService:
                 return await self._examined(earlier)
         fault = await self.plan(wanted)
         await self._inventory.check_guests(fault)
+        spared = await self._check_programs(fault)
         name, health = await self._world.inject(fault, request)
-        if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
+        if (health.missed or not health.acting) and fault.kind.spec.sort is FaultSort.GUEST:
             await self.end(name)
             raise FusionError(f"{health.detail}; 'fusion status' shows what runs")
+        if spared:
+            self._spared[name] = spared
         listed = (each for each in self._world.under_way() if each.name == name)
-        started = replace(next(listed, StartedFault(name, fault)), health=health)
+        started = replace(
+            next(listed, StartedFault(name, fault)), health=self._with_spared(name, health)
+        )
         if not fault.kind.spec.has_duration:
             await self.end(name)
         elif fault.lasts_s:
@@ -123,6 +131,28 @@ class FaultService:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
+    async def _check_programs(self, fault: Fault) -> tuple[str, ...]:
+        """Return the VMs whose programs get a fault of their storage only once they are frozen.
+
+        Raises ``Refused`` if they would never get it.
+        """
+        datacenter, others = self._world.datacenter(), [it.fault for it in self._world.under_way()]
+        spared = await self._inventory.spared_programs(fault, datacenter, others)
+        if spared and not can_freeze(fault, datacenter):
+            planes = "name only other planes, or " if fault.kind.spec.of_links else ""
+            raise Refused(
+                f"{fault.kind} would not reach the storage of {format_names(spared, NAMED)}: "
+                f"{KEEP_WRITING}; {planes}cut the storage off for at least a lease "
+                f"({datacenter.lease_s:g} s)"
+            )
+        return spared
+
+    def _with_spared(self, name: str, health: Health) -> Health:
+        if not (spared := self._spared.get(name)):
+            return health
+        detail = f"{health.detail}, but {KEEP_WRITING} ({format_names(spared, NAMED)})"
+        return Health(health.acting, detail, (*health.missed, *spared))
+
     async def _heal(self, name: str) -> str:
         """Return the reason of a failure, or nothing."""
         try:
@@ -131,6 +161,7 @@ class FaultService:
             return str(failure)
         finally:
             del self._healing[name]
+        self._spared.pop(name, None)
         if (duration := self._durations.pop(name, None)) is not None:
             duration.cancel()
         return ""
@@ -150,7 +181,8 @@ class FaultService:
 
     async def _examined(self, started: StartedFault) -> StartedFault:
         try:
-            return replace(started, health=await self._world.health(started.name))
+            health = await self._world.health(started.name)
+            return replace(started, health=self._with_spared(started.name, health))
         except FusionError as failure:
             return replace(started, health=Health(False, str(failure)))
 

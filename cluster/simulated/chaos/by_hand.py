@@ -13,7 +13,7 @@ from cluster.simulated.chaos.injector import HANGS, SimulatedInjector
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.selection import Parties
-from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.kinds import DISK_LOSSES, ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 from fusion.spec import PresentDatacenter
@@ -154,7 +154,7 @@ class SimulatedFaults:
 def _described(fault: Fault, health: Health) -> Health:
     kind, missed = fault.kind, ", ".join(health.missed)
     struck = ", ".join(each for each in fault.targets if each not in health.missed)
-    if not health.acting:
+    if not health.acting or (missed and kind in DISK_LOSSES):
         return health
     if kind in _POWER_CUTS:
         detail = f"{struck} without power"

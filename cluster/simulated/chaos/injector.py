@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from dataclasses import dataclass
 
-from cluster.runtime.injector import NO_WORKING_GUEST, Health, health_of
+from cluster.runtime.injector import (
+    KEEPS_DISK,
+    NO_LINK,
+    NO_WORKING_GUEST,
+    Health,
+    health_of,
+    other_ends,
+)
 from cluster.simulated.chaos.chaos import FaultRunner
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.chaos.faults.kinds import ROLE_CRASHES, FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.kinds import DISK_LOSSES, ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 
@@ -24,6 +32,7 @@ class _UnderWay:
     found: dict[str, int]
     task: asyncio.Task[None]
     end: asyncio.Event
+    kept: tuple[str, ...]  # nodes that should have lost their disks
 
 
 HANGS = (
@@ -48,13 +57,14 @@ class SimulatedInjector:
     async def inject(self, fault: Fault) -> str:
         supply = self._world.supply
         found = {host: n for host, n in supply.incarnations.items() if supply.requested[host]}
+        kept = tuple(self._kept_disks(fault))
         begun = asyncio.get_running_loop().create_future()
         end = asyncio.Event()
         task = self._world.spawn(self._keep_active(fault, begun, end))
         await begun
         self._count += 1
         name = f"fault-{self._count}"
-        self._under_way[name] = _UnderWay(fault, found, task, end)
+        self._under_way[name] = _UnderWay(fault, found, task, end, kept)
         return name
 
     async def heal(self, name: str) -> None:
@@ -73,7 +83,23 @@ class SimulatedInjector:
         if fault.kind.spec.sort is FaultSort.GUEST:
             return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
         struck = [target for target in fault.targets if self._is_struck(under_way, target)]
-        return health_of(fault, struck, "shows no effect")
+        health = health_of(
+            fault, struck, NO_LINK if fault.kind.spec.of_links else "shows no effect"
+        )
+        if health.acting and (kept := under_way.kept):
+            missed = tuple(dict.fromkeys((*health.missed, *kept)))
+            return Health(True, f"{', '.join(struck)} is dead; {kept[0]} {KEEPS_DISK}", missed)
+        return health
+
+    def _kept_disks(self, fault: Fault) -> Iterator[str]:
+        """Yield the nodes that would keep their disks if ``fault`` began now."""
+        world, broken = self._world, list[object]()
+        for node in fault.targets if fault.kind in DISK_LOSSES else ():
+            pairs = (world.vrm_pair, *world.storage.pairs.values())
+            for pair in (it for it in pairs if it is not None and node in it.names):
+                if pair in broken or not pair.paired:
+                    yield node
+                broken.append(pair)
 
     async def _keep_active(
         self, fault: Fault, begun: asyncio.Future[None], end: asyncio.Event
@@ -117,7 +143,13 @@ class SimulatedInjector:
                 return found is not None and (off or world.supply.incarnations[target] > found)
             case FaultKind.FULL_DATASTORE:
                 return self._has_ballast(target)
-        return True  # faults of links always have an effect
+        return self._has_link(under_way.fault, target)
+
+    def _has_link(self, fault: Fault, target: str) -> bool:
+        datacenter, node_of = self._world.datacenter, self._world.fabric.node_of
+        gone = {it.name for it in datacenter.all_hosts} - {it.name for it in datacenter.hosts}
+        peers = (name for name in other_ends(fault, target) if name not in gone)
+        return target not in gone and any(node_of(name) != node_of(target) for name in peers)
 
     def process(self, kind: FaultKind, target: str) -> SimulatedProcess | None:
         """Return the process that a crash or hang of ``kind`` strikes."""

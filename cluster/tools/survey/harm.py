@@ -11,6 +11,7 @@ from cluster.tools.survey.failures import Failure
 from fusion.availability.services.outages import Outage, Step
 from fusion.chaos.experiment.evidence import ObservedFailover, Run
 from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.experiment.verdict import explain_unapplied
 from fusion.chaos.faults.kinds import FaultKind
 
 _WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
@@ -150,6 +151,8 @@ class Result:
         repaired_s = max((fault.ended_s for fault in lasting), default=0.0)
         if case.last_s < repaired_s < min(case.repair_s, run.looks[-1].at_s):
             case = replace(case, lasted_s=repaired_s - case.last_s)
+        # A part that is off or down already is harmless, but a refusal shows nothing.
+        refused = [it for it in lasting[:1] if not it.observed and it.ended_s == it.began_s]
         found = {each.name: each.at_worst for each in run.services}
         return Result(
             case,
@@ -158,7 +161,7 @@ class Result:
             _silent(run, case.repair_s - 1.5),
             dict(_waits(run)),
             run.outcomes.get("lost_durable_entries", 0.0),
-            run.aborted or "; ".join(run.violations[:1]),
+            run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused),
             bool(run.migrations) or any(each.from_s for each in run.protection),
         )
 

@@ -354,13 +354,12 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
     """Return the reason why ``run`` does not show the effect of its faults as planned; empty if it
     does.
     """
-    struck = {fault.name: fault for fault in run.faults}
+    begun = {fault.name for fault in run.faults}
     for planned in experiment.faults:
-        fault = struck.get(planned.name)
-        if fault is None or not fault.observed or fault.missed:
-            at = f" at {format_names(fault.missed, NAMED)}" if fault and fault.observed else ""
-            why = f": {fault.unseen}" if fault and fault.unseen else ""
-            return f"The fault {planned.name} had no visible effect{at}{why}."
+        if planned.name not in begun:
+            return f"The fault {planned.name} had no visible effect."
+    if unapplied := explain_unapplied(run.faults):
+        return unapplied
     for fault in run.faults:
         if fault.unhealed:
             return f"The fault {fault.name} could not be healed: {fault.unhealed}"
@@ -372,8 +371,18 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
     for condition in experiment.aborts:
         if not any(key_of(condition) in look.values for look in run.looks):
             return f"An abort condition was never measured: {format_condition(condition)}."
-    if experiment.random_faults and not any(fault.observed for fault in run.faults):
+    if experiment.random_faults and not run.faults:
         return "No fault was generated with this seed."
+    return ""
+
+
+def explain_unapplied(faults: Sequence[ObservedFault]) -> str:
+    """Return a sentence on the first of ``faults`` that missed a target; empty if none did."""
+    for fault in faults:
+        if not fault.observed or fault.missed:
+            at = f" at {format_names(fault.missed, NAMED)}" if fault.observed else ""
+            why = f": {fault.unseen}" if fault.unseen else ""
+            return f"The fault {fault.name} had no visible effect{at}{why}."
     return ""
 
 

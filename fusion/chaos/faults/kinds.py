@@ -558,3 +558,6 @@ ROLE_CRASHES = (
     FaultKind.ARRAY_NODE_CRASH,
     FaultKind.ARRAY_NODE_LOSS,
 )
+
+#: The kinds that also take the disk of a node, unless it has the only complete copy.
+DISK_LOSSES = (FaultKind.VRM_NODE_LOSS, FaultKind.ARRAY_NODE_LOSS)

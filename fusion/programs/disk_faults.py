@@ -1,0 +1,87 @@
+"""Faults that stall or delay the disks of VMs. Real programs go on writing to theirs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.parameters import DatastoreFill, LinkFault
+from fusion.chaos.faults.reach import RunningVm
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.shared_planes import plane_cuts
+from fusion.chaos.faults.uplinks import link_state, uplinks_of
+from fusion.spec import Datacenter
+
+KEEP_WRITING = "real programs keep writing to their disks until their VM is frozen"
+
+_OF_STORES = (PartyRole.ARRAY, PartyRole.ARRAY_NODE, PartyRole.DATASTORE)
+
+#: Kinds that stall disks for as long as they last.
+_STALLING = (
+    *(FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG, FaultKind.PARTITION),
+    *(FaultKind.UPLINK_DOWN, FaultKind.SWITCH_DOWN),
+)
+
+#: A host, or None for all, with an array or a datastore.
+StoragePath = tuple[str | None, str]
+
+
+def impaired_paths(
+    fault: Fault, datacenter: Datacenter, others: Sequence[Fault] = ()
+) -> list[StoragePath]:
+    """Return the paths to storage that ``fault`` stalls or delays, while ``others`` are active."""
+    effect, network = fault.parameters, datacenter.network
+    if isinstance(effect, LinkFault):
+        return list(_over_links(fault.targets, effect, datacenter))
+    if fault.kind.spec.sort is FaultSort.UPLINK and network is not None:
+        active = [(each, 0.0) for each in (fault, *others)]
+        state = link_state(active, uplinks_of(datacenter), network.wiring)
+        cuts = plane_cuts(datacenter, tuple(it.name for it in datacenter.arrays), state)
+        return [path for hosts, cut in cuts for path in _over_links(hosts, cut, datacenter)]
+    leaves_room = isinstance(effect, DatastoreFill) and effect.percent < 100
+    if fault.kind.spec.targets[0] not in _OF_STORES or leaves_room:
+        return []
+    array_of = _arrays_by_party(datacenter)
+    return [(None, array_of.get(target, target)) for target in fault.targets]
+
+
+def programs_on(
+    paths: Sequence[StoragePath], datacenter: Datacenter, vms: Sequence[RunningVm] | None
+) -> tuple[str, ...]:
+    """Return the VMs with programs that use one of ``paths``; all, if ``vms`` are unknown."""
+    programs, planned = datacenter.programs, [vm.spec.name for vm in datacenter.vms]
+    if programs is None or not paths:
+        return ()
+    if vms is None:
+        return tuple(filter(programs.of, planned))
+    return tuple(
+        vm.name
+        for vm in vms
+        if programs.of(vm.name) or vm.name not in planned  # a clone has its source's program
+        if any(host in (None, vm.host) and store in vm.stores for host, store in paths)
+    )
+
+
+def can_freeze(fault: Fault, datacenter: Datacenter) -> bool:
+    """Return whether ``fault`` can reach programs later on, by freezing their VMs."""
+    outlasts_leases = not fault.lasts_s or fault.lasts_s >= datacenter.lease_s
+    return fault.kind is FaultKind.FULL_DATASTORE or (fault.kind in _STALLING and outlasts_leases)
+
+
+def _over_links(
+    targets: Sequence[str], links: LinkFault, datacenter: Datacenter
+) -> Iterator[StoragePath]:
+    array_of, hosts = _arrays_by_party(datacenter), {host.name for host in datacenter.hosts}
+    for here, there in ((targets, links.peers), (links.peers, targets)):
+        for end in filter(array_of.__contains__, here):
+            array = array_of[end]
+            if "storage" in links.planes:
+                yield from ((host, array) for host in there if host in hosts)
+            # Writes wait for the standby node.
+            nodes = {name for name in (end, *there) if array_of.get(name) == array} - {array}
+            if "management" in links.planes and end != array and len(nodes) > 1:
+                yield None, array
+
+
+def _arrays_by_party(datacenter: Datacenter) -> dict[str, str]:
+    return {name: it.name for it in datacenter.arrays for name in (it.name, *it.nodes)}
