@@ -97,6 +97,7 @@ class LedgerClient:
         self._log = log
         self._clock = clock
         self._counters = counters
+        counters.expect_answers(spec.every_s + spec.time_limit_s, had_answers=acknowledged > 0)
 
     def end(self) -> None:
         """Send nothing any more."""

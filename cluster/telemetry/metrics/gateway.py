@@ -34,6 +34,17 @@ class ClientCounters:
         self.since_s: float | None = None  # the last answer, or else the first request
         self.answered_s: float | None = None
         self.hidden = False  # the client sends nothing any more
+        self._patience_s = math.inf
+        self._had_answers = False  # in an earlier run of the gateway
+
+    def expect_answers(self, within_s: float, *, had_answers: bool) -> None:
+        """Set the longest time between two answers that is no outage."""
+        self._patience_s, self._had_answers = within_s, had_answers
+
+    def is_unanswered(self, now_s: float) -> bool:
+        """Return whether the client had answers, and the next one is overdue."""
+        had_answers = self._had_answers or self.answered_s is not None
+        return had_answers and self.gap_s(now_s) > self._patience_s
 
     def hide(self) -> None:
         """Show nothing from now on: the client has ended."""
@@ -108,6 +119,11 @@ class GatewayMetrics(Collector):
             "Time since the last answer to a client, or its first request (emulated seconds)",
             labels=labels,
         )
+        unanswered = GaugeMetricFamily(
+            "fusion_client_unanswered",
+            "1 if a client had answers, and has had none for its interval plus its time limit",
+            labels=labels,
+        )
         now_s = self._now()
         for client in self._clients:
             if client.hidden:
@@ -120,7 +136,8 @@ class GatewayMetrics(Collector):
                 last.add_metric(values, client.answered_s)
             longest.add_metric(values, client.longest_s(now_s))
             age.add_metric(values, client.gap_s(now_s))
-        yield from (requests, latency, last, longest, age)
+            unanswered.add_metric(values, float(client.is_unanswered(now_s)))
+        yield from (requests, latency, last, longest, age, unanswered)
 
 
 def _name(outcome: Outcome) -> str:

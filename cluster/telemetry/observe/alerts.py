@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from cluster.telemetry.observe.last_known import HOST_DOWN, VM_DOWN, LastKnown
 from cluster.telemetry.observe.timing import RuleTimes, Timing
 from fusion.hosts.compute.spec import LEAST_RUN_S
 from fusion.storage.conditions import FULL, NEARLY_FULL, OVERLOADED
@@ -43,22 +44,14 @@ class Alert:
 
 def alerts(datacenter: str, timing: Timing) -> tuple[Alert, ...]:
     """Return the alert rules of ``datacenter``."""
-    times = timing.texts
+    times, past = timing.texts, LastKnown(datacenter, timing)
     return (
-        *_of_hosts(f'datacenter="{datacenter}"', times),
-        *_of_the_vrm(datacenter, times),
+        *_of_hosts(f'datacenter="{datacenter}"', times, past),
+        *_of_the_vrm(datacenter, times, past),
         *_of_pairs(f'datacenter="{datacenter}"', times),
         *_of_sites(f'datacenter="{datacenter}"', times),
         *_of_vms(f'datacenter="{datacenter}"', times),
-        Alert(
-            "FusionServiceDown",
-            AlertSeverity.CRITICAL,
-            f'fusion_service_up{{datacenter="{datacenter}"}} < 1',
-            "Service {{ $labels.service }} is down",
-            "{{ $value | humanizePercentage }} of its users get answers. 'fusion status' names "
-            "the VMs that do not answer, and their hosts.",
-            times.settled,
-        ),
+        *_of_outages(datacenter, times, past),
         *_of_storage(f'datacenter="{datacenter}"', times),
         *_of_balancing(f'datacenter="{datacenter}"', times),
         *_of_the_network(f'datacenter="{datacenter}"', times),
@@ -79,14 +72,13 @@ def _recently(of: str, times: RuleTimes) -> str:
     return f"scalar(clamp_min({passed}, {times.news}))"
 
 
-def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
+def _of_hosts(of: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
     speed = f"fusion_time_speed{{{of}}}[{times.window}]"
     return (
         Alert(
             "FusionHostDown",
             AlertSeverity.CRITICAL,
-            "max by (datacenter, cluster, rack, host)"
-            f' (fusion_vrm_host_state{{{of},state=~"disconnected|isolated|faulty"}}) == 1',
+            past.condition(HOST_DOWN),
             "Host {{ $labels.host }} is down",
             "It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats "
             "ended too, its VMs are fenced and restarted elsewhere; see 'fusion failover list'.",
@@ -127,7 +119,7 @@ def _of_hosts(of: str, times: RuleTimes) -> tuple[Alert, ...]:
     )
 
 
-def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
+def _of_the_vrm(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
     of = f'datacenter="{datacenter}"'
     clock = f"fusion_vrm_clock_seconds{{{of}}}"
     # A takeover lasts for one or two scrapes, so that chance would decide about the alert.
@@ -140,7 +132,7 @@ def _of_the_vrm(datacenter: str, times: RuleTimes) -> tuple[Alert, ...]:
         Alert(
             "FusionVrmDown",
             AlertSeverity.CRITICAL,
-            f"absent({clock}) unless on () ({takes_over})",
+            f"absent({clock}) and on () {past.vrm_is_due} unless on () ({takes_over})",
             "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
             "VMs keep running, but none is placed, migrated or restarted until the VRM is back.",
             times.settled,
@@ -309,6 +301,65 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             "Their hosts or arrays do not respond, or no host has room. The events "
             "'vm.hibernation-plan' name a VM and its reason.",
             times.ignored,
+        ),
+    )
+
+
+def _of_outages(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
+    """Return an alert for each sort of outage in ``fusion.health.verdict``."""
+    of = f'datacenter="{datacenter}"'
+    awaits_programs = (
+        f'fusion_probe_attempts_total{{{of},outcome="answered"}} == 0'
+        f' and on () fusion_program_state{{{of},state="starting"}}'
+        f" unless on () {past.launch_is_over}"
+    )
+    return (
+        Alert(
+            "FusionServiceDown",
+            AlertSeverity.CRITICAL,
+            f"fusion_service_up{{{of}}} < 1",
+            "Service {{ $labels.service }} is down",
+            "{{ $value | humanizePercentage }} of its users get answers. 'fusion status' names "
+            "the VMs that do not answer, and their hosts.",
+            times.settled,
+        ),
+        Alert(
+            "FusionVmDown",
+            AlertSeverity.CRITICAL,
+            past.condition(VM_DOWN),
+            "{{ $labels.vm_name }} is down",
+            "It is frozen, silent, restarting, or off after a failure. 'fusion status' and "
+            "'fusion alarm list' have the cause.",
+            times.settled,
+        ),
+        Alert(
+            "FusionClientsUnanswered",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, vm) (fusion_client_unanswered{{{of}}}) == 1",
+            "Clients of {{ $labels.vm }} get no answer",
+            "They had answers before. If the VM runs, check its guest, its storage and its "
+            "network: 'fusion net trace client {{ $labels.vm }} --port N'.",
+            times.settled,
+        ),
+        Alert(
+            "FusionProbeFailing",
+            AlertSeverity.CRITICAL,
+            f"fusion_probe_up{{{of}}} == 0 unless on (probe) ({awaits_programs})",
+            "Probe {{ $labels.probe }} fails",
+            "The real programs that it calls do not answer as expected. 'fusion status' shows "
+            "their states.",
+            times.settled,
+        ),
+        Alert(
+            "FusionSiteDown",
+            AlertSeverity.CRITICAL,
+            f'max(up{{job="fusion-{datacenter}",role=~"vrm|standby|agent|array"}}) == 0'
+            f' and on () up{{job="fusion-{datacenter}",role="agent"}}'
+            f" and on () {past.vrm_is_due}",
+            "All VMs of {{ $labels.datacenter }} are down",
+            "No host, array or VRM responds to scrapes: the site has no power, or is cut off "
+            "from Prometheus.",
+            times.settled,
         ),
     )
 

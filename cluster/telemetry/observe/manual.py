@@ -42,7 +42,7 @@ SECTIONS = {
         "host",
         HostDown="A host is disconnected, isolated or faulty. If its storage heartbeats have ended "
         "too, its VMs are restarted elsewhere: see `fusion failover list`. `fusion host on` starts "
-        "a dead host again.",
+        "a dead host again. An empty host in maintenance mode does not count.",
         HeartbeatLate="The last heartbeat of a host in use is, on average, one and a half "
         "intervals old. Look for loss or delay on its management network.",
         HostSwapping=(
@@ -57,6 +57,9 @@ SECTIONS = {
     ),
     **_on(
         "vm",
+        VmDown="A VM that should run is frozen by its host, silent, restarting, or off after a "
+        "failure. `fusion status` and `fusion alarm list` have the cause. VMs that an operator "
+        "has stopped, paused or hibernated do not count.",
         VmRestarted="High availability has recently restarted a VM. `fusion failover list` has "
         "the cause, and `fusion client list` the effect on clients.",
         GuestFaulty="A guest hangs or has crashed, and is not booted again. Reboot the VM, or "
@@ -76,9 +79,15 @@ SECTIONS = {
             "Users of a service get no answers. `fusion status` names the VMs that do not answer, "
             "and their hosts."
         ),
+        ClientsUnanswered="Clients of a VM had answers, and get none now. If the VM runs, check "
+        "its guest, its storage, and its network with `fusion net trace`.",
+        ProbeFailing="A probe of real programs fails. `fusion status` shows the states of the "
+        "programs. During a launch, a probe may wait up to five minutes for programs that start.",
+        SiteDown="No host, array or VRM of a site responds to scrapes, so all its VMs count as "
+        "down. If it has lost its power, fail its groups over to the other site.",
         VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
         "migrated or restarted until it is back. A standby that reaches the witness has a minute "
-        "to take over before this alert fires.",
+        "to take over before this alert fires, and a launch has five minutes to start the VRM.",
         VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
         "log has the reason.",
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "

@@ -1,10 +1,11 @@
-"""Recording rules: ratios for alerts and dashboards, named ``level:metric:operation``."""
+"""Recording rules: series for alerts and dashboards, named ``level:metric:operation``."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import Timing
 
 
@@ -30,6 +31,7 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
     by_client = "sum by (datacenter, client, vm)"
     requests = "fusion_client_requests_total"
     return (
+        *(Recording(*each) for each in LastKnown(datacenter, timing).recordings()),
         Recording(
             "host:fusion_cpu_utilisation:ratio",
             f"fusion_host_cpu_used_mhz{{{of}}} / fusion_host_cpu_capacity_mhz{{{of}}}",

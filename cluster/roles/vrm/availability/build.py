@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.availability.announcements import RestartAnnouncements
 from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
+from cluster.roles.vrm.availability.down_metrics import DownMetrics
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.fencing import Fencing
@@ -111,6 +112,7 @@ def build(
     resolver = VmStateResolver(core, host_power=host_power, timeout_s=timeout_s)
     room = RestartRoom(core, placer=placer, pending=pending, restarts=restarts)
     failover.on_start.follow(LostBlackBoxes(core, datacenter, network).note_failover)
+    DownMetrics(core).publish()
     core.published.gauge(
         "fusion_vrm_restarts_waiting",
         "VMs that are fenced and wait for a restart or for capacity",

@@ -13,8 +13,8 @@ from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import KIND, Cause, Failover
 from cluster.roles.vrm.inventory.image_orders import image_task
-from cluster.roles.vrm.inventory.records import Host, Vm, name_of
-from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
+from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime.hooks import Event
 from fusion.vms.states import TRANSIENT, VmState
@@ -45,6 +45,11 @@ class HighAvailability:
         self.core.kinds.register(KIND, self._resume)
         #: Called with each new failover, within its transaction.
         self.on_start = Event[[Failover]]()
+        # A VM that a failure has left off still counts as lost after a restart of the VRM.
+        for alarm in ("vm.failover.gave-up", "vm.halted") if self.core.generation > 1 else ():
+            identities = active_objects(self.core.store, alarm)
+            for vm in filter(None, map(self.core.inventory.known_vm, identities)):
+                vm.loss_count = 1
 
     # Start of a failover
 
@@ -75,6 +80,8 @@ class HighAvailability:
         if vm.spec.volumes and not handled and not why_not_restarted(self.core.inventory, vm):
             failover = self._take(vm, host, Cause.HALTED, last_seen_s)
             self.core.spawn(self._carry_out(failover, Cause.HALTED))
+        elif not handled and vm.operation is None and vm.desired is Desired.RUNNING:
+            vm.loss_count += 1  # it is off after a failure, as if its host had been found dead
 
     def _resume(self, task: Task) -> None:
         """Continue the failover of ``task`` after a restart of the VRM."""

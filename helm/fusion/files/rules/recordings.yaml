@@ -1,6 +1,26 @@
 groups:
 - name: fusion-@datacenter@-recordings
   rules:
+  - record: host:fusion_last_down:timestamp
+    expr: time() * (max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
+      == 1 unless on (host) fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1) and on ()
+      (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@) or host:fusion_last_down:timestamp{datacenter="@datacenter@"} unless
+      on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@)
+  - record: vm:fusion_last_down:timestamp
+    expr: time() * (max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@"})
+      == 1) and on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@) or vm:fusion_last_down:timestamp{datacenter="@datacenter@"} unless
+      on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@)
+  - record: datacenter:fusion_last_judged:timestamp
+    expr: time() + 0 * max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@) or datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"}
+  - record: datacenter:fusion_last_answered:timestamp
+    expr: time() + 0 * max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) or datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+  - record: datacenter:fusion_last_evaluated:timestamp
+    expr: label_replace(vector(time()), "datacenter", "@datacenter@", "", "")
   - record: host:fusion_cpu_utilisation:ratio
     expr: fusion_host_cpu_used_mhz{datacenter="@datacenter@"} / fusion_host_cpu_capacity_mhz{datacenter="@datacenter@"}
   - record: host:fusion_memory_utilisation:ratio
@@ -37,10 +57,15 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, cluster, rack, host)
-      (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"}) == 1) or
-      ignoring (rule, datacenter) 0 * (max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
-      == 1)
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, cluster, rack, host)
+      (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"}) == 1 unless
+      on (host) fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1) or ((host:fusion_last_down:timestamp{datacenter="@datacenter@"}
+      >= scalar(datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"}) unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
+      or ignoring (rule, datacenter) 0 * ((max by (datacenter, cluster, rack, host) (fusion_vrm_host_state{datacenter="@datacenter@",state=~"disconnected|isolated|faulty"})
+      == 1 unless on (host) fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1) or ((host:fusion_last_down:timestamp{datacenter="@datacenter@"}
+      >= scalar(datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"}) unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
     labels:
       rule: FusionHostDown
       datacenter: '@datacenter@'
@@ -82,9 +107,12 @@ groups:
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVrmDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})
-      unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
-      or ignoring (rule, datacenter) 0 * (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"})
-      unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
+      and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"} or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
+      offset 5m) unless on () (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and
+      on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))) or ignoring
+      (rule, datacenter) 0 * (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m) unless on ()
+      (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
     labels:
       rule: FusionVrmDown
       datacenter: '@datacenter@'
@@ -227,6 +255,58 @@ groups:
       < 1) or ignoring (rule, datacenter) 0 * (fusion_service_up{datacenter="@datacenter@"} < 1)
     labels:
       rule: FusionServiceDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmDown"})) *
+      scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, cluster, vm, vm_name)
+      (fusion_vrm_vm_down{datacenter="@datacenter@"}) == 1) or ((vm:fusion_last_down:timestamp{datacenter="@datacenter@"}
+      >= scalar(datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"}) unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
+      or ignoring (rule, datacenter) 0 * ((max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@"})
+      == 1) or ((vm:fusion_last_down:timestamp{datacenter="@datacenter@"} >= scalar(datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"})
+      unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@)) > bool 0))
+    labels:
+      rule: FusionVmDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsUnanswered"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsUnanswered"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
+      == 1) or ignoring (rule, datacenter) 0 * (max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
+      == 1)
+    labels:
+      rule: FusionClientsUnanswered
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProbeFailing"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProbeFailing"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_probe_up{datacenter="@datacenter@"}
+      == 0 unless on (probe) (fusion_probe_attempts_total{datacenter="@datacenter@",outcome="answered"}
+      == 0 and on () fusion_program_state{datacenter="@datacenter@",state="starting"} unless on () datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
+      offset 5m)) or ignoring (rule, datacenter) 0 * (fusion_probe_up{datacenter="@datacenter@"} == 0
+      unless on (probe) (fusion_probe_attempts_total{datacenter="@datacenter@",outcome="answered"} ==
+      0 and on () fusion_program_state{datacenter="@datacenter@",state="starting"} unless on () datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
+      offset 5m))
+    labels:
+      rule: FusionProbeFailing
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteDown"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max(up{job="fusion-@datacenter@",role=~"vrm|standby|agent|array"})
+      == 0 and on () up{job="fusion-@datacenter@",role="agent"} and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ignoring
+      (rule, datacenter) 0 * (max(up{job="fusion-@datacenter@",role=~"vrm|standby|agent|array"}) == 0
+      and on () up{job="fusion-@datacenter@",role="agent"} and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m))
+    labels:
+      rule: FusionSiteDown
       datacenter: '@datacenter@'
   - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}

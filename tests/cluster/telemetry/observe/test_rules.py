@@ -146,6 +146,9 @@ TROUBLE = {
     'fusion_guest_cluster_members{%s,guest_cluster="orders",state="active"}': "0x60",
     "fusion_vrm_clock_seconds{%s}": "0+5x60 stale",
     "fusion_vrm_started_seconds{%s}": "290x60 stale",
+    'fusion_vrm_vm_down{%s,cluster="c",vm="i-1",vm_name="web",reason="frozen"}': "1x60",
+    'fusion_client_unanswered{%s,client="c-1",vm="web"}': "1x60",
+    'fusion_probe_up{%s,probe="page"}': "0x60",
     "fusion_vrm_generation{%s}": "2x60 stale",
     'fusion_vrm_host_state{%s,cluster="c",rack="r1",host="cna-01",state="normal"}': "1x60",
     'fusion_vrm_host_state{%s,cluster="c",rack="r1",host="cna-02",state="faulty"}': "1x60",
@@ -200,7 +203,7 @@ TROUBLE = {
 @needs_promtool
 def test_whatever_rules_yield_says_of_which_datacenter_it_is(rules: list[Path]) -> None:
     series = {name % f"{OF},{SCRAPED}": values for name, values in TROUBLE.items()}
-    series[f"up{{{SCRAPED}}}"] = "0x60"
+    series[f"up{{{SCRAPED}}}"] = series['up{job="fusion-lab",role="agent"}'] = "0x60"
     fired = [f'ALERTS{{alertname="{one.name}",alertstate="firing"}}' for one in alerts(LAB, TIMING)]
     recorded = [f'{{__name__="{one.record}"}}' for one in recordings(LAB, TIMING)]
     expected: dict[str, float | None] = {}
@@ -674,3 +677,30 @@ def test_only_late_heartbeats_are_late(
     }
     rules = written(tmp_path, timing, "FusionHeartbeatLate")
     assert yields(rules, promql_duration(scrape_s), series, {whole: expected}) == ""
+
+
+@needs_promtool
+def test_a_launch_has_five_minutes_for_its_vrm_and_its_programs(tmp_path: Path) -> None:
+    series = {
+        'up{job="fusion-lab",role="agent"}': "0x70",
+        f'fusion_probe_up{{{OF},probe="page"}}': "0x70",
+        f'fusion_probe_attempts_total{{{OF},probe="page",outcome="answered"}}': "0x70",
+        f'fusion_program_state{{{VM},state="starting"}}': "1x70",
+    }
+    whole = {"datacenter": LAB}
+    late = {"VrmDown": whole, "SiteDown": whole, "ProbeFailing": {"probe": "page"}}
+    expected = {f"4m55s Fusion{name}": NOBODY for name in late}
+    expected |= {f"5m20s Fusion{name}": labels for name, labels in late.items()}
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
+def test_a_probe_that_had_answers_fails_while_its_program_starts_again(tmp_path: Path) -> None:
+    series = {
+        f'fusion_probe_up{{{OF},probe="page"}}': "1x3 0x6 1x3",
+        f'fusion_probe_attempts_total{{{OF},probe="page",outcome="answered"}}': "9x14",
+        f'fusion_program_state{{{VM},state="starting"}}': "1x14",
+    }
+    name = "FusionProbeFailing"
+    expected = {f"20s {name}": NOBODY, f"35s {name}": {"probe": "page"}, f"1m {name}": NOBODY}
+    assert fires(tmp_path, series, expected) == ""

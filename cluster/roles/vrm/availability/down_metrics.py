@@ -1,0 +1,53 @@
+"""Metrics by which alerts distinguish outages from planned work."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from fusion.vms.states import VmState
+
+_MAY_BE_DOWN = (VmState.UNKNOWN, VmState.PAUSED, VmState.FAULT_RESUMING, VmState.STOPPED)
+
+
+class DownMetrics:
+    """Publishes the VMs that should run and do not, and the hosts that nobody needs."""
+
+    def __init__(self, core: Core) -> None:
+        self._core = core
+        self._revision = -1
+        self._candidates: list[Vm] = []  # at that revision, so that running VMs cost nothing
+
+    def publish(self) -> None:
+        gauge = self._core.published.gauge
+        text = (
+            "1 for a VM that should run, but is frozen, silent, restarting, or off after a failure"
+        )
+        gauge("fusion_vrm_vm_down", text, self._vms, "cluster", "vm", "vm_name", "reason")
+        text = "1 for a host in maintenance mode that has no VMs, also while it is down"
+        gauge("fusion_vrm_host_out_of_service", text, self._hosts, "cluster", "host")
+
+    def _vms(self) -> dict[tuple[str, ...], int]:
+        inventory = self._core.inventory
+        if self._revision != inventory.revisions.total:
+            self._revision = inventory.revisions.total
+            self._candidates = [vm for vm in inventory.vms.values() if vm.state in _MAY_BE_DOWN]
+        vms = (*self._candidates, *(each.vm for each in self._core.failovers.under_way()))
+        return {(vm.spec.cluster, vm.id, vm.name, why): 1 for vm in vms if (why := _reason(vm))}
+
+    def _hosts(self) -> dict[tuple[str, ...], int]:
+        inventory = self._core.inventory
+        unused = (
+            it for it in inventory.present_hosts if it.maintenance and not inventory.vms_on(it)
+        )
+        return {(host.spec.cluster, host.name): 1 for host in unused}
+
+
+def _reason(vm: Vm) -> str:
+    """Return why health counts ``vm`` as an outage; nothing if it does not."""
+    if vm.failing_over or vm.state is VmState.FAULT_RESUMING:
+        return "restarting"
+    if vm.state is VmState.PAUSED and vm.held:
+        return "frozen"
+    if vm.state is VmState.UNKNOWN:
+        return "silent"
+    return "off" if vm.abandoned and not vm.holds.barred else ""

@@ -1,0 +1,155 @@
+"""Critical alerts agree with health: each lasting outage has one, and planned work has none."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from cluster.files.datacenter import load
+from cluster.telemetry.metrics.discovery import SCRAPE_S
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter
+from tests.support.one_fault import BY_HAND, datacenter_for, start_fault
+from tests.support.scraped_runs import ScrapedRun
+from tests.support.simulations import launching, simulate
+
+pytestmark = pytest.mark.skipif(
+    shutil.which("promtool") is None,
+    reason="no promtool on this machine; Debian: apt-get install prometheus",
+)
+
+#: Alerts by the sentences of health.
+ALERTS = {
+    r"shop is (partly )?down": "FusionServiceDown",
+    r"Clients of .* get no answer": "FusionClientsUnanswered",
+    r"\d+ VMs? (is|are) .*": "FusionVmDown",
+}
+
+
+def alert_of(outage: str) -> str:
+    (alert,) = (name for pattern, name in ALERTS.items() if re.fullmatch(pattern, outage))
+    return alert
+
+
+def described(source: dict[str, Any], folder: Path) -> Datacenter:
+    (folder / "small.yaml").write_text(json.dumps(source), "utf-8")
+    return load(str(folder / "small.yaml"))
+
+
+def bare(**vm: Any) -> dict[str, Any]:
+    """Return a datacenter without services and clients."""
+    source = datacenter_for(FaultKind.HOST_CRASH)
+    del source["services"], source["clients"]
+    source["vms"][0] |= vm
+    return source
+
+
+@pytest.mark.parametrize("kind", BY_HAND)
+def test_each_lasting_outage_has_its_alert(kind: FaultKind, tmp_path: Path) -> None:
+    source = datacenter_for(kind)
+    source["vms"][0] |= {"ha": False, "on_guest_fault": "leave"}  # so that outages last
+    with simulate(described(source, tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        run.run(1)
+        start_fault(dc, kind)
+        run.run(4)
+
+    firing = run.firing(tmp_path)
+    due = [set(map(alert_of, each)) for each in run.each_second]
+    for scrape in range(2, len(firing)):
+        recent = due[(scrape - 1) * SCRAPE_S : (scrape + 1) * SCRAPE_S]
+        assert set.intersection(*recent) <= firing[scrape], run.outages
+        if kind is not FaultKind.SITE_LOSS:  # it has no VRM that could state its health
+            assert firing[scrape] & {*ALERTS.values()} <= set.union(*recent), run.outages
+    assert ("FusionSiteDown" in firing[-1]) == (kind is FaultKind.SITE_LOSS)
+    assert firing[-1] or not kind.spec.stops_vms
+
+
+@pytest.mark.parametrize(
+    ("state", "vm", "kind", "options"),
+    [
+        ("frozen", {}, "partition", {"planes": "storage"}),
+        ("silent", {}, "partition", {"planes": "management"}),
+        ("restarting", {"boot": "90s"}, "host_crash", {}),
+        ("off after a failure", {"ha": False}, "host_crash", {}),
+        ("off after a failure", {"ha": False}, "reboot", {}),
+    ],
+)
+def test_alerts_need_no_clients_and_outlast_a_crash_of_the_vrm(
+    state: str, vm: dict[str, Any], kind: str, options: dict[str, Any], tmp_path: Path
+) -> None:
+    with simulate(described(bare(**vm), tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        dc.fault(kind, "cna-1", **options)
+        run.run(4)
+        dc.fault("vrm_crash", duration=13)
+        run.run(6)
+
+    assert run.outages[3] == run.outages[-1] == [f"1 VM is {state}"]
+    before, *later = run.firing(tmp_path)[3:]
+    assert "FusionVmDown" in before
+    assert [each - {"FusionVrmDown"} for each in later] == [before] * 6
+
+
+def test_a_crash_of_the_vrm_revives_no_resolved_alert(tmp_path: Path) -> None:
+    with simulate(described(bare(), tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        dc.fault("partition", "cna-1", planes="management", duration=16)
+        run.run(5)
+        dc.fault("vrm_crash")
+        run.run(3)
+
+    firing = run.firing(tmp_path)
+    assert firing[2] == {"FusionHostDown", "FusionVmDown"}
+    assert set.union(*firing[4:]) == {"FusionVrmDown"}
+
+
+def test_a_slow_launch_fires_none(tmp_path: Path) -> None:
+    source = datacenter_for(FaultKind.VRM_NODE_CRASH)
+    source["hosts"][0]["boot"] = source["vms"][0]["boot"] = "20s"
+    with launching(described(source, tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        run.run(11)
+        assert dc.services["shop"].state == "up"
+
+    assert not any(run.firing(tmp_path))
+
+
+def test_planned_work_fires_none(tmp_path: Path) -> None:
+    source = datacenter_for(FaultKind.VRM_NODE_CRASH)
+    source["vms"].append({"name": "spare", "vcpus": 1, "memory": "1GiB", "boot": "12s"})
+    source["hosts"][0]["boot"] = "12s"
+    with simulate(described(source, tmp_path)) as dc:
+        run, vm, host = ScrapedRun(dc), dc.vms["spare"], dc.hosts["cna-1"]
+        for order in (
+            *(vm.pause, vm.resume, vm.hibernate, vm.wake, vm.reboot, vm.stop, vm.start),
+            *(dc.vms["web-1"].migrate, host.enter_maintenance, host.off, host.on),
+            lambda wait: dc.hosts.add("cna-3", like="cna-2", wait=wait),
+            lambda wait: host.crash(),
+            lambda wait: dc.vrm.switch(),
+            host.remove,
+        ):
+            order(wait=False)
+            run.run(3)
+            while any(task.status == "running" for task in dc.tasks):
+                run.run(1)
+
+    assert not any(run.each_second)
+    assert not any(run.firing(tmp_path))
+
+
+def test_power_management_fires_none(tmp_path: Path) -> None:
+    cluster = {"name": "main", "drs": {"interval": "5s"}, "power_management": {"least_hosts": 1}}
+    source = datacenter_for(FaultKind.HOST_CRASH) | {"clusters": [cluster]}
+    source["hosts"][0]["count"] = 3
+    with simulate(described(source, tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        run.run(16)
+        assert any(host.standby for host in dc.hosts)
+
+    assert not any(run.firing(tmp_path))
