@@ -122,3 +122,12 @@ def test_a_pause_of_a_running_datacenter_makes_the_verdict_inconclusive(tmp_path
     assert (done.returncode, found["why"][:25]) == (3, "The datacenter was paused")
     assert found["findings"][0]["judgement"] == "pass"
     assert found["run"]["outcomes"]["availability@page"] < 1.0
+
+
+def test_a_fault_of_their_storage_is_no_pass(tmp_path: Path) -> None:
+    faults = [{"kind": "array_crash", "at": "200ms", "lasts": "500ms", "targets": "*"}]
+    evidence = run_once(load(written(tmp_path, faults=faults, duration="1s")))
+
+    (fault,) = evidence.run.faults
+    assert (fault.missed, evidence.verdict.judgement) == (("web",), Judgement.INCONCLUSIVE)
+    assert "keep writing" in fault.unseen

@@ -160,15 +160,26 @@ def test_it_goes_on_after_a_hibernation(a):
         a.vm.wake()
 
 
+def storage_fault(dc, *words, **options):
+    with pytest.warns(RuntimeWarning, match="real programs keep writing"):
+        return dc.fault(*words, **options)
+
+
+def test_a_fault_of_storage_that_it_would_never_get_is_refused(dc, a):
+    with pytest.raises(Refused, match="real programs keep writing"):
+        dc.fault("slow_link", a.vm.host, planes="storage", latency="400ms")
+    assert not dc.faults
+
+
 def test_the_end_of_a_lease_pauses_it(dc, a):
-    with going_on(a), dc.fault("partition", a.vm.host, planes="storage"):
+    with going_on(a), storage_fault(dc, "partition", a.vm.host, planes="storage"):
         a.wait_until_stopped()
         assert "lease" in a.status["cause"]
         dc.run("100ms")
 
 
 def test_a_full_datastore_pauses_it(dc, a):
-    with going_on(a), dc.fault("full_datastore", "small"):
+    with going_on(a), storage_fault(dc, "full_datastore", "small"):
         a.wait_until_stopped()
         assert "is full" in a.status["cause"]
         dc.run("100ms")

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import numpy as np
 
+from cluster.roles.faults.inventory import Inventory
 from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.evidence import ObservedFault
-from fusion.chaos.experiment.selection import Parties, select
+from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import ENDS, FaultSort
@@ -20,10 +21,13 @@ from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
+from fusion.programs.disk_faults import KEEP_WRITING
 from fusion.spec import Datacenter, PresentDatacenter
 
 #: Function that returns the time since the beginning of the run.
 Elapsed = Callable[[], float]
+
+_BUSY = "another fault there excluded it"
 
 
 def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
@@ -32,7 +36,19 @@ def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[
         return experiment.faults
     plan = datacenter.faults or random_plan()
     drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
-    return (*experiment.faults, *(_planned(fault, k) for k, fault in enumerate(drawn, start=1)))
+    random = (_planned(fault, k) for k, fault in enumerate(drawn, start=1))
+    return (*experiment.faults, *_without_contradictions(random))
+
+
+def _without_contradictions(drawn: Iterable[PlannedFault]) -> Iterator[PlannedFault]:
+    """Yield random faults without the targets that an earlier one excludes."""
+    active: list[PlannedFault] = []
+    for fault in drawn:
+        active = [each for each in active if each.at_s + each.lasts_s > fault.at_s]
+        busy = {n for it in active if excludes(it.kind, fault.kind) for n in it.targets.names}
+        if names := tuple(name for name in fault.targets.names if name not in busy):
+            active.append(replace(fault, targets=Selector(names=names)))
+            yield active[-1]
 
 
 def target_generator(planned: PlannedFault, seed: int) -> np.random.Generator:
@@ -71,6 +87,9 @@ class _Episode:
     struck: set[str] = field(default_factory=set)
     unhealed: str = ""
     vms: tuple[str, ...] = ()
+    fault: Fault | None = None
+    #: Parties besides ``targets`` that it should have reached, with the reason why it did not.
+    spared: dict[str, str] = field(default_factory=dict)
 
     @property
     def missed(self) -> tuple[str, ...]:
@@ -98,8 +117,14 @@ class RunFaults:
     """Starts and ends faults through ``injector``, and records their effects."""
 
     def __init__(
-        self, experiment: Experiment, present: Callable[[], PresentDatacenter], injector: Injector
+        self,
+        experiment: Experiment,
+        present: Callable[[], PresentDatacenter],
+        injector: Injector,
+        inventory: Inventory | None = None,
     ) -> None:
+        """``inventory`` is given where real programs run."""
+        self._inventory = inventory
         self._seed = experiment.seed
         self._present = present
         self._injector = injector
@@ -120,7 +145,8 @@ class RunFaults:
         try:
             parties = Parties.of(self._present())
             fault = self._with_targets(planned, parties, host_of)
-            episode.targets = fault.targets
+            episode.fault, episode.targets = fault, fault.targets
+            episode.spared = dict.fromkeys(self._left_out(episode, parties, host_of), _BUSY)
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
@@ -133,6 +159,7 @@ class RunFaults:
             episode.ended_s = now_s()
         finally:
             episode.begun.set()
+        await self._note_programs(episode)
         if episode.passed:
             await self.heal(planned, now_s)
 
@@ -151,6 +178,7 @@ class RunFaults:
             await self._injector.heal(handle)
         except FusionError as failure:
             episode.unhealed = str(failure)
+        await self._note_programs(episode)  # VMs may have moved meanwhile
 
     async def heal_all(self, now_s: Elapsed) -> None:
         """End all active faults."""
@@ -186,8 +214,8 @@ class RunFaults:
                 observed=bool(each.struck),
                 unhealed=each.unhealed,
                 vms=each.vms,
-                unseen=each.unseen,
-                missed=each.missed,
+                unseen=each.unseen or next(iter(each.spared.values()), ""),
+                missed=(*each.missed, *each.spared),
             )
             for name, each in self._episodes.items()
         )
@@ -201,6 +229,22 @@ class RunFaults:
             episode.health = Health(False, str(failure))
         if episode.health.acting:
             episode.struck.update(set(episode.targets) - set(episode.health.missed))
+
+    async def _note_programs(self, episode: _Episode) -> None:
+        """Record the real programs whose storage the fault should have impaired."""
+        if self._inventory is not None and episode.fault is not None:
+            others = [it.fault for it in self._episodes.values() if it.handle and it.fault]
+            vms = await self._inventory.spared_programs(episode.fault, self._present(), others)
+            episode.spared |= dict.fromkeys(vms, KEEP_WRITING)
+
+    def _left_out(
+        self, episode: _Episode, parties: Parties, host_of: Mapping[str, str]
+    ) -> list[str]:
+        """Return the matches that other faults have barred, if too few targets were left."""
+        selector = episode.planned.targets
+        matches = candidates(selector, episode.planned.kind.spec.targets, parties, host_of)
+        enough = len(episode.targets) >= size_of(selector, len(matches))
+        return [] if enough else [name for name in matches if name not in episode.targets]
 
     def _with_targets(
         self, planned: PlannedFault, parties: Parties, host_of: Mapping[str, str]

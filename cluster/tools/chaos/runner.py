@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from cluster.api.connection import Connection
 from cluster.programs.client import SupervisorGone
+from cluster.roles.faults.inventory import Inventory
 from cluster.rpc.first_answers import wait_for_services
 from cluster.runtime.clock import Clock
 from cluster.runtime.injector import Health, Injector
@@ -181,7 +182,8 @@ class _ExperimentRun:
         self._disturbed = disturbed
         self._clock = context.clock
         self._observer = _observer(experiment, context)
-        self._faults = RunFaults(experiment, context.present, context.injector)
+        inventory = Inventory(context.network) if context.programs else None
+        self._faults = RunFaults(experiment, context.present, context.injector, inventory)
         self._looks: list[Measurement] = []
         self._measuring: asyncio.Task[None] | None = None  # the last measurement
         self._planned = all_planned_faults(experiment, context.datacenter) if disturbed else ()

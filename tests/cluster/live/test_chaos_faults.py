@@ -15,12 +15,15 @@ from typing import TypeVar
 
 import pytest
 
+from cluster.files.datacenter.loader import NO_FILE, load
+from cluster.live.chaos import process_lookup
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.run.saved_datacenter import save_datacenter
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
@@ -201,3 +204,32 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
     assert book.faults() == [second]
     with pytest.raises(NotFound, match=first.name):
         book.fault(first.name)
+
+
+@pytest.mark.parametrize("relayed", [False, True])
+@pytest.mark.parametrize(
+    "fault",
+    [
+        Fault(FaultKind.PARTITION, 0.0, 9.0, ("cna-02",), LinkCut(peers=("cna-01",))),
+        Fault(FaultKind.PARTITION, 0.0, 9.0, ("cna-01",), LinkCut(peers=("cna-02",))),
+        Fault(FaultKind.UPLINK_DOWN, 0.0, 9.0, ("cna-01.eth0", "cna-02.eth0")),
+    ],
+)
+def test_a_fault_with_an_end_on_another_machine_is_refused(
+    run: RunState, fault: Fault, relayed: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    nics = [{"name": "eth0", "link": "10Gbit/s"}]
+    hosts = [{"name": "cna-0{}", "count": 2, "cores": 8, "memory": "64GiB", "nics": nics}]
+    keys = {"datacenter": "small", "hosts": hosts, "networks": {}}
+    save_datacenter(load(NO_FILE, replaced=keys), Path(run.folder))
+    far, run = "127.0.0.2:1", replace(run, ray_address="auto")
+    monkeypatch.setattr(process_lookup, "is_here", lambda host: host != "127.0.0.2")
+    if relayed:
+        run = replace(run, routes={run.addresses["cna-02"]: far})
+    else:
+        run = replace(run, addresses=run.addresses | {"cna-02": far})
+    run.save()
+
+    with pytest.raises(Refused, match="cannot be applied to cna-02 on another machine"):
+        with_injector(run, lambda injector: injector.inject(fault))
+    assert FaultRegistry.of(run).faults() == []
