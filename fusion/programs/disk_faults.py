@@ -10,7 +10,7 @@ from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import link_state, uplinks_of
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 KEEP_WRITING = "real programs keep writing to their disks until their VM is frozen"
 
@@ -27,7 +27,7 @@ StoragePath = tuple[str | None, str]
 
 
 def impaired_paths(
-    fault: Fault, datacenter: Datacenter, others: Sequence[Fault] = ()
+    fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault] = ()
 ) -> list[StoragePath]:
     """Return the paths to storage that ``fault`` stalls or delays, while ``others`` are active."""
     effect, network = fault.parameters, datacenter.network
@@ -46,7 +46,7 @@ def impaired_paths(
 
 
 def programs_on(
-    paths: Sequence[StoragePath], datacenter: Datacenter, vms: Sequence[RunningVm] | None
+    paths: Sequence[StoragePath], datacenter: PresentDatacenter, vms: Sequence[RunningVm] | None
 ) -> tuple[str, ...]:
     """Return the VMs with programs that use one of ``paths``; all, if ``vms`` are unknown."""
     programs, planned = datacenter.programs, [vm.spec.name for vm in datacenter.vms]
@@ -62,14 +62,14 @@ def programs_on(
     )
 
 
-def can_freeze(fault: Fault, datacenter: Datacenter) -> bool:
+def can_freeze(fault: Fault, datacenter: PresentDatacenter) -> bool:
     """Return whether ``fault`` can reach programs later on, by freezing their VMs."""
     outlasts_leases = not fault.lasts_s or fault.lasts_s >= datacenter.lease_s
     return fault.kind is FaultKind.FULL_DATASTORE or (fault.kind in _STALLING and outlasts_leases)
 
 
 def _over_links(
-    targets: Sequence[str], links: LinkFault, datacenter: Datacenter
+    targets: Sequence[str], links: LinkFault, datacenter: PresentDatacenter
 ) -> Iterator[StoragePath]:
     array_of, hosts = _arrays_by_party(datacenter), {host.name for host in datacenter.hosts}
     for here, there in ((targets, links.peers), (links.peers, targets)):
@@ -83,5 +83,5 @@ def _over_links(
                 yield None, array
 
 
-def _arrays_by_party(datacenter: Datacenter) -> dict[str, str]:
+def _arrays_by_party(datacenter: PresentDatacenter) -> dict[str, str]:
     return {name: it.name for it in datacenter.arrays for name in (it.name, *it.nodes)}

@@ -23,7 +23,7 @@ from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 from fusion.programs.disk_faults import impaired_paths, programs_on
-from fusion.spec import Datacenter
+from fusion.spec import PresentDatacenter
 
 #: Time limit of questions to the VRM. Faults begin without its answer, too.
 ANSWER_S = 5.0
@@ -70,7 +70,7 @@ class Inventory:
                 )
 
     async def spared_programs(
-        self, fault: Fault, datacenter: Datacenter, others: Sequence[Fault]
+        self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
     ) -> tuple[str, ...]:
         """Return the VMs whose disks ``fault`` impairs, though not for their real programs."""
         if datacenter.programs is None:
