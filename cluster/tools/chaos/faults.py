@@ -16,7 +16,7 @@ from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
-from fusion.chaos.faults.kinds import ENDS, FaultSort
+from fusion.chaos.faults.kinds import ENDS, FaultKind, FaultSort
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.schedule import Fault
@@ -37,15 +37,23 @@ def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[
     plan = datacenter.faults or random_plan()
     drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
     random = (_planned(fault, k) for k, fault in enumerate(drawn, start=1))
-    return (*experiment.faults, *_without_contradictions(random))
+    return (*experiment.faults, *_without_contradictions(random, Parties.of(datacenter)))
 
 
-def _without_contradictions(drawn: Iterable[PlannedFault]) -> Iterator[PlannedFault]:
+def _without_contradictions(
+    drawn: Iterable[PlannedFault], parties: Parties
+) -> Iterator[PlannedFault]:
     """Yield random faults without the targets that an earlier one excludes."""
     active: list[PlannedFault] = []
     for fault in drawn:
         active = [each for each in active if each.at_s + each.lasts_s > fault.at_s]
         busy = {n for it in active if excludes(it.kind, fault.kind) for n in it.targets.names}
+        ends_s = fault.at_s + fault.lasts_s
+        crashes = (it for it in active if it.kind is FaultKind.HOST_CRASH)
+        off = {
+            host for it in crashes if it.at_s + it.lasts_s >= ends_s for host in it.targets.names
+        }
+        busy.update(uplink for uplink in fault.targets.names if parties.host_of.get(uplink) in off)
         if names := tuple(name for name in fault.targets.names if name not in busy):
             active.append(replace(fault, targets=Selector(names=names)))
             yield active[-1]
