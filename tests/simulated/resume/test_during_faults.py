@@ -22,6 +22,8 @@ def figures(dc: Datacenter, silent: PartyRole | None = None) -> dict[str, float]
         found |= {f"{it.name}.{key}": getattr(it, key) or 0 for it in dc.clients for key in keys}
     if silent is not PartyRole.VRM:
         found |= {"failovers": len(dc.failovers), "migrations": len(dc.migrations)}
+    if silent is None:
+        found["lost_s"] = dc.services["shop"].lost_s
     return found
 
 
@@ -71,3 +73,20 @@ def test_a_restarted_vrm_keeps_the_alarm_of_a_datastore_that_is_still_full() -> 
         dc.run(10)
 
         assert [it.serial for it in dc.alarms if it.name == "datastore.space"] == [serial]
+
+
+def test_the_outage_of_a_stopped_vm_goes_on_after_a_resume(tmp_path: Path) -> None:
+    with Datacenter.simulate(datacenter_for(FaultKind.HOST_CRASH)) as dc:
+        dc.vms["web-1"].stop("force")
+        dc.run(5)
+        before = figures(dc)
+        dc.save_state(tmp_path / "state")
+    with pytest.warns(RuntimeWarning, match="services without an answer"):
+        dc = Datacenter.simulate(tmp_path / "state")
+    with dc:
+        dc.run(10)
+        after = figures(dc)
+
+        assert "Clients of web-1 get no answer" in [it.text for it in dc.status().health.problems]
+    assert after["client-web-1.failed"] >= before["client-web-1.failed"] + 9
+    assert after["lost_s"] >= before["lost_s"] + 9
