@@ -8,7 +8,7 @@ from cluster.simulated.network.wires import KEEPALIVE_S
 from fusion.availability.services.spec import ServiceGroup
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from tests.support.generated.periods import Period, widened, within
-from tests.support.generated.truth import Guests, Truth
+from tests.support.generated.truth import ALWAYS, Guests, Truth
 
 #: Longest interval of the requests by which generated services are measured, and their time limit.
 INTERVAL_S, TIME_LIMIT_S = 1.0, 2.0
@@ -21,6 +21,7 @@ def _kinds(*sorts: FaultSort, of: tuple[PartyRole, ...] = ()) -> frozenset[Fault
 
 
 _OF_NETWORKS = _kinds(FaultSort.LINK, FaultSort.UPLINK, FaultSort.SITE)
+_OF_GATEWAY = _kinds(of=(PartyRole.GATEWAY,))
 #: Faults under which a working guest may not answer in time, since messages or writes wait.
 DELAYING = (
     _OF_NETWORKS
@@ -65,25 +66,33 @@ class ServiceBounds:
             for vm in group.vms:
                 silences = self._truth.silences(vm)
                 periods += [(it[0], min(it[1], it[0] + group.takeover_s)) for it in silences]
-        periods += self._silences_of_senders()
+        periods += self._unconfirmed_returns(periods)
         return widened(periods, INTERVAL_S, ERROR_S) + disturbed(self._truth, DELAYING)
 
     def possibly_unmeasured(self) -> list[Period]:
-        """Return when requests may not have been sent, or their results not have been reported."""
-        senders = widened(self._silences_of_senders(), ERROR_S, notice_s(self._truth))
-        return senders + disturbed(self._truth, BLINDING)
+        """Return the time before the first answer, and that in which the gateway may not work."""
+        before_first_answer = within(self.possible_outages(), ALWAYS)[:1]
+        # A gateway that returns needs the VRM, so other faults can prolong its absence.
+        blind = within(disturbed(self._truth, BLINDING), ALWAYS)
+        absences = self._truth.faults(_OF_GATEWAY)
+        return before_first_answer + [it for it in blind if within(absences, it)]
 
     def least_lost_s(self, span: Period) -> float:
         """An outage begins up to an interval before a request, and ends for one that waits."""
         outages = within(self.outages(), span)
         return sum(max(to_s - from_s - ERROR_S, 0.0) for from_s, to_s in outages)
 
-    def _silences_of_senders(self) -> list[Period]:
-        """Requests between VMs prove nothing while a sender is silent itself."""
-        names = {group.over for group in self.groups}
-        requests = self._truth.world.datacenter.traffic.requests
-        senders = [it.sender for it in requests if it.traffic in names]
-        return [period for vm in senders for period in self._truth.silences(vm)]
+    def _unconfirmed_returns(self, outages: list[Period]) -> list[Period]:
+        """An outage that senders have noticed lasts until a sender can get an answer."""
+        truth, names = self._truth, {group.over for group in self.groups}
+        senders = {
+            it.sender for it in truth.world.datacenter.traffic.requests if it.traffic in names
+        }
+        if not senders:
+            return []
+        away = truth.periods(lambda guests: senders.isdisjoint(guests.reachable - guests.elsewhere))
+        causes = widened(outages, 0.0, ERROR_S) + disturbed(truth, DELAYING)
+        return [it for it in away if within(causes, it)]
 
     def _needed_groups(self, name: str) -> Iterator[ServiceGroup]:
         (service,) = (it for it in self._truth.world.datacenter.services if it.name == name)

@@ -79,7 +79,12 @@ added-hosts:
 shared-processes:
   share: 0.06
   file: {hosts_per_process: 2}
-  faults: [{fault: node_loss, target: $host}]
+
+lost-machines:
+  share: 0
+  needs: [shared-processes]
+  not_with: [library]  # which refuses it in the simulated world
+  faults: [{fault: node_loss, target: $host, weight: 3}]
 
 stopped-vms:
   file:
@@ -422,6 +427,9 @@ leaders:
   needs: [services]
   file:
     services: [{name: records, needs: [!one [{primary: "db-*", takeover: !one [1s, 15s, 15s]}, {majority: "db-*", takeover: 10s}]]}]
+  faults:
+    - {fault: host_crash, leader_of: records, weight: 2}
+    - {fault: guest_crash, leader_of: records}
 
 nested-services:
   needs: [services]
@@ -442,7 +450,7 @@ requests-between-vms:
 
 second-site:
   share: 0.03
-  not_with: [resume, skipping]
+  not_with: [resume, skipping, fault-tolerance]  # groups cannot have protected VMs
   file:
     second_site: !some {name: lyon, delay: 20ms, bandwidth: 10Gbit/s, loss: 1%}
     site_groups: [{name: front, vms: "web-*", every: 30s, order: [web-1], port_groups: {}}]

@@ -7,7 +7,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from cluster.api.operations.rows import Row
 from cluster.simulated.runs.sampling import sampled
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.blast_radius import blast_radius
@@ -28,6 +27,7 @@ from tests.support.generated.oracles.reports import (
 )
 from tests.support.generated.plans import Plan
 from tests.support.generated.truth import Truth
+from tests.support.generated.views import Reading
 
 #: Orders have fixed times here, so each gets this time to end before the next.
 _ORDER_S = 6
@@ -46,7 +46,7 @@ def run_experiment(
     with settled_datacenter(loaded) as settled:
         truth = truths[settled.world]
         inspector = Inspector(findings, truth)
-        before = inspector.views.status()
+        before = inspector.views.reading()
         with sampled(settled.world, [_Observer(inspector)], first_tick=1):
             completed = settled.run(loaded.experiment, disturbed=True, history_file=folder / "run")
         run = completed.run
@@ -56,10 +56,10 @@ def run_experiment(
         if run.aborted:
             return
         inspector.inspect()
-        _compare_views(findings, truth, run, (before, inspector.views.status()), folder / "run")
+        _compare_views(findings, truth, run, (before, inspector.views.reading()), folder / "run")
+        evidence = _evidence_of(loaded, completed)
+        check_report(findings, truth, evidence)
     _count_steps(findings, run)
-    evidence = _evidence_of(loaded, completed)
-    check_report(findings, truth, evidence)
     check_read_back(findings, loaded, evidence, folder / "report")
 
 
@@ -80,7 +80,8 @@ def _experiment_of(plan: Plan, *, overlapping: bool) -> dict[str, Any]:
         at_s += step.after_s
         if step.fault:
             at_s = at_s if overlapping else max(at_s, ends_s + 1)
-            keys = {"kind": step.fault, "at": at_s, "targets": step.target, "lasts": step.lasts_s}
+            targets = {"leader_of": step.leader_of} if step.leader_of else step.target
+            keys = {"kind": step.fault, "at": at_s, "targets": targets, "lasts": step.lasts_s}
             faults.append({key: it for key, it in keys.items() if it} | step.options)
         else:
             at_s = max(at_s, orders[-1]["at"] + _ORDER_S) if orders else at_s
@@ -112,29 +113,25 @@ class _Observer:
 
 
 def _compare_views(
-    findings: Findings, truth: Truth, run: Run, statuses: tuple[Row, Row], history: Path
+    findings: Findings, truth: Truth, run: Run, readings: tuple[Reading, Reading], history: Path
 ) -> None:
     span = span_of(run)
     if truth.changed_s > span[1] - notice_s(truth):
         findings.refused["report.lost"] = "a guest changed just before the end; views may lag"
         return
-    before, after = map(_lost_times_at, statuses, span)
+    before, after = map(Reading.lost_at, readings, span)
     lost = {name: after[name] - before[name] for name in after}
     for it in run.services:
         if it.lost_s or lost[it.name]:
             holds = abs(it.lost_s - lost[it.name]) <= interval_s(truth)
             message = f"{it.name}: report {it.lost_s}, status {lost[it.name]}"
             findings.expect("report.lost", holds, message)
+        if it.leaders:
+            reported, shown = it.leaders[-1].vm, readings[1].rows[it.name]["leader"]
+            findings.expect(
+                "report.leaders", reported == shown, f"report {reported}, status {shown}"
+            )
     check_console(findings, truth, history, lost, span)
-
-
-def _lost_times_at(status: Row, at_s: float) -> dict[str, float]:
-    """Return the lost times at an instant near that of ``status``; open outages last meanwhile."""
-    lost = {}
-    for row in status["services"]:
-        losing = 0.0 if row["answered_share"] is None else 1.0 - row["answered_share"]
-        lost[row["name"]] = row["lost_s"] + losing * (at_s - status["now_s"])
-    return lost
 
 
 def _count_steps(findings: Findings, run: Run) -> None:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 #: Claim of each oracle.
 ORACLES = {
     "run": "no invariant is violated, and no role or view raises an exception",
-    "launch": "after a launch, services whose guests all work are up",
+    "launch": "after a launch, services whose guests work are up, and silent ones have a warning",
     "order": "without faults, an accepted order does not fail",
     "lost.least": "lost and unmeasured time cover each real outage",
     "lost.most": "no time is lost without a cause",

@@ -30,7 +30,8 @@ def generate(seed: int) -> Plan:
     """Return a plan with few capabilities, since one capability can hide the defect of another."""
     random = Random(seed)
     ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
-    selection = Selection(*("resume" if it.resume else "skipping" for it in further_steps))
+    traits = ["resume" if it.resume else "skipping" for it in further_steps]
+    selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
     script = draw_script(selection, random)
     for step in further_steps:
         insert_step(script, step, random)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -10,11 +11,13 @@ from unittest import mock
 
 from cluster import Datacenter
 from cluster.api.errors import SimulationFailed, Unreachable, WaitTimeout
+from cluster.api.operations.services import find_leader
 from cluster.api.operations.tasks import ENDED
 from cluster.api.orders.reading import read_order
 from cluster.rpc.v1.vrm_pb2 import Task
 from cluster.simulated.invariants.settling import settling_s
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.errors import FusionError
 from tests.support.generated.bounds import notice_s
 from tests.support.generated.findings import Findings
@@ -23,6 +26,7 @@ from tests.support.generated.oracles.healing import remains
 from tests.support.generated.oracles.services import check_gap, check_launch, check_lost_time
 from tests.support.generated.plans import LAST_TASK, Plan, Step
 from tests.support.generated.truth import Truth
+from tests.support.generated.views import Reading
 
 #: Time between two readings of the status.
 _LOOK_S = 4.0
@@ -39,6 +43,14 @@ _COLLECTIONS = (
 
 class _NotQuiet(Exception):
     """A datacenter has work all the time."""
+
+
+def simulate(source: Any) -> tuple[Datacenter, str]:
+    """Return a datacenter, and the warnings of its launch."""
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", RuntimeWarning)
+        dc = Datacenter.simulate(source)
+    return dc, "; ".join(str(it.message) for it in caught)
 
 
 class LibraryRun:
@@ -79,18 +91,19 @@ class LibraryRun:
             self.dc.run(min(left_s, _LOOK_S))
             self._inspect(with_metrics=False)
 
-    def lost_times(self) -> dict[str, float]:
-        return {row["name"]: row["lost_s"] for row in self.dc.services.to_dicts()}
+    def reading(self) -> Reading:
+        with self.dc._driver.turn():
+            return self._inspector.views.reading()
 
     def close(self) -> None:
         self.dc.close()
 
     def _launch(self, source: Any) -> None:
-        self.dc = Datacenter.simulate(source)
+        self.dc, warning = simulate(source)
         self.truth = self.truths[self.dc._driver.world]
         self._inspector = Inspector(self.findings, self.truth)
-        self._began_s, self._at_launch = self.dc.now, self._inspector.views.services()
-        check_launch(self.findings, self.truth, self._at_launch)
+        self._began_s, self._at_launch = self.dc.now, self.reading()
+        check_launch(self.findings, self.truth, self._at_launch.rows, warning)
 
     def _inspect(self, *, with_metrics: bool) -> None:
         with self.dc._driver.turn():
@@ -113,6 +126,10 @@ class LibraryRun:
     def _inject(self, step: Step) -> None:
         with self._counting_refusal(step.fault):
             targets = [step.target] if step.target else []
+            if step.leader_of:
+                leader = self.dc._driver.read(lambda it: find_leader(it, step.leader_of))
+                of_vms = PartyRole.VM in FaultKind(step.fault).spec.targets
+                targets = [leader["vm" if of_vms else "host"]]
             self.dc.fault(step.fault, *targets, duration=step.lasts_s or None, **step.options)
             self.findings.reached.add(step.fault)
 
@@ -208,10 +225,10 @@ class LibraryRun:
                 self.findings.expect("order", task["status"] != "failed", f"{order}: {task}")
 
     def _check_figures(self) -> None:
+        first, last = self._at_launch, self.reading()
+        for name, row in last.rows.items():
+            added = {figure: row[figure] - first.rows[name][figure] for figure in TOTALS}
+            check_lost_time(self.findings, self.truth, name, (first.at_s, last.at_s), **added)
         span = self._began_s, self.dc.now
-        for row in self.dc.services.to_dicts():
-            before = self._at_launch[row["name"]]
-            added = {it: row.get(it, 0) - before.get(it, 0) for it in ("lost_s", "unmeasured_s")}
-            check_lost_time(self.findings, self.truth, row["name"], span, **added)
         for row in self.dc.clients.to_dicts():
             check_gap(self.findings, self.truth, row["name"], row["longest_gap_s"] or 0.0, span)

@@ -31,6 +31,8 @@ class Step:
     after_s: float = 0
     fault: str = ""
     target: str = ""
+    #: In place of a target: a service whose leader, or its host, suffers the fault.
+    leader_of: str = ""
     lasts_s: float = 0
     options: dict[str, Any] = field(default_factory=dict)
     order: str = ""

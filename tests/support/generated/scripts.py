@@ -36,10 +36,16 @@ def insert_step(script: list[Step], step: Step, random: Random) -> None:
 def fault_step(entry: Mapping[str, Any], random: Random) -> Step:
     """Return a step for one of the ``faults`` of a capability."""
     options = Choices(random).choose_all(entry)
-    kind, target = FaultKind(options.pop("fault")), options.pop("target", "")
+    kind = FaultKind(options.pop("fault"))
     options.pop("weight", None)
-    lasts_s = random.choice([3, 12, 20, 40]) if kind.spec.has_duration else 0
-    return Step(random.choice([0.5, 1, 3, 6.25, 15]), kind.value, target, lasts_s, options)
+    return Step(
+        after_s=random.choice([0.5, 1, 3, 6.25, 15]),
+        fault=kind.value,
+        target=options.pop("target", ""),
+        leader_of=options.pop("leader_of", ""),
+        lasts_s=random.choice([3, 12, 20, 40]) if kind.spec.has_duration else 0,
+        options=options,
+    )
 
 
 def _draw_faults(count: int, selection: Selection, random: Random) -> Iterator[Step]:

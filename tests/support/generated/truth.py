@@ -32,6 +32,8 @@ class Guests(NamedTuple):
     working: frozenset[str] = frozenset()
     #: Of these, the ones that no port and no partition keeps from clients.
     reachable: frozenset[str] = frozenset()
+    #: Those that run at the second site, which has no traffic between VMs.
+    elsewhere: frozenset[str] = frozenset()
 
 
 class Truth:
@@ -85,8 +87,8 @@ def recording() -> Iterator[dict[SimulatedWorld, Truth]]:
     def update_and_record(scene: Scene, *, full: bool = False) -> None:
         update(scene, full=full)
         if scene.regular or scene.instances_changed or scene.reshaped:
-            first = scene if scene.is_first_site or scene.other is None else scene.other
-            truths.setdefault(first.world, Truth(first.world)).read(scene)
+            world = _first_site(scene)
+            truths.setdefault(world, Truth(world)).read(scene)
 
     with mock.patch.object(Scene, "update", update_and_record):
         yield truths
@@ -111,7 +113,12 @@ def _guests_of(scene: Scene) -> Guests:
             is_admitted = not agent.switches.enabled or agent.switches.admits(number, SERVICE_PORT)
             if is_admitted and view.hosts.names[host] not in cut_off:
                 reachable.add(name)
-    return Guests(frozenset(running), frozenset(working), frozenset(reachable))
+    elsewhere = () if _first_site(scene) is scene.world else running
+    return Guests(*map(frozenset, (running, working, reachable, elsewhere)))
+
+
+def _first_site(scene: Scene) -> SimulatedWorld:
+    return scene.world if scene.is_first_site or scene.other is None else scene.other.world
 
 
 def _cut_off_from_clients(world: SimulatedWorld) -> Iterator[str]:

@@ -11,6 +11,7 @@ from cluster.api.operations.services import list_services
 from cluster.api.operations.status import read_summary, status_row
 from cluster.api.worlds.present_network import PresentNetwork
 from cluster.api.worlds.simulated_deployment import connect_to
+from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.targets import SiteTargets
 from cluster.simulated.world.world import SimulatedWorld
@@ -29,6 +30,21 @@ class Series(NamedTuple):
         return self.process, self.sample.name, *self.sample.labels.values()
 
 
+class Reading(NamedTuple):
+    """Services in the status, which has their figures as of the last report of the gateway."""
+
+    at_s: float
+    rows: dict[str, Row]
+
+    def lost_at(self, at_s: float) -> dict[str, float]:
+        """Return the lost times at an instant nearby, up to which open outages last."""
+        lost = {}
+        for name, row in self.rows.items():
+            losing = 0.0 if row["answered_share"] is None else 1.0 - row["answered_share"]
+            lost[name] = row["lost_s"] + losing * (at_s - self.at_s)
+        return lost
+
+
 class Views:
     """Uses the operations behind commands and library, so that it also works in experiments."""
 
@@ -44,6 +60,12 @@ class Views:
     def services(self) -> dict[str, Row]:
         """Return ``Datacenter.services``. Raises ``Unreachable``."""
         return {row["name"]: row for row in at_once(list_services(self._connection))}
+
+    def reading(self) -> Reading:
+        rows, at_s = self.services(), self._world.loop.now_s
+        if rows and (watch := self._world.vrm_facts.part(ServiceWatch)).known:
+            at_s = watch.measured_s
+        return Reading(at_s, rows)
 
     def scrape(self) -> list[Series]:
         targets, agents = self._targets.present(), self._world.supply.agents

@@ -17,6 +17,7 @@ from tests.support.generated.views import Series, Views
 #: Figures of a service that only grow, with their metrics.
 TOTALS = {
     "lost_s": "fusion_service_lost_seconds_total",
+    "unmeasured_s": "fusion_service_unmeasured_seconds_total",
 }
 
 
@@ -77,10 +78,18 @@ class Inspector:
         metrics = {
             (it.sample.name, it.sample.labels.get("service")): it.sample.value for it in scraped
         }
+        leading = [it.sample.labels for it in scraped if it.sample.name == "fusion_service_leader"]
         for row in status["services"]:
             name = row["name"]
             self._findings.expect("views.services", row == library[name], f"{row}, {library[name]}")
+            if row["state"] != "unknown":
+                leaders = {it["vm"] for it in row["leaders"]}
+                in_metrics = {it["vm"] for it in leading if it["service"] == name}
+                message = f"{name} has the leaders {leaders}, in metrics {in_metrics}"
+                self._findings.expect("views.services", leaders == in_metrics, message)
             for figure, metric in TOTALS.items():
+                if figure == "unmeasured_s" and row["state"] == "unknown" and not row["reason"]:
+                    continue  # a late report can take this time back, so a counter must omit it
                 value = metrics.get((metric, name))
                 holds = value is not None and abs(value - row[figure]) <= interval_s(self._truth)
                 message = f"{name} at {status['now_s']} s: {figure} {row[figure]}, metric {value}"

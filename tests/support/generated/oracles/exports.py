@@ -8,7 +8,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.simulated.invariants.settling import settling_s
 from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.running import present_with
-from tests.support.generated.library_run import LibraryRun
+from tests.support.generated.library_run import LibraryRun, simulate
 
 
 def check_export(run: LibraryRun) -> None:
@@ -17,7 +17,8 @@ def check_export(run: LibraryRun) -> None:
     present = present_with(launched, reading, [])
     exported, moved = launchable(present.settled)
     file.write_text(resolved_text(exported), "utf-8")
-    with Datacenter.simulate(file) as copy:
+    copy, _ = simulate(file)
+    with copy:
         run.findings.expect("export", copy.now < settling_s(exported), f"it starts in {copy.now} s")
         notes = " ".join([*present.left_out, *moved])
         before, after = _places(run.dc), _places(copy)

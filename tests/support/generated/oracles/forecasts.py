@@ -26,6 +26,10 @@ def _compare(run: LibraryRun, host: str) -> None:
     error_s = 2 * forecast.spread_s + ERROR_S
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
     run.wait(max([20, *filter(None, ends_s)]) + error_s + notice_s(truth))
+    if any(it.restarts_per_host < len(forecast.vms) for it in truth.world.datacenter.clusters):
+        # VMs wait for each other, and chance decides their order.
+        queued_s = [it["phases"].get("queue_s") or 0.0 for it in dc.failovers.to_dicts()]
+        error_s += max(queued_s, default=0.0)
     for vm in (it for it in forecast.vms if it.restarts_on and not it.down_already):
         real_s = longest_s(within(truth.stops(vm.vm), (began_s, dc.now)))
         state = dc.hosts[vm.restarts_on].state

@@ -17,14 +17,15 @@ from tests.support.generated.truth import Truth
 
 
 def check_record(run: LibraryRun) -> None:
-    folder, lost = run.folder / "record", run.lost_times()
+    folder, reading = run.folder / "record", run.reading()
+    lost = reading.lost_at(reading.at_s)
     run.dc.write_run(folder)  # repeats the run, and fails unless the digest is the same
     manifest = json.loads((folder / "manifest.json").read_text("utf-8"))
     if lost:
         recorded = {it["name"]: it["lost_s"] for it in manifest["services"]}
         holds = all(math.isclose(recorded[name], lost[name], abs_tol=1e-6) for name in lost)
         run.findings.expect("record.services", holds, f"record {recorded}, status {lost}")
-    check_console(run.findings, run.truth, folder, lost, (0.0, run.dc.now))
+    check_console(run.findings, run.truth, folder, lost, (0.0, reading.at_s))
     with run.findings.expecting_no_error("read-back"):
         written, again = run.dc._driver.request, read_manifest(folder).request
         holds = (again.changes, to_json(again.datacenter)) == (

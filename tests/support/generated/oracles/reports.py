@@ -32,7 +32,7 @@ def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
             it.name,
             span,
             lost_s=it.lost_s,
-            unmeasured_s=getattr(it, "unmeasured_s", 0),
+            unmeasured_s=it.unmeasured_s,
         )
     for client in run.clients:
         if client.longest_gap_s is not None:
@@ -42,6 +42,7 @@ def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
     if evidence.verdict.judgement is Judgement.PASS:
         missed = [it.name for it in run.faults if it.missed or not it.observed]
         lost_s = [ServiceBounds(truth, it.name).least_lost_s(span) for it in run.services]
+        lost_s += [it.lost_s + it.unmeasured_s for it in run.services]
         holds = not missed and all(it <= ALLOWED_S for it in lost_s)
         findings.expect("report.verdict", holds, f"passed; lost {lost_s}, without effect {missed}")
 
@@ -79,9 +80,11 @@ def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
 
 def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
     outages = [ServiceBounds(truth, it.name).outages() for it in run.services]
+    # The last request of a client decides about a VM on a silent host.
+    lag_s = notice_s(truth) + max((it.every_s for it in truth.world.datacenter.clients), default=0)
     for look in run.looks:
         at_s = run.began_s + look.at_s
-        around = at_s - notice_s(truth), at_s + 1.0
+        around = at_s - lag_s, at_s + 1.0
         if count := look.values.get("vms_running"):
             fewer = truth.periods(lambda guests, count=count: len(guests.running) < count)
             findings.expect("report.gauges", not covers(fewer, around), f"{count} VMs at {at_s} s")

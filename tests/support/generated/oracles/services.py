@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 from cluster.api.operations.rows import Row
 from tests.support.generated.bounds import (
     BLINDING,
@@ -28,8 +30,11 @@ def check_states(findings: Findings, truth: Truth, status: Row) -> None:
         shown = f"{service['name']} is {service['state']} at {now_s} s"
         if covers(bounds.outages(), recently):
             findings.expect("state.down", not is_up and health != "ok", f"{shown}, health {health}")
-        if not within(bounds.possible_outages() + bounds.possibly_unmeasured(), recently):
+        if not within(bounds.possible_outages() + disturbed(truth, BLINDING), recently):
             findings.expect("state.up", is_up, shown)
+        for leader in (it["vm"] for it in service["leaders"]):
+            if covers(truth.silences(leader), recently):
+                findings.expect("leader", not is_up, f"{shown}, led by {leader}")
 
 
 def check_lost_time(
@@ -56,8 +61,12 @@ def check_gap(findings: Findings, truth: Truth, name: str, gap_s: float, span: P
     error_s = client.every_s + client.time_limit_s
     silences = truth.periods(lambda guests: guests.reachable.isdisjoint(client.vms))
     shown = f"{name} has a longest gap of {gap_s} s; its VM was silent in {silences}"
-    # A client begins once its guest has booted, so the first silence is no gap.
-    if (least_s := longest_s(within(silences[1:], span))) > ERROR_S:
+    # Gaps count from the first answer of a client, and up to its last request that has ended.
+    answering = truth.periods(lambda guests: not guests.reachable.isdisjoint(client.vms))
+    first_s = next((from_s for from_s, to_s in answering if to_s - from_s > error_s), math.inf)
+    if (
+        least_s := longest_s(within(silences, (max(span[0], first_s), span[1] - error_s)))
+    ) > ERROR_S:
         findings.expect("clients.least", gap_s >= least_s - truth.error_s, shown)
     if not client.members:  # the truth does not have the active member of a guest cluster
         causes = widened(silences + disturbed(truth, DELAYING | BLINDING), client.every_s, error_s)
@@ -65,7 +74,9 @@ def check_gap(findings: Findings, truth: Truth, name: str, gap_s: float, span: P
         findings.expect("clients.most", gap_s <= most_s, shown)
 
 
-def check_launch(findings: Findings, truth: Truth, services: dict[str, Row]) -> None:
+def check_launch(findings: Findings, truth: Truth, services: dict[str, Row], warning: str) -> None:
     for name, row in services.items():
+        is_up, shown = row["state"] in ANSWERING, f"{name} is {row['state']}; warning: {warning!r}"
+        findings.expect("launch", is_up != (f"{name} (" in warning), shown)
         if all(truth.now.reachable.issuperset(it.vms) for it in ServiceBounds(truth, name).groups):
-            findings.expect("launch", row["state"] in ANSWERING, f"{name} is {row['state']}")
+            findings.expect("launch", is_up, shown)

@@ -16,7 +16,8 @@ def check_exact_run(run: LibraryRun) -> None:
         return
     with closing(LibraryRun(run.plan, run.findings, run.truths, run.folder)) as exact:
         exact.play(skipping=False)
-        for name, exact_s in exact.lost_times().items():
-            lost_s = run.lost_times()[name]
+        lost = run.reading().lost_at(run.dc.now)
+        for name, exact_s in exact.reading().lost_at(run.dc.now).items():
+            lost_s = lost[name]
             holds = abs(lost_s - exact_s) <= 2 * _ERROR_S * len(run.plan.script)
             run.findings.expect("skip.exact", holds, f"{name}: {lost_s} s, exactly {exact_s} s")
