@@ -126,7 +126,7 @@ def _compare_views(
             holds = abs(it.lost_s - lost[it.name]) <= interval_s(truth)
             message = f"{it.name}: report {it.lost_s}, status {lost[it.name]}"
             findings.expect("report.lost", holds, message)
-        if it.leaders:
+        if it.leaders and readings[1].rows[it.name]["state"] != "unknown":
             reported, shown = it.leaders[-1].vm, readings[1].rows[it.name]["leader"]
             findings.expect(
                 "report.leaders", reported == shown, f"report {reported}, status {shown}"

@@ -9,6 +9,7 @@ from cluster.tools.chaos import report
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.repetition import read_repetition, write_repetition
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
+from fusion.chaos.faults.kinds import FaultKind
 from tests.support.generated.bounds import DELAYING, ServiceBounds, disturbed, notice_s
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.services import check_gap, check_lost_time
@@ -60,11 +61,15 @@ def check_read_back(findings: Findings, loaded: Loaded, evidence: Evidence, fold
 def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
     if (rto_s := run.outcomes.get("rto_s")) is None:
         return
-    stops = []
+    stops, of_guests = [], truth.faults({FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG})
     for failover in (it for it in run.recoveries if it.outcome == "running"):
         phases_s = [length_s for phase, length_s in failover.phases if "answer" not in phase]
         booting_s = run.began_s + failover.began_s + sum(phases_s) - 1.0
-        stops += [it for it in truth.stops(failover.vm) if it[0] < booting_s < it[1]]
+        # A fault of a guest waits until that has booted, and stops it again in the same instant.
+        again_s = [to_s for from_s, to_s in of_guests if from_s < booting_s < to_s]
+        for from_s, to_s in truth.stops(failover.vm):
+            if from_s < booting_s < to_s:
+                stops.append((from_s, min([to_s, *again_s])))
     # A VM that was booting or paused is lost only when a fault strikes it.
     struck_s = [run.began_s + it.began_s for it in run.faults]
     losses = [
