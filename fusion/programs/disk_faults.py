@@ -10,7 +10,7 @@ from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import link_state, uplinks_of
-from fusion.spec import PresentDatacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 KEEP_WRITING = "real programs keep writing to their disks until their VM is frozen"
 
@@ -49,17 +49,21 @@ def programs_on(
     paths: Sequence[StoragePath], datacenter: PresentDatacenter, vms: Sequence[RunningVm] | None
 ) -> tuple[str, ...]:
     """Return the VMs with programs that use one of ``paths``; all, if ``vms`` are unknown."""
-    programs, planned = datacenter.programs, [vm.spec.name for vm in datacenter.vms]
-    if programs is None or not paths:
+
+    def uses_any(vm: RunningVm) -> bool:
+        return any(host in (None, vm.host) and store in vm.stores for host, store in paths)
+
+    return with_programs(datacenter, vms and list(filter(uses_any, vms))) if paths else ()
+
+
+def with_programs(datacenter: Datacenter, vms: Sequence[RunningVm] | None) -> tuple[str, ...]:
+    """Return those of ``vms`` that may run a program; of all VMs, if ``vms`` are unknown."""
+    programs, planned = datacenter.programs, dict.fromkeys(vm.spec.name for vm in datacenter.vms)
+    if programs is None:
         return ()
-    if vms is None:
-        return tuple(filter(programs.of, planned))
-    return tuple(
-        vm.name
-        for vm in vms
-        if programs.of(vm.name) or vm.name not in planned  # a clone has its source's program
-        if any(host in (None, vm.host) and store in vm.stores for host, store in paths)
-    )
+    names = planned if vms is None else [vm.name for vm in vms]
+    # A clone has its source's program.
+    return tuple(name for name in names if programs.of(name) or name not in planned)
 
 
 def can_freeze(fault: Fault, datacenter: PresentDatacenter) -> bool:

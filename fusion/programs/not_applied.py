@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.reach import RunningVm
+from fusion.chaos.faults.schedule import Fault
+from fusion.programs.disk_faults import KEEP_WRITING, with_programs
 from fusion.spec import Datacenter
 
 _NAMED = 5
 
-_OF_FAULTS = {
+#: Kinds of faults that only change the model of a guest, with their effects.
+MODEL_ONLY = {
     FaultKind.SLOW_HOST: "the processor time that slow_host takes",
     FaultKind.LOAD_BURST: "the processor load of load_burst",
     FaultKind.GUEST_MEMORY_HOG: "the memory load of guest_memory_hog",
@@ -30,4 +34,17 @@ def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
     if limited := [spec.name for spec in ours if spec.cpu.limit_mhz < math.inf]:
         yield f"the processor limit of {format_names(limited, _NAMED)}"
     yield "the sizes and speeds of memory and disks"
-    yield from (clause for kind, clause in _OF_FAULTS.items() if kind in kinds)
+    yield from (clause for kind, clause in MODEL_ONLY.items() if kind in kinds)
+
+
+def spared_vms(
+    fault: Fault, datacenter: Datacenter, vms: Sequence[RunningVm] | None
+) -> tuple[str, ...]:
+    """Return the VMs with programs among the targets of a fault of ``MODEL_ONLY``, or on them."""
+    hit = vms and [vm for vm in vms if vm.name in fault.targets or vm.host in fault.targets]
+    return with_programs(datacenter, hit)
+
+
+def why_spared(kind: FaultKind) -> str:
+    """Return the reason why a fault of ``kind`` does not reach real programs."""
+    return f"real programs do not get {MODEL_ONLY[kind]}" if kind in MODEL_ONLY else KEEP_WRITING

@@ -124,10 +124,14 @@ def test_a_pause_of_a_running_datacenter_makes_the_verdict_inconclusive(tmp_path
     assert found["run"]["outcomes"]["availability@page"] < 1.0
 
 
-def test_a_fault_of_their_storage_is_no_pass(tmp_path: Path) -> None:
-    faults = [{"kind": "array_crash", "at": "200ms", "lasts": "500ms", "targets": "*"}]
+@pytest.mark.parametrize(
+    ("keys", "why"),
+    [({"kind": "array_crash"}, "keep writing"), ({"kind": "slow_host", "percent": 50}, "not get")],
+)
+def test_a_fault_that_they_do_not_get_is_no_pass(keys: dict, why: str, tmp_path: Path) -> None:
+    faults = [{"at": "200ms", "lasts": "500ms", "targets": "*", **keys}]
     evidence = run_once(load(written(tmp_path, faults=faults, duration="1s")))
 
     (fault,) = evidence.run.faults
     assert (fault.missed, evidence.verdict.judgement) == (("web",), Judgement.INCONCLUSIVE)
-    assert "keep writing" in fault.unseen
+    assert why in fault.unseen

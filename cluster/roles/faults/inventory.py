@@ -23,6 +23,7 @@ from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 from fusion.programs.disk_faults import impaired_paths, programs_on
+from fusion.programs.not_applied import MODEL_ONLY, spared_vms
 from fusion.spec import PresentDatacenter
 
 #: Time limit of questions to the VRM. Faults begin without its answer, too.
@@ -72,13 +73,15 @@ class Inventory:
     async def spared_programs(
         self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
     ) -> tuple[str, ...]:
-        """Return the VMs whose disks ``fault`` impairs, though not for their real programs."""
+        """Return the VMs whose model ``fault`` affects, but not their real programs."""
         if datacenter.programs is None:
             return ()
         vms = None
-        if paths := impaired_paths(fault, datacenter, others):
+        if (paths := impaired_paths(fault, datacenter, others)) or fault.kind in MODEL_ONLY:
             with suppress(FusionError):
                 vms = await self.running_vms()
+        if fault.kind in MODEL_ONLY:
+            return spared_vms(fault, datacenter, vms)
         return programs_on(paths, datacenter, vms)
 
     async def running_vms(self) -> list[RunningVm]:

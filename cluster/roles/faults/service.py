@@ -21,6 +21,7 @@ from fusion.chaos.faults.reach import Reach, reach
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 from fusion.programs.disk_faults import KEEP_WRITING, can_freeze
+from fusion.programs.not_applied import MODEL_ONLY, why_spared
 from fusion.spec import PresentDatacenter
 
 #: Attempts to end a fault whose time is over, and the time between them.
@@ -90,14 +91,14 @@ class FaultService:
         await self._inventory.check_guests(fault)
         spared = await self._check_programs(fault)
         name, health = await self._world.inject(fault, request)
-        if (health.missed or not health.acting) and fault.kind.spec.sort is FaultSort.GUEST:
+        if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
             await self.end(name)
             raise FusionError(f"{health.detail}; 'fusion status' shows what runs")
         if spared:
             self._spared[name] = spared
         listed = (each for each in self._world.under_way() if each.name == name)
         started = replace(
-            next(listed, StartedFault(name, fault)), health=self._with_spared(name, health)
+            next(listed, StartedFault(name, fault)), health=self._with_spared(name, fault, health)
         )
         if not fault.kind.spec.has_duration:
             await self.end(name)
@@ -132,13 +133,13 @@ class FaultService:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     async def _check_programs(self, fault: Fault) -> tuple[str, ...]:
-        """Return the VMs whose programs get a fault of their storage only once they are frozen.
+        """Return the VMs whose programs do not get a fault, or only once they are frozen.
 
-        Raises ``Refused`` if they would never get it.
+        Raises ``Refused`` for a fault of storage that they would never get.
         """
         datacenter, others = self._world.datacenter(), [it.fault for it in self._world.under_way()]
         spared = await self._inventory.spared_programs(fault, datacenter, others)
-        if spared and not can_freeze(fault, datacenter):
+        if spared and fault.kind not in MODEL_ONLY and not can_freeze(fault, datacenter):
             planes = "name only other planes, or " if fault.kind.spec.of_links else ""
             raise Refused(
                 f"{fault.kind} would not reach the storage of {format_names(spared, NAMED)}: "
@@ -147,10 +148,10 @@ class FaultService:
             )
         return spared
 
-    def _with_spared(self, name: str, health: Health) -> Health:
+    def _with_spared(self, name: str, fault: Fault, health: Health) -> Health:
         if not (spared := self._spared.get(name)):
             return health
-        detail = f"{health.detail}, but {KEEP_WRITING} ({format_names(spared, NAMED)})"
+        detail = f"{health.detail}, but {why_spared(fault.kind)} ({format_names(spared, NAMED)})"
         return Health(health.acting, detail, (*health.missed, *spared))
 
     async def _heal(self, name: str) -> str:
@@ -182,7 +183,7 @@ class FaultService:
     async def _examined(self, started: StartedFault) -> StartedFault:
         try:
             health = await self._world.health(started.name)
-            return replace(started, health=self._with_spared(started.name, health))
+            return replace(started, health=self._with_spared(started.name, started.fault, health))
         except FusionError as failure:
             return replace(started, health=Health(False, str(failure)))
 

@@ -21,7 +21,7 @@ from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
-from fusion.programs.disk_faults import KEEP_WRITING
+from fusion.programs.not_applied import why_spared
 from fusion.spec import Datacenter, PresentDatacenter
 
 #: Function that returns the time since the beginning of the run.
@@ -239,11 +239,11 @@ class RunFaults:
             episode.struck.update(set(episode.targets) - set(episode.health.missed))
 
     async def _note_programs(self, episode: _Episode) -> None:
-        """Record the real programs whose storage the fault should have impaired."""
+        """Record the real programs that the fault should have affected, and cannot."""
         if self._inventory is not None and episode.fault is not None:
             others = [it.fault for it in self._episodes.values() if it.handle and it.fault]
             vms = await self._inventory.spared_programs(episode.fault, self._present(), others)
-            episode.spared |= dict.fromkeys(vms, KEEP_WRITING)
+            episode.spared |= dict.fromkeys(vms, why_spared(episode.fault.kind))
 
     def _left_out(
         self, episode: _Episode, parties: Parties, host_of: Mapping[str, str]

@@ -19,6 +19,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.programs.disk_faults import can_freeze, impaired_paths, programs_on
+from fusion.programs.not_applied import spared_vms
 from tests.support.one_fault import datacenter_for
 
 SMALL = datacenter_for(FaultKind.HOST_CRASH)
@@ -129,3 +130,20 @@ def test_only_a_stall_of_a_whole_lease_is_sure_to_freeze_programs() -> None:
 
     assert can_freeze(crash, datacenter)
     assert not can_freeze(replace(crash, lasts_s=datacenter.lease_s - 0.1), datacenter)
+
+
+@pytest.mark.parametrize(
+    ("kind", "target", "spared"),
+    [
+        ("slow_host", "cna-1", ("app",)),
+        ("clock_offset", "cna-2", ()),
+        ("load_burst", "app", ("app",)),
+        ("guest_memory_hog", "web-1", ()),
+    ],
+)
+def test_faults_of_the_model_alone_spare_the_programs_that_they_target(kind, target, spared):
+    app = {"name": "app", "vcpus": 1, "memory": "1GiB", "program": {"run": ["a"]}}
+    datacenter = loader.load(loader.NO_FILE, replaced=SMALL | {"vms": [*SMALL["vms"], app]})
+    vms = [RunningVm(name, "cna-1", frozenset()) for name in ("app", "web-1")]
+
+    assert spared_vms(Fault(FaultKind(kind), 0, 0, (target,)), datacenter, vms) == spared
