@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from cluster.telemetry.observe.last_known import HOST_DOWN, VM_DOWN, LastKnown
+from cluster.telemetry.observe.last_known import HOST_DOWN, SERVICE_DOWN, VM_DOWN, LastKnown
 from cluster.telemetry.observe.timing import RuleTimes, Timing
 from fusion.hosts.compute.spec import LEAST_RUN_S
 from fusion.storage.conditions import FULL, NEARLY_FULL, OVERLOADED
@@ -317,9 +317,9 @@ def _of_outages(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
         Alert(
             "FusionServiceDown",
             AlertSeverity.CRITICAL,
-            f"fusion_service_up{{{of}}} < 1",
+            past.condition(SERVICE_DOWN),
             "Service {{ $labels.service }} is down",
-            "{{ $value | humanizePercentage }} of its users get answers. 'fusion status' names "
+            "Some or all of its users get no answers. 'fusion status' names "
             "the VMs that do not answer, and their hosts.",
             times.settled,
         ),

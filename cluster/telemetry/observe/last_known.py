@@ -1,7 +1,7 @@
 """Conditions of alerts that depend on the past: the VRM's last judgement, and the launch.
 
-The series of the VRM end when it dies, which must not resolve the alert of a dead host. So
-recording rules store when each condition last held, and when the VRM last judged.
+The series of the VRM end when it dies, which must not resolve the alert of a dead host or
+of a service. So recording rules store when each condition last held, and when it was last known.
 """
 
 from __future__ import annotations
@@ -12,6 +12,8 @@ from cluster.telemetry.observe.timing import Timing
 
 HOST_DOWN = "host:fusion_last_down:timestamp"
 VM_DOWN = "vm:fusion_last_down:timestamp"
+SERVICE_DOWN = "service:fusion_last_down:timestamp"
+_MEASURED = "datacenter:fusion_last_measured:timestamp"
 _JUDGED = "datacenter:fusion_last_judged:timestamp"
 _ANSWERED = "datacenter:fusion_last_answered:timestamp"
 _EVALUATED = "datacenter:fusion_last_evaluated:timestamp"
@@ -28,7 +30,7 @@ class LastKnown:
         self._of = of = f'datacenter="{datacenter}"'
         self._clock = f"fusion_vrm_clock_seconds{{{of}}}"
         # The VRM has run for long enough to find silent hosts.
-        self._judges = (
+        judges = (
             f"{self._clock} - fusion_vrm_started_seconds{{{of}}}"
             f" > 2 * {times.settled} + {times.heartbeat}"
         )
@@ -37,12 +39,17 @@ class LastKnown:
             f' (fusion_vrm_host_state{{{of},state=~"disconnected|isolated|faulty"}}) == 1'
             f" unless on (host) fusion_vrm_host_out_of_service{{{of}}} == 1",
             VM_DOWN: f"max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{{{of}}}) == 1",
+            SERVICE_DOWN: f"max by (datacenter, service) (fusion_service_up{{{of}}} < bool 1) == 1",
         }
+        #: Record and condition of the time in which each condition is known.
+        self._known = dict.fromkeys(self._conditions, (_JUDGED, judges))
+        self._known[SERVICE_DOWN] = _MEASURED, f"fusion_service_up{{{of}}}"
 
     def condition(self, record: str) -> str:
         """Return the condition of ``record``, as it is now or as the VRM last judged it."""
-        kept = f"{self._last(record)} >= scalar({self._last(_JUDGED)})"
-        return f"({self._conditions[record]}) or (({kept} unless on () ({self._judges})) > bool 0)"
+        last_known, known = self._known[record]
+        kept = f"{self._last(record)} >= scalar({self._last(last_known)})"
+        return f"({self._conditions[record]}) or (({kept} unless on () ({known})) > bool 0)"
 
     @property
     def launch_is_over(self) -> str:
@@ -56,10 +63,11 @@ class LastKnown:
 
     def recordings(self) -> Iterator[tuple[str, str]]:
         """Yield the name and the expression of each rule; it repeats its value without the VRM."""
-        of, judges = self._of, f"on () ({self._judges})"
+        of = self._of
         for record, holds in self._conditions.items():
+            judges = f"on () ({self._known[record][1]})"
             yield record, f"time() * ({holds}) and {judges} or {record}{{{of}}} unless {judges}"
-        for record, holds in ((_JUDGED, self._judges), (_ANSWERED, self._clock)):
+        for record, holds in (*dict.fromkeys(self._known.values()), (_ANSWERED, self._clock)):
             yield record, f"time() + 0 * max by (datacenter) ({holds}) or {record}{{{of}}}"
         name = self._datacenter
         yield _EVALUATED, f'label_replace(vector(time()), "datacenter", "{name}", "", "")'

@@ -109,6 +109,20 @@ def test_a_crash_of_the_vrm_revives_no_resolved_alert(tmp_path: Path) -> None:
     assert set.union(*firing[4:]) == {"FusionVrmDown"}
 
 
+@pytest.mark.parametrize("kind", ["vrm_crash", "gateway_crash"])
+def test_only_a_measurement_resolves_the_alert_of_a_service(kind: str, tmp_path: Path) -> None:
+    with simulate(described(datacenter_for(FaultKind.CLOSED_PORT), tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        with dc.fault("closed_port", "web-*"):
+            run.run(3)
+            dc.fault(kind, duration=16)
+            run.run(3)
+        run.run(2)
+
+    fires = ["FusionServiceDown" in each for each in run.firing(tmp_path)]
+    assert (all(fires[2:6]), fires[-1]) == (True, False)
+
+
 def test_a_slow_launch_fires_none(tmp_path: Path) -> None:
     source = datacenter_for(FaultKind.VRM_NODE_CRASH)
     source["hosts"][0]["boot"] = source["vms"][0]["boot"] = "20s"

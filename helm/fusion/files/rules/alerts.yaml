@@ -363,8 +363,11 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
       manual: docs/guides/alerts.md#fusionhibernationplanlate
   - alert: FusionServiceDown
-    expr: (fusion_service_up{datacenter="@datacenter@"} < 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}
-      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
+    expr: ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool 1) == 1)
+      or ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} >= scalar(datacenter:fusion_last_measured:timestamp{datacenter="@datacenter@"})
+      unless on () (fusion_service_up{datacenter="@datacenter@"})) > bool 0)) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
     for: 5s
@@ -373,8 +376,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Service {{ $labels.service }} is down
-      description: '{{ $value | humanizePercentage }} of its users get answers. ''fusion status'' names
-        the VMs that do not answer, and their hosts.'
+      description: Some or all of its users get no answers. 'fusion status' names the VMs that do not
+        answer, and their hosts.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
       manual: docs/guides/alerts.md#fusionservicedown

@@ -14,9 +14,15 @@ groups:
       > 2 * @settled@ + @heartbeat@) or vm:fusion_last_down:timestamp{datacenter="@datacenter@"} unless
       on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@)
+  - record: service:fusion_last_down:timestamp
+    expr: time() * (max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool
+      1) == 1) and on () (fusion_service_up{datacenter="@datacenter@"}) or service:fusion_last_down:timestamp{datacenter="@datacenter@"}
+      unless on () (fusion_service_up{datacenter="@datacenter@"})
   - record: datacenter:fusion_last_judged:timestamp
     expr: time() + 0 * max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@) or datacenter:fusion_last_judged:timestamp{datacenter="@datacenter@"}
+  - record: datacenter:fusion_last_measured:timestamp
+    expr: time() + 0 * max by (datacenter) (fusion_service_up{datacenter="@datacenter@"}) or datacenter:fusion_last_measured:timestamp{datacenter="@datacenter@"}
   - record: datacenter:fusion_last_answered:timestamp
     expr: time() + 0 * max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) or datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
   - record: datacenter:fusion_last_evaluated:timestamp
@@ -251,8 +257,12 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_service_up{datacenter="@datacenter@"}
-      < 1) or ignoring (rule, datacenter) 0 * (fusion_service_up{datacenter="@datacenter@"} < 1)
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"}
+      < bool 1) == 1) or ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} >= scalar(datacenter:fusion_last_measured:timestamp{datacenter="@datacenter@"})
+      unless on () (fusion_service_up{datacenter="@datacenter@"})) > bool 0)) or ignoring (rule, datacenter)
+      0 * ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool 1) == 1)
+      or ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} >= scalar(datacenter:fusion_last_measured:timestamp{datacenter="@datacenter@"})
+      unless on () (fusion_service_up{datacenter="@datacenter@"})) > bool 0))
     labels:
       rule: FusionServiceDown
       datacenter: '@datacenter@'
