@@ -20,7 +20,7 @@ from fusion.spec import Datacenter
 #: Beginning of the warning about services without answers.
 SILENT = "services without an answer: "
 
-#: The wait lasts at most this time, and these heartbeat intervals.
+#: The time limit is ``_WAIT_S`` plus ``_INTERVALS`` heartbeat intervals.
 _WAIT_S, _INTERVALS = 10.0, 5
 
 _LOOK_S = 0.25

@@ -50,7 +50,7 @@ def effect_of(fault: Fault) -> str:
 NO_WORKING_GUEST = "has no guest that works"
 
 #: Reasons why a fault of links has no effect on a party, and why a node is not lost entirely.
-NO_LINK = "has no link to these peers: it is gone, or shares their process"
+NO_LINK = "has no link to these peers: it was removed, or runs in the same process"
 KEEPS_DISK = "keeps its disk, because no other node has all records"
 
 

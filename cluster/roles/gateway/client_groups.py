@@ -97,7 +97,7 @@ class ClientGroups:
         """
         spec = client.spec
         while (host := await self._first_host(spec.vms)) is None:
-            if client.misses_guests:
+            if client.expects_answers:
                 break
             await self._clock.sleep(min(spec.every_s, SEARCH_S))
         del self._joining[client]

@@ -125,7 +125,7 @@ class LedgerClient:
                 self.guests.locations.request_location(vm)
 
     @property
-    def misses_guests(self) -> bool:
+    def expects_answers(self) -> bool:
         """Return whether all its guests have booted before, or were deleted after an answer."""
         locations = self.guests.locations
 

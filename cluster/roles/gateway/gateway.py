@@ -146,6 +146,7 @@ class Gateway:
                 )
                 if self._services:
                     work.create_task(measurement.keep_measuring())
+                    work.create_task(measurement.keep_checking())
                     self._reporting = work.create_task(measurement.keep_reporting())
                 serving()
         finally:

@@ -203,7 +203,7 @@ class Observer:
         """The host of each VM at the last measurement, by name."""
         return {vm.name: vm.host for vm in self._vms if vm.host}
 
-    async def aim(self, selector: Selector) -> Selector:
+    async def resolve_leader(self, selector: Selector) -> Selector:
         """Return ``selector`` with the present leader of its service, if any, in ``host_of``."""
         if not selector.leader_of or self.services is None:
             return selector

@@ -230,8 +230,8 @@ class _ExperimentRun:
             case Step(kind=StepKind.INJECT, fault=PlannedFault() as fault):
                 if not self._was_steady():
                     return False
-                targets = await self._observer.aim(fault.targets)
-                peers = fault.peers and await self._observer.aim(fault.peers)
+                targets = await self._observer.resolve_leader(fault.targets)
+                peers = fault.peers and await self._observer.resolve_leader(fault.peers)
                 fault = replace(fault, targets=targets, peers=peers)
                 host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._faults.start(fault, host_of, now_s))
@@ -239,7 +239,9 @@ class _ExperimentRun:
                 under_way.create_task(self._faults.heal(fault, now_s))
             case Step(order=ExperimentStep() as order):
                 if order.targets.leader_of:
-                    order = order.about(order.role, await self._observer.aim(order.targets))
+                    order = order.about(
+                        order.role, await self._observer.resolve_leader(order.targets)
+                    )
                 host_of = self._observer.host_of | self._active.hosts
                 under_way.create_task(self._orders.send(order, step.number, host_of, now_s()))
         return not self._abort_reason

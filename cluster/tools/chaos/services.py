@@ -15,6 +15,7 @@ from fusion.availability.services.history import ServiceHistory
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
 from fusion.availability.services.spec import with_needed
 from fusion.availability.services.states import ServiceState, State
+from fusion.errors import FusionError
 from fusion.spec import Datacenter
 
 
@@ -65,8 +66,10 @@ class ObservedServices:
         """Find out which services the gateway measures, and measure the others from ``now_s``."""
         services, reader = self._datacenter.services, self._reader
         await self.read(time_limit_s)
+        if reader is not None and not reader.was_answered:
+            raise FusionError("the gateway has not sent the states of services")
         ours, theirs = checksums(services), reader.checksums if reader else {}
-        lacking = [each.name for each in services if ours[each.name] != theirs.get(each.name)]
+        lacking = dict.fromkeys(name for name in ours if ours[name] != theirs.get(name))
         shared = reader.history if reader else ServiceHistory()
         self._histories = {each.name: shared for each in services}
         if not lacking:
@@ -76,10 +79,11 @@ class ObservedServices:
             [*parts.values()], self._datacenter.clients, self._datacenter.traffic.requests, look_s
         )
         # Those that the gateway measures too have their leaders already.
+        present = self.present
         first = {
             name: ServiceState(at_s=now_s, is_launching=True)
             if name in lacking
-            else ServiceState(at_s=now_s, leaders=self.present[name].leaders)
+            else ServiceState(at_s=now_s, leaders=present[name].leaders)
             for name in parts
         }
         meter.begin(Checkpoint(now_s, first), now_s)

@@ -151,7 +151,7 @@ class Result:
         repaired_s = max((fault.ended_s for fault in lasting), default=0.0)
         if case.last_s < repaired_s < min(case.repair_s, run.looks[-1].at_s):
             case = replace(case, lasted_s=repaired_s - case.last_s)
-        # A part that is off or down already is harmless, but a refusal shows nothing.
+        # A part that is off or down already is harmless, but a refused fault is no evidence.
         refused = [it for it in lasting[:1] if not it.observed and it.ended_s == it.began_s]
         found = {each.name: each.at_worst for each in run.services}
         return Result(

@@ -8,7 +8,14 @@ from dataclasses import dataclass
 
 from fusion.availability.services.clients import EVERY_S, frequent
 from fusion.availability.services.history import HistoryPart, ServiceHistory
-from fusion.availability.services.silences import NEVER, Asked, ClientSilences, Periods, Silences
+from fusion.availability.services.silences import (
+    LONGEST_WAIT_S,
+    NEVER,
+    Asked,
+    ClientSilences,
+    Periods,
+    Silences,
+)
 from fusion.availability.services.spec import ServiceSpec, in_order, vms_of
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import ServiceTracker
@@ -63,7 +70,7 @@ class ServiceMeter:
         often = {each.name for each in frequent(clients) if each.vm in vms}
         self._clients = {row: each for row, each in enumerate(clients) if each.name in often}
         limits_s = [each.time_limit_s for each in self._clients.values()]
-        delay_s = max(limits_s, default=0.0)
+        delay_s = min(max(limits_s, default=0.0), LONGEST_WAIT_S)
         if self.pairs:  # whether a failure counts also depends on the clients at its end
             limit_s = max(each.time_limit_s for each in self.pairs.values())
             delay_s = max(UNCONFIRMED_S, limit_s + max(late_s, SLACK_S + delay_s))

@@ -16,6 +16,9 @@ Silences = Mapping[Asked, Periods]
 #: Beginning of the silence of a VM that has never answered.
 NEVER = -math.inf
 
+#: A longer wait for an answer is a silence, whatever the time limit of its request.
+LONGEST_WAIT_S = 5.0
+
 
 class ClientSilences:
     """Finds the silences of one VM in the requests of its clients.
@@ -29,7 +32,7 @@ class ClientSilences:
 
     def __init__(self, every_s: float, limit_s: float, since_s: float) -> None:
         self.every_s = every_s
-        self.limit_s = limit_s
+        self.limit_s = min(limit_s, LONGEST_WAIT_S)
         self._due_s = since_s  # of the request after the last answer
         self._fails = True
         self._ended: list[tuple[float, float]] = []
@@ -60,7 +63,7 @@ class ClientSilences:
 
 
 def joined(periods: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
-    """Return the ``periods`` that are not empty, in order, with those in one that touch."""
+    """Return the ``periods`` that are not empty, in order, merging those that touch or overlap."""
     found: list[tuple[float, float]] = []
     for from_s, to_s in sorted(period for period in periods if period[0] < period[1]):
         if found and from_s <= found[-1][1]:

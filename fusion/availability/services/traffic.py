@@ -13,7 +13,7 @@ from bisect import bisect_right, insort
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from fusion.availability.services.silences import NEVER, Periods, Silences, joined
+from fusion.availability.services.silences import LONGEST_WAIT_S, NEVER, Periods, Silences, joined
 
 #: Time after which a new silence towards clients counts, if no sender has had an answer since.
 #: Otherwise, rare requests would miss whole outages.
@@ -24,7 +24,7 @@ SLACK_S = 1.0
 
 
 class _Failure(NamedTuple):
-    """Request of ``sender`` without an answer."""
+    """Request of ``sender`` without an answer in time."""
 
     sender: str
     sent_s: float
@@ -36,7 +36,7 @@ class TrafficSilences:
 
     def __init__(self, vm: str, every_s: float, limit_s: float) -> None:
         self.every_s = every_s
-        self.limit_s = limit_s
+        self.limit_s = min(limit_s, LONGEST_WAIT_S)
         #: Whether a request of any sender has been noted.
         self.was_asked = False
         self._vm = vm
@@ -55,7 +55,7 @@ class TrafficSilences:
         self.was_asked = True
         if answered:
             insort(self._answers_s, ended_s)
-        else:
+        if not answered or ended_s - sent_s > LONGEST_WAIT_S:
             self._failures.append(_Failure(sender, sent_s, ended_s))
 
     def read(self, clients: Silences, now_s: float) -> Periods:
@@ -108,11 +108,11 @@ class TrafficSilences:
     ) -> Iterator[tuple[float, float]]:
         """Yield the time for which each failure stands, unless an answer comes before."""
         for each in failures:
-            # A VM that never admits clients is no failed sender.
-            away = [period for period in clients.get((each.sender, ""), ()) if period[0] > NEVER]
-            if each.sent_s < self._settled_s or _is_during(each, away):
+            if each.sent_s < self._settled_s:
                 continue
-            if _is_during(each, clients.get((self._vm, ""), ())):
+            # A sender that has never answered clients does not count as down.
+            away = [period for period in clients.get((each.sender, ""), ()) if period[0] > NEVER]
+            if _is_during(each, [*away, *clients.get((self._vm, ""), ())]):
                 yield each.sent_s, each.ended_s + self.every_s + self.limit_s
             else:  # clients do not notice this failure, so their answers do not end it
                 yield each.sent_s, math.inf

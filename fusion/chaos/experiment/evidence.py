@@ -281,7 +281,7 @@ class ServiceResult:
 
     ``lost_s`` is the time without answers, weighted with the share of the users.
     ``longest_outage_s`` is the longest time for which not everybody had one. ``unknown`` is a
-    clause on the ``unmeasured`` time, or empty. With such time, its figures are lower bounds.
+    clause on missing evidence, such as ``unmeasured`` time. With one, its figures are lower bounds.
     """
 
     name: str

@@ -52,7 +52,7 @@ def planes_between(
         for plane in _USED.get(frozenset({one, other}), ())
     }
     here, there = (each.get(PartyRole.HOST, set()) for each in (ours, theirs))
-    if parties.has_programs and here and there and len(here | there) > 1:
+    if parties.has_vm_traffic and here and there and len(here | there) > 1:
         used.add("service")
     if any(parties.other_node.get(target) in peers for target in targets):
         used.add("management")

@@ -37,10 +37,14 @@ def missing_requests(condition: Condition, run: Run) -> str:
     sent none, at least for a time; empty if there are none.
     """
     figure = FIGURES[condition.figure]
-    if figure.by is FigureScope.SERVICE and figure.kind is FigureKind.OUTCOME:
+    if figure.by is FigureScope.SERVICE:
+        # A gauge shows unmeasured time by itself, at the instants that a hypothesis covers.
+        found = (
+            it for it in run.services if figure.kind is FigureKind.OUTCOME or not it.unmeasured
+        )
         pattern = condition.pattern or "*"
         return next(
-            (s.unknown for s in run.services if s.unknown and fnmatchcase(s.name, pattern)), ""
+            (it.unknown for it in found if it.unknown and fnmatchcase(it.name, pattern)), ""
         )
     ours = _parties(condition, run)
     silent = [

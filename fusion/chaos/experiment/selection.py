@@ -42,6 +42,7 @@ class Parties:
     has_programs: bool = False  # whose packets pass between hosts, and to the clients
     has_idle_gateway: bool = False  # an end of their links, without a process
     services: Sequence[ServiceSpec] = ()
+    has_vm_traffic: bool = False  # between hosts, on the service plane
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
@@ -78,6 +79,7 @@ class Parties:
             has_programs,
             has_programs and not datacenter.clients,
             datacenter.services,
+            has_programs or bool(datacenter.traffic),
         )
 
     @property

@@ -8,9 +8,10 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from fusion.availability.services.outages import Outage, Step
+from fusion.availability.services.spec import ServiceSpec, in_order
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import Changes
-from fusion.chaos.experiment.evidence import Measurement, ServiceLeader, ServiceResult
+from fusion.chaos.experiment.evidence import Measurement, Run, ServiceLeader, ServiceResult
 from fusion.chaos.experiment.formatting import FigureKey, format_seconds
 
 SERVICE_GAUGE = "service_up_share"
@@ -58,14 +59,40 @@ def with_final_gauges(
     for result in results:
         for step in result.outages:
             for row in _rows_during(step, instants_s):
-                before = shares[row].get(result.name)
-                shares[row][result.name] = step.share if before is None else min(before, step.share)
+                shares[row][result.name] = step.share
         for step in result.unmeasured:
             for row in _rows_during(step, instants_s):
-                shares[row].setdefault(result.name, None)
+                shares[row][result.name] = None
     return tuple(
         replace(look, values=_without_gauges(look.values) | _gauges(own, patterns))
         for look, own in zip(looks, shares, strict=True)
+    )
+
+
+def exact_looks(run: Run, pattern: str) -> tuple[Measurement, ...]:
+    """Return the gauge of ``pattern`` at each measurement, fault, and change of a service."""
+    steps = (step for each in run.services for step in (*each.outages, *each.unmeasured))
+    instants_s = {at_s for step in steps for at_s in (step.from_s, step.to_s)}
+    instants_s |= {at_s for fault in run.faults for at_s in (fault.began_s, fault.ended_s)}
+    instants_s |= {look.at_s for look in run.looks}
+    looks = [Measurement(at_s, {}) for at_s in sorted(instants_s) if at_s <= run.looks[-1].at_s]
+    return with_final_gauges(looks, run.services, [pattern])
+
+
+def with_unused_traffic(
+    results: Sequence[ServiceResult], services: Sequence[ServiceSpec], run: Run
+) -> tuple[ServiceResult, ...]:
+    """Return ``results``; those are unknown that depend on traffic without a request in ``run``."""
+    used = {each.traffic for each in run.traffic if each.requests}
+    unused: dict[str, str] = {}  # by service
+    for service in in_order(services):
+        names = (unused[it.service] if it.service else it.over for it in service.groups)
+        unused[service.name] = next((name for name in names if name and name not in used), "")
+    return tuple(
+        replace(each, unknown=f"no request of {unused[each.name]} ended during the run")
+        if unused[each.name] and not each.unknown
+        else each
+        for each in results
     )
 
 
@@ -112,9 +139,9 @@ def _leaders(
 
 
 def _rows_during(step: Step, instants_s: Sequence[float]) -> range:
-    """Return the measurements during ``step``. One between two of them counts for the later."""
-    first = bisect_left(instants_s, step.from_s)
-    return range(first, max(bisect_right(instants_s, step.to_s), first + 1))
+    """Return the measurements during ``step``. One that lasts covers the last of them."""
+    end = len(instants_s) if step.to_s >= instants_s[-1] else bisect_left(instants_s, step.to_s)
+    return range(bisect_left(instants_s, step.from_s), end)
 
 
 def _gauges(shares: Mapping[str, float | None], patterns: Sequence[str]) -> dict[str, float]:

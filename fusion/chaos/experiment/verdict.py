@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 
 from fusion.availability.services.clients import own_clients
@@ -29,7 +29,7 @@ from fusion.chaos.experiment.formatting import (
 )
 from fusion.chaos.experiment.lasting_outages import lasting_outage, least_of_services
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
-from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
+from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 
 #: Modes that cover the time before the first fault, and modes that cover the end.
@@ -200,6 +200,9 @@ def _longest(streaks: Sequence[_Streak]) -> _Streak | None:
 
 def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> _Found:
     """Check ``hypothesis`` in ``run`` at the times of its mode, relative to ``faults``."""
+    is_of_services = hypothesis.condition.figure == SERVICE_GAUGE and run.services and run.looks
+    if is_of_services and hypothesis.when is not When.START:
+        run = replace(run, looks=exact_looks(run, hypothesis.condition.pattern))
     match hypothesis.when:
         case When.START:
             first_s = min((fault.began_s for fault in faults), default=0.0)

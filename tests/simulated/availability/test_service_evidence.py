@@ -197,11 +197,48 @@ def test_unmeasured_time_allows_no_pass_and_excuses_no_failure(experiment, kind)
     assert found.run.outcomes["service_unmeasured_s"] == pytest.approx(6, abs=1)
 
 
-def test_an_outage_between_two_measurements_is_not_missed(experiment):
-    faults = [{"kind": "host_hang", "targets": "h1", "at": 12, "lasts": 2}]
-    hypotheses = [{"that": "service_up_share >= 100%", "when": "continuous"}]
-    found = experiment(PAIR, look=10, duration=40, faults=faults, hypotheses=hypotheses)
-    assert found.verdict.judgement == "fail"
+def test_hypotheses_use_exact_outages_between_two_measurements(experiment):
+    faults = [{"kind": "host_hang", "targets": "h1", "at": 12, "lasts": 3}]
+    modes = [*({"when": "continuous", "tolerance": it} for it in (2, 4)), {"when": "end"}]
+    hypotheses = [{"name": str(it), "that": "service_up_share >= 100%", **it} for it in modes]
+    found = experiment(PAIR, look=10, duration=20, faults=faults, hypotheses=hypotheses)
+    assert [each.judgement for each in found.verdict.findings] == ["fail", "pass", "pass"]
+
+
+APART = SHOP | {
+    "vms": [vm("web", "h1"), vm("db", "h2")],
+    "services": [{"name": "shop", "needs": [{"any": "db", "over": "sql"}]}],
+}
+
+
+@pytest.mark.parametrize("peers", [None, "h2"])
+def test_failures_count_whether_or_not_users_reach_their_sender(peers):
+    with Datacenter.simulate(APART) as dc:
+        dc.fault("partition", "h1", planes="service", peers=peers, duration=20)
+        dc.run(30)
+        assert dc.services["shop"].lost_s == pytest.approx(20, abs=2)
+
+
+def test_traffic_without_a_request_is_no_evidence(experiment):
+    source = APART | {"traffic": [SHOP["traffic"][0] | {"every": "1h"}]}
+    faults = [{"kind": "partition", "targets": "h1", "peers": "h2", "lasts": 3}]
+    found = experiment(source, duration=5, faults=faults, expectations=["service_lost_s <= 1s"])
+    assert found.verdict.judgement == "inconclusive"
+
+
+def test_a_hang_between_two_slow_heartbeats_is_unmeasured():
+    with Datacenter.simulate(PAIR | {"heartbeat": {"interval": 5}}) as dc:
+        dc.fault("gateway_hang", duration=3.5)
+        dc.run(20)
+        assert (dc.services["data"].lost_s, dc.services["data"].unmeasured_s > 3.5) == (0, True)
+
+
+def test_unmeasured_time_survives_a_restart_of_the_vrm():
+    with Datacenter.simulate(PAIR) as dc, dc.fault("gateway_crash"):
+        dc.run(20)
+        dc.fault("vrm_crash", duration=5)
+        dc.run(10)
+        assert dc.services["data"].unmeasured_s == pytest.approx(30, abs=1.5)
 
 
 def test_an_open_outage_is_not_hidden_by_a_longer_one_that_has_ended(experiment):

@@ -42,7 +42,7 @@ def verdict_of(folder: Path, datacenter: dict[str, Any], **keys: object) -> Verd
 @pytest.mark.parametrize(
     ("datacenter", "faults", "reason"),
     [
-        (PACKED, [fault("partition", "cna-1", peers="cna-2")], "shares their process"),
+        (PACKED, [fault("partition", "cna-1", peers="cna-2")], "in the same process"),
         (PACKED, [fault("partition", "cna-1", peers="vrm")], ""),
         (PAIRED, [fault("vrm_node_loss", "vrm-*")], "vrm-2 keeps its disk"),
         (PAIRED, [fault("vrm_node_loss", "vrm-2")], ""),

@@ -24,7 +24,7 @@ class EndedRequests(NamedTuple):
 
 
 class RecentRequests:
-    """Keeps them also if their senders have left these hosts."""
+    """Stores recent requests, even after their senders have left."""
 
     def __init__(self, interval_s: float) -> None:
         self._kept_s = INTERVALS * interval_s

@@ -33,9 +33,11 @@ from fusion.availability.services.spec import ServiceSpec, vms_of
 from fusion.networks.traffic.specification import RequestSpec
 from fusion.vms.guest.client_log import Outcome
 
-#: Heartbeat intervals between two measurements after which this process has stood still, so that
-#: its clients have not asked.
-STALLED = 3.0
+#: Longest time between two checks for a stall of this process, in which its clients do not ask.
+CHECK_S = 1.0
+
+#: A gap of this length between two checks is a stall. Busy machines cause shorter ones.
+STALLED_S = 3.0
 
 #: Time limit for the requests that a host has, as a share of a heartbeat interval.
 READ_LIMIT = 0.8
@@ -56,10 +58,12 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
     locations: VmLocations
 
     def __post_init__(self) -> None:
-        self.meter = ServiceMeter(self.services, self.facts.clients, self.requests, self.interval_s)
+        late_s = 2 * self.interval_s  # one reading of a host may fail
+        self.meter = ServiceMeter(self.services, self.facts.clients, self.requests, late_s)
         self._senders = SenderRequests(self.meter, self.network, lambda: self.facts.now_s)
         self._stubs = Stubs(self.network, ServiceReportsStub)
         self._position = 0  # in the log of the clients
+        self._checked_s, self._has_stalled = self.clock.now(), False
         self._unstored: list[str] = []
         self._unreported: dict[str, None] = {}
         self._measured = asyncio.Event()
@@ -70,17 +74,24 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
         last_s = self.clock.now()
         while True:
             await self.clock.sleep(last_s + self.interval_s - self.clock.now())
-            before_s, last_s = last_s, self.clock.now()
-            if last_s - before_s >= STALLED * self.interval_s:
-                self._begin(self.meter.checkpoint())
-                continue
+            last_s = self.clock.now()
             if self.meter.pairs:
                 for vm in await self._senders.read(self._host_of, READ_LIMIT * self.interval_s):
                     self.locations.request_location(vm)
+            self._check_stall()
+            if self._has_stalled:
+                self._begin(self.meter.checkpoint())
+                continue
             self._note_clients()
             # Requests between VMs are only known up to the instant before they were read.
             self._store(self.meter.advance(last_s + self.clock.skipped_s))
             self._measured.set()
+
+    async def keep_checking(self) -> None:
+        """Check for stalls between measurements that are far apart, until cancelled."""
+        while self.interval_s > CHECK_S:
+            await self.clock.sleep(CHECK_S)
+            self._check_stall()
 
     async def keep_reporting(self) -> None:
         """Report each measurement to the VRM, until cancelled."""
@@ -147,7 +158,12 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
             return own
         return Checkpoint(reported.now_s, states)
 
+    def _check_stall(self) -> None:
+        before_s, self._checked_s = self._checked_s, self.clock.now()
+        self._has_stalled |= self._checked_s - before_s >= STALLED_S
+
     def _begin(self, before: Checkpoint) -> None:
+        self._checked_s, self._has_stalled = self.clock.now(), False
         self._position = self.facts.position
         self.meter.begin(before, self.facts.now_s)
         self._unstored = list(before.states)

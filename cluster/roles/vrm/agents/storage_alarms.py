@@ -48,7 +48,7 @@ class StorageAlarms:
         self._nearly_full = dict.fromkeys(core.reach.arrays, frozenset(self._space.raised))
 
     def apply(self, arrays: Sequence[registry_pb2.ArrayCondition]) -> None:
-        """Apply the latest conditions of arrays, as far as they are news."""
+        """Apply the reported conditions of arrays."""
         if not arrays:
             return
         now_s = self._clock.now()

@@ -20,6 +20,7 @@ def build(core: Core, datacenter: Datacenter) -> None:
     published.show(watch)
     if not services:
         return
+    core.spawn(watch.keep_watching())
     text = "Share of the users of a service that have answers; missing while it is unknown"
     published.gauge("fusion_service_up", text, watch.answered, "service")
     text = "Downtime, weighted by the share of users affected (emulated seconds)"

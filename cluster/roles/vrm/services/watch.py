@@ -32,6 +32,7 @@ class ServiceWatch:
         self._awaited: Sequence[str] = ()
         self._reported_s = -math.inf
         self._started_s = now_s
+        self._is_overdue = False  # in the store
         self._changes = 1
         core.hooks.skip.follow(self._skip)
 
@@ -46,22 +47,34 @@ class ServiceWatch:
         if measured_s < self.measured_s:
             return
         losing = {name: it for name, it in self._states.items() if it.share < 1.0}
-        rows = []
+        updated = {}
         for name, state in (losing | dict(changed)).items():
             now, before = state.at(measured_s), self._states[name]
             # The last seconds of a report are provisional, and counters must not fall.
-            self._states[name] = now = replace(
+            updated[name] = replace(
                 now,
                 lost_s=max(now.lost_s, before.lost_s),
                 unmeasured_s=max(now.unmeasured_s, before.unmeasured_s),
             )
-            rows.append((name, measured_s, now.to_json()))
-        if rows:
-            statement = "REPLACE INTO services (name, at_s, state) VALUES (?, ?, ?)"
-            self._core.store.write_many(statement, rows)
+        self._states |= updated
+        self._store(self._states if self._is_overdue else updated, measured_s)
+        self._is_overdue = False
         self._changes += bool(changed)
         self.measured_s, self._reported_s = measured_s, self._core.clock.now()
         self._awaited = awaited
+
+    async def keep_watching(self) -> None:
+        """Store the instant at which reports have ended, so that a restart counts from it."""
+        while True:
+            await self._core.clock.sleep(self._core.interval_s)
+            if self.has_report and not (self.known or self._is_overdue):
+                self._is_overdue = True
+                self._store(self.after_last_report(), self.measured_s)
+
+    def _store(self, states: Mapping[str, ServiceState], measured_s: float) -> None:
+        if rows := [(name, measured_s, each.to_json()) for name, each in states.items()]:
+            statement = "REPLACE INTO services (name, at_s, state) VALUES (?, ?, ?)"
+            self._core.store.write_many(statement, rows)
 
     @property
     def has_report(self) -> bool:
@@ -98,7 +111,9 @@ class ServiceWatch:
         """Return the states that hold if no further report comes."""
         from_s = self.measured_s if self.has_report else self._started_s
         return {
-            name: replace(each, at_s=from_s).unmeasured_from(from_s)
+            name: (
+                each if each.state is State.UNKNOWN else replace(each, at_s=from_s)
+            ).unmeasured_from(from_s)
             for name, each in self._states.items()
         }
 

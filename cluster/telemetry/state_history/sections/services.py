@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import ChainMap
 from collections.abc import Sequence
 from typing import Any
 
@@ -53,7 +54,7 @@ class Services:
     def _row(self, name: str, state: ServiceState) -> dict[str, Any]:
         # A VM is named with the host on which it fell silent.
         known = self._rows.get(name, {}).get(f"{state.at_s:.3f} {name}", {})
-        hosts = self._reader.hosts | dict(known.get("silent", ())) if state.silent else {}
+        hosts = ChainMap(dict(known.get("silent", ())), self._reader.hosts)
         return {
             "began": round(state.at_s, 3),
             "name": name,

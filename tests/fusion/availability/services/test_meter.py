@@ -11,8 +11,10 @@ from fusion.availability.services.clients import with_service_clients
 from fusion.availability.services.history import ServiceHistory
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
 from fusion.availability.services.outages import Outage
+from fusion.availability.services.silences import ClientSilences
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState, State
+from fusion.availability.services.traffic import TrafficSilences
 from fusion.networks.traffic.specification import RequestSpec
 from fusion.spec import ClientSpec
 
@@ -83,7 +85,7 @@ OVER_TRAFFIC = {
     "clients are never admitted": ({"closed": {"db": ALWAYS}, "dead": {"db": (10, 30)}}, 20),
     "senders admit no clients": ({"closed": both(ALWAYS), "blocked": both((10, 30))}, 20),
     "the senders die in the outage": ({"blocked": both((10, 60)), "dead": both((30, 50))}, 50),
-    "the senders are cut off": ({"blocked": both((10, 30)), "closed": both((10, 30))}, 0),
+    "the senders are cut off": ({"blocked": both((10, 30)), "closed": both((10, 30))}, 20),
     "between rare requests": ({"every_s": 40.0, "dead": {"db": (45, 65)}}, 20),
 }
 
@@ -102,6 +104,15 @@ def test_a_long_time_limit_hides_no_failures_but_a_single_one(lasts_s, expected_
     clients = [ClientSpec(vm, vm, every_s=1.0, time_limit_s=30.0) for vm in APPS]
     bench = Bench(clients=clients, dead=both((10, 10 + lasts_s))).run(100)
     assert bench.state("front").lost_s == expected_s
+
+
+@pytest.mark.parametrize(("waited_s", "silences"), [(4.9, []), (5.1, [(2.0, 7.1)])])
+def test_a_long_time_limit_hides_no_long_wait(waited_s, silences):
+    clients, traffic = ClientSilences(1.0, 30.0, 1.0), TrafficSilences("db", 1.0, 30.0)
+    for request in ((1.0, 1.0, True), (2.0, 2.0 + waited_s, True)):
+        clients.note(*request)
+        traffic.note("web", *request)
+    assert clients.read(8.0) == traffic.read({}, 8.0) == silences
 
 
 def test_a_slow_client_does_not_hide_an_outage():

@@ -49,7 +49,7 @@ export function main(page) {
     && h(`i.part.${kind}`, { style: `left:${left(from)};width:${share(to ?? time) - share(from)}%` });
   /** @param {any[]} parts */
   const lane = (...parts) => h("div.lane", parts, time < first + span && h("i.later", { style: `left:${left(time)}` }));
-  const shown = state.all ? lines : lines.slice(0, MOST);
+  const shown = state.all ? lines : lines.slice(0, MOST), totals = totalsOf(run), down = downtimes(run);
   const longest = Math.max(8, ...shown.map(({ row }) => row.vm.length));
   return h("div.sheet", Sentence(page, now),
     h("div.card.lanes", { style: `--name:${Math.min(NAME, longest) + 2}ch` },
@@ -57,7 +57,7 @@ export function main(page) {
         h("div.lane", ticks(span).map((s) => h("small", { style: `left:${left(outage.at + s)}` }, `${s}`)))),
       outage.services.length > 0 && h("h3", "Services", h("span.quiet", "time in which not all users had answers")),
       outage.services.slice(0, state.all ? Infinity : SERVICES).map((period) => {
-        const { name, began, ended } = period, own = downtimes(run).get(name) ?? [], said = againstObjective(run, name, totalsOf(run)(name, time), time);
+        const { name, began, ended } = period, own = down.get(name) ?? [], said = againstObjective(run, name, totals(name, time), time);
         return h("div.row", { key: `${name} ${began}`, title: `${name}: ${said}` }, h("span", short(name, NAME)),
           lane(own.filter((step) => step.began >= began && step.began < (ended ?? Infinity)).map((step) => part(step.share ? "partly" : "down", step.began, step.ended))),
           h("em", began > time ? "…" : exact(lasted(period, time))), h("em.way", own.find((step) => step.began === began)?.reason));
