@@ -12,6 +12,9 @@ ALARM_LEVELS = ("critical", "major", "minor", "warning")
 #: Summary of a datacenter without a problem.
 ALL_IS_WELL = "All is well"
 
+#: Time for which a client of the file may wait for its first answer, after its VM has booted.
+FIRST_ANSWER_S = 10.0
+
 #: Alarms that repeat what the states of services say.
 _OF_SERVICES = ("service.down", "service.degraded")
 #: A standby VRM starts when it takes over, and raises both alarms within this time.
@@ -66,7 +69,9 @@ class Observations:
     """All that is known of a datacenter at one instant."""
 
     services: Mapping[str, str] = field(default_factory=dict)  # states by name
+    has_unmeasured: bool = False  # whether one is unknown although its launch is over
     unanswered: Sequence[str] = ()  # VMs whose clients had answers, and have none now
+    never_answered: Sequence[str] = ()  # VMs whose clients have asked in vain from the beginning
     vms: VmCounts = VmCounts()
     programs: ProgramTroubles = ProgramTroubles()
     hosts_down: Sequence[str] = ()
@@ -100,7 +105,7 @@ def assess(seen: Observations) -> Health:
     found += _of_alarms(seen.alarms)
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
-    if unknown and not starting:  # a service counts once it has answered
+    if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
         found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not measured"))
     if not found and not starting and (unready := seen.programs.starting):
         return Health(Level.OK, f"{_programs(unready, 'is', 'are')} starting")
@@ -117,6 +122,8 @@ def _of_users(seen: Observations) -> Iterator[Problem]:
             yield Problem(level, f"{_are(names, 'service')} {state}")
     if seen.unanswered:
         yield Problem(Level.OUTAGE, f"Clients of {_named(seen.unanswered, 'VM')} get no answer")
+    if vms := seen.never_answered:
+        yield Problem(Level.UNKNOWN, f"Clients of {_named(vms, 'VM')} have never had an answer")
     if probes := seen.programs.failing_probes:
         one = f"Probe {probes[0]} fails"
         yield Problem(Level.OUTAGE, one if len(probes) == 1 else f"{len(probes):,} probes fail")

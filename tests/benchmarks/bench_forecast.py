@@ -44,7 +44,7 @@ class Hour:
 
 def simulated(datacenter: Datacenter, hours: int, jobs: int) -> Iterator[Hour]:
     """Yield hours in which the failures of ``failure_rates`` occur, each from the launch on."""
-    clients = with_service_clients(datacenter.clients, datacenter.services)
+    clients = with_service_clients(datacenter.clients, datacenter.services, datacenter.vms)
     datacenter = replace(datacenter, faults=datacenter.failure_rates, clients=clients)
     assert datacenter.faults is not None
     experiment = Experiment(

@@ -14,10 +14,19 @@ from cluster.programs.overview import Overview
 from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
+from cluster.rpc.v1.service_pb2 import ReadClientsReply
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import GATEWAY
+from fusion.availability.services.clients import MARK
 from fusion.errors import FusionError
-from fusion.health.verdict import ActiveAlarm, Health, Observations, VmCounts, assess
+from fusion.health.verdict import (
+    FIRST_ANSWER_S,
+    ActiveAlarm,
+    Health,
+    Observations,
+    VmCounts,
+    assess,
+)
 
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
@@ -33,12 +42,16 @@ async def read_health(
     programs: Overview | None = None,
 ) -> Health:
     """Return the health of the datacenter with this ``status`` and these active ``alarms``."""
-    unanswered = await _unanswered(connection)
+    waiting = await _waiting_clients(connection)
     states = Counter(map(_trouble_of, status.vms))
     return assess(
         Observations(
             services={each.name: state_of(each) for each in status.services},
-            unanswered=unanswered or (),
+            has_unmeasured=any(
+                it.unmeasured_s and state_of(it) == "unknown" for it in status.services
+            ),
+            unanswered=list(dict.fromkeys(it.vm for it in waiting or () if it.answered)),
+            never_answered=list(dict.fromkeys(it.vm for it in waiting or () if _asks_in_vain(it))),
             vms=VmCounts(
                 silent=states["silent"],
                 frozen=states["frozen"],
@@ -54,7 +67,7 @@ async def read_health(
                 if each.storage_less and each.state not in _HOSTS_DOWN
             ],
             alarms=[_alarm(each) for each in alarms],
-            gateway_answers=unanswered is not None,
+            gateway_answers=waiting is not None,
         )
     )
 
@@ -98,16 +111,22 @@ async def _abandoned(connection: Connection) -> int:
     return len(set(states.abandoned_vm) - set(states.elsewhere_vm))
 
 
-async def _unanswered(connection: Connection) -> list[str] | None:
-    """Return the VMs whose clients have lost their answers; None if the gateway gives none."""
+async def _waiting_clients(connection: Connection) -> list[ReadClientsReply.Client] | None:
+    """Return the clients that lack an answer now; None if the gateway gives none."""
     if not connection.deployment.has_party(GATEWAY):
         return []
     try:
         clients = await read_clients(connection, gaps=True, limit_s=GATEWAY_S)
     except FusionError:
         return None
-    waiting = (each for each in clients if each.answered and each.gaps and each.gaps[-1].to_s < 0)
-    return list(dict.fromkeys(each.vm for each in waiting))
+    return [each for each in clients if each.gaps and each.gaps[-1].to_s < 0]
+
+
+def _asks_in_vain(client: ReadClientsReply.Client) -> bool:
+    """Return whether a client of the file never had an answer. VMs may refuse other clients."""
+    return (
+        not client.answered and client.longest_gap_s >= FIRST_ANSWER_S and MARK not in client.name
+    )
 
 
 def _alarm(alarm: alarms_pb2.Alarm) -> ActiveAlarm:

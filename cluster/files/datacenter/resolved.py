@@ -53,6 +53,6 @@ def read_resolved(
         raise DatacenterFileError([f"{source} is damaged: {error}"]) from None
     datacenter = datacenter.with_hosts(datacenter.hosts)  # older exports have a history of hosts
     if "clients" in replaced:
-        clients = with_service_clients((), datacenter.services)
+        clients = with_service_clients((), datacenter.services, datacenter.vms)
         datacenter = replace(datacenter, clients=clients)
     return datacenter if speed is None else replace(datacenter, speed=speed)

@@ -39,7 +39,7 @@ def forecast(now: Present, fault: Fault) -> Forecast:
     """Simulate ``fault`` from the present state. Raises ``FusionError`` if that is impossible."""
     check_nodes(now.before, [fault.kind])
     datacenter, notes = launchable(now.before)
-    clients = with_service_clients(datacenter.clients, datacenter.services)
+    clients = with_service_clients(datacenter.clients, datacenter.services, datacenter.vms)
     attempt = Attempt(replace(datacenter, clients=clients), now.faults, fault)
     jobs = min(os.cpu_count() or 1, len(PHASES))
     campaign: Campaign[float, Effects] = Campaign(

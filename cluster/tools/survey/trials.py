@@ -151,7 +151,7 @@ class _Orders:
 
 def watched(datacenter: Datacenter) -> Datacenter:
     """Return ``datacenter`` with a client for each VM of its services, in place of its own."""
-    clients = with_service_clients((), datacenter.services, datacenter.clients)
+    clients = with_service_clients((), datacenter.services, datacenter.vms, datacenter.clients)
     return replace(datacenter, clients=clients)
 
 

@@ -7,13 +7,16 @@ from collections.abc import Iterator, Sequence
 from typing import Protocol, TypeVar
 
 from fusion.availability.services.spec import ServiceSpec
-from fusion.spec import SERVICE_PORT, ClientSpec
+from fusion.spec import SERVICE_PORT, ClientSpec, PlannedVm
 
 #: Interval and time limit of their requests. A measured outage is longer by up to both.
 EVERY_S = 0.5
 
 #: VMs with a client that asks less often get one of these as well.
 OFTEN_S = 1.0
+
+#: A protected VM holds its answers until a checkpoint. Its time limit is at least these intervals.
+CHECKPOINTS = 3
 
 #: Part of their names. Those in files have no colon.
 MARK = "service:"
@@ -40,6 +43,7 @@ def own_clients(clients: Sequence[N]) -> Sequence[N]:
 def with_service_clients(
     clients: Sequence[ClientSpec],
     services: Sequence[ServiceSpec],
+    vms: Sequence[PlannedVm],
     like: Sequence[ClientSpec] = (),
 ) -> tuple[ClientSpec, ...]:
     """Return ``clients``, and one for each VM of ``services`` that none of them asks often: nothing
@@ -49,10 +53,17 @@ def with_service_clients(
     """
     ports = {client.vm: client.port for client in (*clients, *like)}
     asked = {client.vm for client in clients if client.every_s <= OFTEN_S}
-    vms = dict.fromkeys(vm for service in services for vm in service.vms if vm not in asked)
-    added = (
-        ClientSpec(f"{MARK}{vm}", vm, EVERY_S, EVERY_S, port=ports.get(vm, SERVICE_PORT))
+    limits_s = {
+        vm.spec.name: max(EVERY_S, CHECKPOINTS * vm.spec.fault_tolerance.interval_s)
         for vm in vms
+        if vm.spec.fault_tolerance is not None
+    }
+    unasked = dict.fromkeys(vm for service in services for vm in service.vms if vm not in asked)
+    added = (
+        ClientSpec(
+            f"{MARK}{vm}", vm, EVERY_S, limits_s.get(vm, EVERY_S), port=ports.get(vm, SERVICE_PORT)
+        )
+        for vm in unasked
     )
     return (*clients, *added)
 

@@ -78,6 +78,15 @@ def test_a_fault_as_the_first_step_counts_for_a_client_without_a_service():
         assert dc.clients["client-db"].failed >= 5
 
 
+def test_all_is_not_well_while_a_client_has_never_had_an_answer():
+    source = HOSTS | {"vms": [vm("db", "h1", start=False)], "clients": [{"vms": "all"}]}
+    with Datacenter.simulate(source | {"networks": {}}) as dc, dc.fault("closed_port", "db"):
+        dc.vms["db"].start()
+        for waited_s, is_named in ((8, False), (5, True)):
+            dc.run(waited_s)
+            assert (dc.status().health.level == "unknown") == is_named
+
+
 @pytest.mark.parametrize("cause", ["stop", "closed_port"])
 @pytest.mark.parametrize("change", ["migrate", "reboot", "vrm_crash", "gateway_crash"])
 def test_an_open_outage_survives_its_observers(cause, change):
@@ -145,6 +154,17 @@ def test_a_launch_warns_of_a_stopped_vm_and_does_not_wait_for_it():
         dc.run(30)
         assert dc.services["shop"].state == "unknown"
         assert dc.services["shop"].unmeasured_s == pytest.approx(30, abs=3)
+        dc.vms["db"].start(wait=False)
+        dc.run(1)
+        assert dc.status().health.level == "unknown"
+
+
+@pytest.mark.parametrize("interval_s", [0.5, 1])
+def test_checkpoints_of_a_protected_vm_are_no_outage(interval_s):
+    db = vm("db-1", "h1", fault_tolerance={"interval": interval_s, "timeout": 4})
+    with Datacenter.simulate(PAIR | {"vms": [db]}) as dc:
+        dc.run(30)
+        assert dc.services["data"].lost_s == 0
 
 
 def test_the_leader_stays_in_forecasts_and_saved_states(tmp_path):

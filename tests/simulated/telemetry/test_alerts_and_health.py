@@ -113,6 +113,7 @@ def test_a_crash_of_the_vrm_revives_no_resolved_alert(tmp_path: Path) -> None:
 def test_only_a_measurement_resolves_the_alert_of_a_service(kind: str, tmp_path: Path) -> None:
     with simulate(described(datacenter_for(FaultKind.CLOSED_PORT), tmp_path)) as dc:
         run = ScrapedRun(dc)
+        dc.wait_until(lambda: dc.services["shop"].state == "up")
         with dc.fault("closed_port", "web-*"):
             run.run(3)
             dc.fault(kind, duration=16)

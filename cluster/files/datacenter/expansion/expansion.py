@@ -47,11 +47,12 @@ def expand(
     """Return the datacenter that ``file`` describes."""
     lease_s, renewal_s = lease_and_renewal_s(file)
     services = _services(file, vms)
+    planned = tuple(vm for plan in vms for vm in vms_of(plan, file))
     datacenter = spec.Datacenter(
         name=file.datacenter,
         clusters=tuple(cluster_of(cluster) for cluster in file.clusters),
         hosts=tuple(host for plan in hosts for host in hosts_of(plan, file.clusters)),
-        vms=tuple(vm for plan in vms for vm in vms_of(plan, file)),
+        vms=planned,
         seed=file.seed,
         speed=file.speed,
         tick_s=file.heartbeat.interval if file.tick is None else file.tick,
@@ -65,7 +66,7 @@ def expand(
         arrays=tuple(array(each, file.storage) for each in file.storage.arrays),
         lease_s=lease_s,
         renewal_s=renewal_s,
-        clients=with_service_clients(clients(file.clients, vms), services),
+        clients=with_service_clients(clients(file.clients, vms), services, planned),
         sample=file.data_plane.sample,
         starts_at=file.starts_at,
         network=_network(file, hosts),

@@ -11,9 +11,17 @@ from typing import Any
 from cluster.telemetry.state_history.health.losses import host_periods
 from cluster.telemetry.state_history.health.source import Counts, Row, Source, count_of, end_of
 from cluster.telemetry.state_history.states import DOWN, HostDisplayState, VmDisplayState
+from fusion.availability.services.clients import MARK
 from fusion.availability.services.outages import Step
 from fusion.health.outages import Loss, LossKind
-from fusion.health.verdict import ActiveAlarm, Observations, ProgramTroubles, VmCounts, assess
+from fusion.health.verdict import (
+    FIRST_ANSWER_S,
+    ActiveAlarm,
+    Observations,
+    ProgramTroubles,
+    VmCounts,
+    assess,
+)
 
 #: Something that holds for a time: its sort, its value, its beginning and its end.
 Condition = tuple[str, Any, float, float]
@@ -41,9 +49,15 @@ def conditions_of(
         # Downtimes have the exact instants; in older records, a row begins and ends later.
         state = "up" if row["state"] in SERVICE_DOWN else row["state"]
         yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
+        if state == "unknown" and not row.get("launching", True):
+            yield "unmeasured", row["name"], row["began"], end_of(row["ended"])
     for name, steps in downtimes.items():
         for step in steps:
             yield "downtime", (name, SERVICE_DOWN[step.share > 0.0]), step.from_s, step.to_s
+    for gap in source.table("gaps").values():
+        vm, name = source.table("clients").get(str(gap["client"]), ("", MARK))
+        if gap["began"] < source.first_answer_s(gap["client"]) and MARK not in name:
+            yield "never answered", vm, gap["began"] + FIRST_ANSWER_S, end_of(gap["ended"])
     for row in source.table("alarms").values():
         about = row["vm"] or row["host"] or row["object"] or row["cluster"]
         alarm = ActiveAlarm(row["name"], row["level"], about, row["meaning"], row["raised"])
@@ -109,6 +123,8 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
     restarting = min(coming, len(values[LossKind.RESTART]))
     return Observations(
         services=dict(values["measured"]) | dict(values["downtime"]),
+        has_unmeasured=bool(values["unmeasured"]),
+        never_answered=list(dict.fromkeys(values["never answered"])),
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
         vms=VmCounts(
             silent=count_of(counts, VmDisplayState.SILENT),

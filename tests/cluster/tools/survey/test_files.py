@@ -34,7 +34,7 @@ def check(source: str, folder: Path, datasets: Path | None = None) -> None:
     written = datacenter_file.load(source, datasets=datasets)
     surveyed = services_of(written)
     origin = Origin(source, surveyed, bool(written.services), datasets)
-    watched = replace(surveyed, clients=with_service_clients((), surveyed.services))
+    watched = replace(surveyed, clients=with_service_clients((), surveyed.services, surveyed.vms))
     name = surveyed.services[0].name
     failures = list(failures_of(watched, surveyed.services))
     for failure in {each.kind: each for each in failures}.values():

@@ -33,7 +33,7 @@ class Bench:
 
     def __init__(self, *, dead=(), closed=(), blocked=(), every_s=1.0, clients=()):
         self.dead, self.closed, self.blocked = dict(dead), dict(closed), dict(blocked)
-        self.clients = with_service_clients(clients, (DATA, FRONT))
+        self.clients = with_service_clients(clients, (DATA, FRONT), ())
         self.pairs = [replace(RequestSpec("sql", app, "db", 5432), every_s=every_s) for app in APPS]
         first = {each.name: ServiceState(is_launching=True) for each in (DATA, FRONT)}
         self.shown = []  # states of the service "data" at each second
