@@ -332,7 +332,8 @@ def _willing(state: ClusterState) -> Bools:
     if all(each.automation is not Automation.OFF for each in exceptions):
         return np.ones(len(state.vms.names), dtype=np.bool_)
     return np.array(
-        [_automation(exceptions, name) is not Automation.OFF for name in state.vms.names]
+        [_automation(exceptions, name) is not Automation.OFF for name in state.vms.names],
+        dtype=np.bool_,
     )
 
 
