@@ -38,6 +38,7 @@ class _KnownMigration(NamedTuple):
     vm: int
     progress: ProgressFeed
     task: asyncio.Task[None]
+    is_cancelled: bool = False
 
 
 class AgentMigrations:
@@ -112,10 +113,14 @@ class AgentMigrations:
         known = self._known.get(request.migration)
         if known is None or known.host != request.command.host:
             return self._refuse(request)
-        outgoing = self._outgoing.get(request.migration)
-        if outgoing is None:
-            raise Refused(f"migration {request.migration} has ended; there is nothing to cancel")
-        outgoing.cancel()
+        if not known.is_cancelled:  # the VRM repeats a request that may have been lost
+            outgoing = self._outgoing.get(request.migration)
+            if outgoing is None:
+                raise Refused(
+                    f"migration {request.migration} has ended; there is nothing to cancel"
+                )
+            outgoing.cancel()
+            self._known[request.migration] = known._replace(is_cancelled=True)
         await asyncio.wait([known.task])
         return self._state(known)
 
