@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
@@ -26,6 +27,9 @@ DEAD = (
 
 #: States that an operator sets for hosts without work.
 PUT_AWAY = (common_pb2.HOST_STATE_POWERED_OFF, common_pb2.HOST_STATE_MAINTENANCE)
+
+#: Heartbeat intervals after which the last report of a host no longer shows that its VMs run.
+STALE_INTERVALS = 4
 
 
 class HostSample(NamedTuple):
@@ -52,9 +56,18 @@ def host_samples(states: vrm_pb2.States) -> list[HostSample]:
     return list(map(HostSample, states.host, states.host_state, *loads))
 
 
-def vm_samples(states: vrm_pb2.States) -> list[VmSample]:
+def vm_samples(states: vrm_pb2.States, interval_s: float = math.inf) -> list[VmSample]:
+    """Return the VMs. Those on hosts whose heartbeats of ``interval_s`` are missing are unknown,
+    however many misses the VRM tolerates.
+    """
     hosts = (*states.host, "")  # row -1: no host
-    return list(map(VmSample, states.vm, [hosts[row] for row in states.host_row], states.vm_state))
+    vms = list(map(VmSample, states.vm, [hosts[row] for row in states.host_row], states.vm_state))
+    stale_s = states.now_s - STALE_INTERVALS * interval_s
+    silent = {hosts[row] for row, at_s in enumerate(states.last_report_s) if 0 <= at_s < stale_s}
+    for row, vm in enumerate(vms if silent else ()):
+        if vm.host in silent and vm.state in WORKING:
+            vms[row] = vm._replace(state=common_pb2.VM_STATE_UNKNOWN)
+    return vms
 
 
 @dataclass(frozen=True, slots=True)

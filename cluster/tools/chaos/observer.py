@@ -241,7 +241,8 @@ class Observer:
         values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
         requests = await self._with_probes(self._requests_of(attempts))
         if states is not None:
-            hosts, vms = host_samples(states), elsewhere.with_first(vm_samples(states))
+            hosts = host_samples(states)
+            vms = elsewhere.with_first(vm_samples(states, self.datacenter.heartbeat_interval_s))
             self.spans.record(hosts, [vm for vm in vms if vm.name in self.wanted], at_s)
             self._vms = vms
             values.update(vrm_gauges(hosts, vms, self.wanted, self._classes, self._vms_answered()))
