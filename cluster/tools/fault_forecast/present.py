@@ -17,10 +17,12 @@ from cluster.tools.fault_forecast.loads import later
 from cluster.tools.fault_forecast.members import with_leaders, with_members
 from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
+from fusion.availability.sites import SiteGroup
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.hosts.states import HostState
+from fusion.policy.rules import matches
 from fusion.spec import (
     ArraySpec,
     Datacenter,
@@ -125,7 +127,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         settled=datacenter(down, map(restarted, placed)),
         before=datacenter(down - dying, placed),
         faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
-        left_out=(*map(_presumed, deaths), *_left_out(reading, faults)),
+        left_out=(*map(_presumed, deaths), *_left_out(reading, faults, running.site_groups)),
     )
 
 
@@ -218,10 +220,17 @@ def _moved(vm: PlannedVm, now_s: float) -> PlannedVm:
     return replace(vm, created_s=vm.created_s - now_s, deleted_s=vm.deleted_s - now_s)
 
 
-def _left_out(reading: Reading, faults: Sequence[ActiveFault]) -> Iterator[str]:
+def _left_out(
+    reading: Reading, faults: Sequence[ActiveFault], groups: Sequence[SiteGroup]
+) -> Iterator[str]:
     """Yield how the simulation differs from the present state."""
     vms, hosts = reading.status.vms, reading.status.hosts
+    copied = tuple(pattern for group in groups for pattern in group.vms)
     for names, state in (
+        (
+            [vm for vm in _in_state(vms, VmState.STOPPED) if matches(copied, vm)],
+            "stopped at this site, and treated as stopped at the other site too",
+        ),
         (_in_state(vms, VmState.HIBERNATED), "hibernated, and treated as stopped"),
         (_in_state(vms, VmState.CREATING), "being created, and treated as stopped"),
         (_in_state(vms, VmState.MIGRATING), "migrating, and treated as still on the source host"),
