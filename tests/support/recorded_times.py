@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.suites import CHEAP_S, SUITES, Case, OverBudget, divide
+from tests.support.suites import CHEAP_S, NIGHTLY, SUITES, Case, OverBudget, divide
 
 FILE = "tests/times.json"
 
@@ -51,7 +51,12 @@ def pytest_collection_modifyitems(
         own_limit = item.get_closest_marker("timeout") or config.getoption("--timeout") is not None
         if limit_s > usual_s > 0 and not own_limit:
             item.add_marker(pytest.mark.timeout(limit_s))
-    if suite := config.getoption("--suite"):
+    suite = config.getoption("--suite")
+    searches = [one for one in items if one.get_closest_marker(NIGHTLY)]
+    if searches and not suite:  # else the tests of their folder would take a quarter of an hour
+        config.hook.pytest_deselected(items=searches)
+        items[:] = [one for one in items if one not in searches]
+    if suite:
         try:
             suites = divide([case_of(item, times) for item in collected])
         except OverBudget as error:
@@ -71,6 +76,7 @@ def case_of(item: pytest.Item, times: Times) -> Case:
         seconds_of(times, item.nodeid),
         live="live" in marks,
         planted="planted" in marks,
+        nightly=NIGHTLY in marks,
         seed=seed if is_seeded else None,
         series=f"{_without_parameters(item.nodeid)} {parameters!r}" if is_seeded else "",
     )

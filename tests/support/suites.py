@@ -37,6 +37,8 @@ class Case:
     seed: int | None = None
     #: The test with all its parameters but the seed.
     series: str = ""
+    #: Whether it waits for the night, whatever its time.
+    nightly: bool = False
 
     @property
     def file(self) -> str:
@@ -54,6 +56,7 @@ def divide(cases: Sequence[Case], budget_s: float = BUDGET_S) -> dict[str, str]:
     suites |= {case.name: NIGHTLY for case in _further_dear_cases(cases, suites)}
     suites |= {case.name: SHORT for case in cases if case.file in SHORT_LIVE_FILES}
     suites |= {case.name: SHORT for case in cases if case.seconds is None}
+    suites |= {case.name: NIGHTLY for case in cases if case.nightly}
 
     candidates = [case for case in cases if suites[case.name] == LONG and not case.live]
     candidates.sort(key=lambda case: (case.seconds, case.name))

@@ -106,3 +106,9 @@ def test_a_test_keeps_its_cheapest_case_however_dear_that_is():
     times = {"a[x]": 90.0, "a[y]": 60.0, "b[x]": 1.0, "b[y]": 24.0, "b[z]": 25.0, "c": 99.0}
     cases = [Case(f"tests/test_one.py::{name}", seconds) for name, seconds in times.items()]
     assert suites(*cases, budget_s=1.0) == [NIGHTLY, LONG, SHORT, LONG, NIGHTLY, LONG]
+
+
+def test_a_marked_search_waits_for_the_night_without_a_recorded_time() -> None:
+    assert divide([Case("a/test_a.py::search", None, nightly=True)]) == {
+        "a/test_a.py::search": NIGHTLY
+    }

@@ -48,6 +48,12 @@ def disturbed(truth: Truth, kinds: frozenset[FaultKind]) -> list[Period]:
     return widened(truth.faults(kinds), ERROR_S, KEEPALIVE_S + ERROR_S)
 
 
+def without_gateway(truth: Truth) -> list[Period]:
+    """Return when clients may not ask. A gateway that returns also needs the VRM for that."""
+    absences = truth.faults(_OF_GATEWAY)
+    return [it for it in within(disturbed(truth, BLINDING), ALWAYS) if within(absences, it)]
+
+
 class ServiceBounds:
     def __init__(self, truth: Truth, name: str) -> None:
         self._truth = truth
@@ -72,10 +78,7 @@ class ServiceBounds:
     def possibly_unmeasured(self) -> list[Period]:
         """Return the time before the first answer, and that in which the gateway may not work."""
         before_first_answer = within(self.possible_outages(), ALWAYS)[:1]
-        # A gateway that returns needs the VRM, so other faults can prolong its absence.
-        blind = within(disturbed(self._truth, BLINDING), ALWAYS)
-        absences = self._truth.faults(_OF_GATEWAY)
-        return before_first_answer + [it for it in blind if within(absences, it)]
+        return before_first_answer + without_gateway(self._truth)
 
     def least_lost_s(self, span: Period) -> float:
         """An outage begins up to an interval before a request, and ends for one that waits."""

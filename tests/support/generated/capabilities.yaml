@@ -232,8 +232,9 @@ fault-tolerance:
   share: 0.06
   file:
     clusters: [!some {name: main, protected_vms_per_host: 2, protected_vcpus_per_host: 6}]
-    vms: [{name: web-1, fault_tolerance: {interval: 500ms, timeout: 1500ms}}]
-  orders: [[ft switch web-1], [vm unprotect web-1, vm protect web-1 --interval 500ms --timeout 1500ms]]
+    # An answer waits for up to two checkpoints, and clients of services wait for 500 ms.
+    vms: [{name: web-1, fault_tolerance: {interval: 200ms, timeout: 1s}}]
+  orders: [[ft switch web-1], [vm unprotect web-1, vm protect web-1 --interval 200ms --timeout 1s]]
 
 vrm-pair:
   share: 0.06

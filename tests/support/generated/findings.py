@@ -66,6 +66,7 @@ class Findings:
         self.reached.add(oracle)
         try:
             yield
-        except Exception as error:
+        except* Exception as group:  # collectors of metrics raise groups
+            error = group.exceptions[0]
             place = traceback.extract_tb(error.__traceback__)[-1]
             self.expect(oracle, False, f"{type(error).__name__} in {place.name}: {error}")

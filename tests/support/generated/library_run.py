@@ -19,7 +19,7 @@ from cluster.simulated.invariants.settling import settling_s
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.errors import FusionError
-from tests.support.generated.bounds import notice_s
+from tests.support.generated.bounds import notice_s, without_gateway
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.agreement import TOTALS, Inspector
 from tests.support.generated.oracles.healing import remains
@@ -63,7 +63,7 @@ class LibraryRun:
         #: Names of accepted orders, by their tasks.
         self._orders: dict[str, str] = {}
         self._last_task = ""
-        self._figures: dict[tuple[str, str], float] = {}
+        self._figures_at: dict[float, dict[tuple[str, str], float]] = {}
         self._launch(plan.file)
 
     def play(self, *, skipping: bool = True) -> None:
@@ -112,7 +112,7 @@ class LibraryRun:
             with suppress(Unreachable):  # the inspector has checked whether the VRM must answer
                 getattr(self.dc, name).to_dicts()
         if any(step.resume for step in self.plan.script):
-            self._figures |= self._read_figures()  # their sources may be dead at the save
+            self._figures_at[self.dc.now] = self._read_figures()  # sources may be dead at the save
 
     @contextmanager
     def _counting_refusal(self, kind: str) -> Iterator[None]:
@@ -130,8 +130,14 @@ class LibraryRun:
                 leader = self.dc._driver.read(lambda it: find_leader(it, step.leader_of))
                 of_vms = PartyRole.VM in FaultKind(step.fault).spec.targets
                 targets = [leader["vm" if of_vms else "host"]]
-            self.dc.fault(step.fault, *targets, duration=step.lasts_s or None, **step.options)
-            self.findings.reached.add(step.fault)
+            with warnings.catch_warnings(
+                record=True, action="always", category=RuntimeWarning
+            ) as caught:
+                self.dc.fault(step.fault, *targets, duration=step.lasts_s or None, **step.options)
+            if missed := [it for it in caught if it.category is RuntimeWarning]:
+                self.findings.refused[step.fault] = str(missed[0].message)
+            else:
+                self.findings.reached.add(step.fault)
 
     def _order(self, text: str) -> None:
         if self._last_task and LAST_TASK not in text:
@@ -171,7 +177,12 @@ class LibraryRun:
             self.findings.reached.add("skip of days" if skipped_s > 86400 else "skip")
 
     def _resume(self) -> None:
-        before = self._figures | self._read_figures()
+        before, absences = {}, without_gateway(self.truth)
+        for at_s, figures in self._figures_at.items():
+            # A gateway that fails has not stored the results of its last heartbeat interval.
+            if not any(from_s <= at_s < to_s for from_s, to_s in absences):
+                before |= figures
+        before |= self._read_figures()
         state = self.dc.save_state(self.folder / "state")
         self.dc.close()
         self._launch(state)
@@ -221,7 +232,8 @@ class LibraryRun:
                 self.findings.reached.add(order)
             else:
                 self.findings.refused[order] = f"{task['status']}: {task['reason']}"
-            if not is_disturbed:
+            # An evacuation moves what it can, and then fails with the volumes that have to stay.
+            if not (is_disturbed or "stay on their array" in (task["reason"] or "")):
                 self.findings.expect("order", task["status"] != "failed", f"{order}: {task}")
 
     def _check_figures(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 
 Period = tuple[float, float]
@@ -18,6 +19,12 @@ def within(periods: Iterable[Period], span: Period) -> list[Period]:
         else:
             joined.append((from_s, to_s))
     return joined
+
+
+def without(periods: list[Period], others: Iterable[Period]) -> list[Period]:
+    for from_s, to_s in others:
+        periods = within(periods, (-math.inf, from_s)) + within(periods, (to_s, math.inf))
+    return periods
 
 
 def widened(periods: Iterable[Period], before_s: float, after_s: float) -> list[Period]:

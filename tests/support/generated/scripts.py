@@ -14,7 +14,7 @@ from tests.support.generated.plans import LAST_TASK, Step
 
 def draw_script(selection: Selection, random: Random) -> list[Step]:
     """Return faults among sequences of orders, and add their capabilities to ``selection``."""
-    faults, sequences = random.choice([(0, 4), (1, 2), (2, 2), (2, 1), (3, 1), (3, 0)])
+    faults, sequences = random.choice([(0, 5), (1, 3), (2, 3), (3, 2), (3, 1), (3, 0)])
     script = list(_draw_orders(sequences, selection, random))
     for fault in _draw_faults(faults, selection, random):
         script.insert(random.randint(0, len(script)), fault)

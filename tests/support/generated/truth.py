@@ -44,7 +44,7 @@ class Truth:
         #: Ports and partitions are read at each heartbeat, so their instants can be this late.
         self.error_s = world.datacenter.heartbeat_interval_s
         self._changes = [(-math.inf, Guests())]
-        self._by_site: dict[SimulatedWorld, Guests] = {}
+        self._by_site: dict[Scene, Guests] = {}
 
     @property
     def now(self) -> Guests:
@@ -55,11 +55,16 @@ class Truth:
         return self._changes[-1][0]
 
     def read(self, scene: Scene) -> None:
-        self._by_site[scene.world] = _guests_of(scene)
+        self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)
         guests = Guests(*(frozenset().union(*names) for names in by_field))
         if guests != self.now:
-            self._changes.append((scene.now_s, guests))
+            self._changes.append((self.world.loop.now_s, guests))
+
+    def refresh(self) -> None:
+        """Read ports and partitions now, for a comparison with a view of this instant."""
+        for scene in self._by_site:
+            self.read(scene)
 
     def periods(self, holds: Callable[[Guests], bool]) -> list[Period]:
         """Return when ``holds`` was true. A period that lasts has an infinite end."""

@@ -27,6 +27,7 @@ class Inspector:
     def __init__(self, findings: Findings, truth: Truth) -> None:
         self.views = Views(truth.world)
         self._findings, self._truth = findings, truth
+        self._vrm_seen_s: dict[int, float] = {}  # for the first time, by generation
         self._counters: dict[tuple[Any, ...], float] = {}
 
     def inspect(self, *, with_metrics: bool = True) -> None:
@@ -39,7 +40,9 @@ class Inspector:
         except Unreachable as error:
             self._findings.expect("views.answer", self._may_lack_vrm(), str(error))
             return
-        check_states(self._findings, self._truth, status)
+        self._truth.refresh()
+        started_s = self._vrm_seen_s.setdefault(status["vrm"]["generation"], status["now_s"])
+        check_states(self._findings, self._truth, status, started_s)
         if with_metrics:
             self._compare_inventory(status, scraped)
             self._compare_services(status, scraped)

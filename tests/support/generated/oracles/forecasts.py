@@ -35,6 +35,9 @@ def _compare(run: LibraryRun, host: str) -> None:
         state = dc.hosts[vm.restarts_on].state
         holds = state != "faulty" and abs(vm.runs_after_s - real_s) <= error_s
         findings.expect("forecast.vms", holds, f"{vm.to_dict()}: took {real_s} s, host {state}")
+    if any(vm in note for vm in truth.now.elsewhere for note in forecast.notes):
+        findings.refused["forecast.services"] = "; ".join(forecast.notes)
+        return
     told = {it.service: it.lost_s for it in forecast.services}
     for row in dc.services.to_dicts():
         name = row["name"]

@@ -39,7 +39,7 @@ def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
     if vm["state"] == "running":
         return name in truth.now.working or (name in truth.now.running and _is_left(name, plan))
     if name in truth.now.running:
-        return vm["copy"]  # it runs at the other site
+        return name in truth.now.elsewhere
     return vm["state"] in ("stopped", "paused", "hibernated") and _may_rest(name, plan)
 
 

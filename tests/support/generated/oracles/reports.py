@@ -10,7 +10,7 @@ from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.repetition import read_repetition, write_repetition
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
 from fusion.chaos.faults.kinds import FaultKind
-from tests.support.generated.bounds import DELAYING, ServiceBounds, disturbed, notice_s
+from tests.support.generated.bounds import BLINDING, DELAYING, ServiceBounds, disturbed, notice_s
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.services import check_gap, check_lost_time
 from tests.support.generated.periods import Period, covers, longest_s, within
@@ -78,8 +78,9 @@ def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
     message = f"rto_s is {rto_s}; the restarted guests did not work in {stops}"
     if stops:
         findings.expect("report.rto", rto_s >= longest_s(losses) - truth.error_s, message)
-    # Behind a cut link, a guest runs on after its last sign of life.
-    if stops and not within(disturbed(truth, DELAYING), span_of(run)):
+    # Behind a cut link, a guest runs on after its last sign of life. A VRM that is away
+    # records the end of a boot only at its return.
+    if stops and not within(disturbed(truth, DELAYING | BLINDING), span_of(run)):
         findings.expect("report.rto", rto_s <= longest_s(stops) + 2 * truth.error_s, message)
 
 

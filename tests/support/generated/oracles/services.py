@@ -12,9 +12,18 @@ from tests.support.generated.bounds import (
     ServiceBounds,
     disturbed,
     notice_s,
+    without_gateway,
 )
 from tests.support.generated.findings import Findings
-from tests.support.generated.periods import Period, covers, longest_s, total_s, widened, within
+from tests.support.generated.periods import (
+    Period,
+    covers,
+    longest_s,
+    total_s,
+    widened,
+    within,
+    without,
+)
 from tests.support.generated.truth import Truth
 
 ANSWERING = ("up", "degraded")
@@ -22,15 +31,16 @@ ANSWERING = ("up", "degraded")
 _TRANSIT_S = 0.01
 
 
-def check_states(findings: Findings, truth: Truth, status: Row) -> None:
+def check_states(findings: Findings, truth: Truth, status: Row, vrm_started_s: float) -> None:
     now_s, health = status["now_s"], status["health"]["level"]
-    recently = now_s - notice_s(truth), now_s
+    recently = now_s - notice_s(truth), math.nextafter(now_s, math.inf)
+    blind, awaits_report = disturbed(truth, BLINDING), vrm_started_s > recently[0]
     for service in status["services"]:
         bounds, is_up = ServiceBounds(truth, service["name"]), service["state"] in ANSWERING
         shown = f"{service['name']} is {service['state']} at {now_s} s"
         if covers(bounds.outages(), recently):
             findings.expect("state.down", not is_up and health != "ok", f"{shown}, health {health}")
-        if not within(bounds.possible_outages() + disturbed(truth, BLINDING), recently):
+        if not (awaits_report or within(bounds.possible_outages() + blind, recently)):
             findings.expect("state.up", is_up, shown)
         for leader in (it["vm"] for it in service["leaders"]):
             if covers(truth.silences(leader), recently):
@@ -64,9 +74,8 @@ def check_gap(findings: Findings, truth: Truth, name: str, gap_s: float, span: P
     # Gaps count from the first answer of a client, and up to its last request that has ended.
     answering = truth.periods(lambda guests: not guests.reachable.isdisjoint(client.vms))
     first_s = next((from_s for from_s, to_s in answering if to_s - from_s > error_s), math.inf)
-    if (
-        least_s := longest_s(within(silences, (max(span[0], first_s), span[1] - error_s)))
-    ) > ERROR_S:
+    asked = without(silences, without_gateway(truth))
+    if (least_s := longest_s(within(asked, (max(span[0], first_s), span[1] - error_s)))) > ERROR_S:
         findings.expect("clients.least", gap_s >= least_s - truth.error_s, shown)
     if not client.members:  # the truth does not have the active member of a guest cluster
         causes = widened(silences + disturbed(truth, DELAYING | BLINDING), client.every_s, error_s)

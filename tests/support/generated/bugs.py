@@ -1,0 +1,159 @@
+"""Defects of measurements and views, each planted in the product for the time of a block."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from unittest import mock
+
+from cluster.api.worlds import forecasting, simulating
+from cluster.files import datacenter_json
+from cluster.roles.gateway.services.senders import SenderRequests
+from cluster.roles.vrm.api import observation
+from cluster.tools.chaos.services import ObservedServices
+from cluster.tools.fault_forecast import program
+from fusion.availability.services.meter import ServiceMeter
+from fusion.availability.services.silences import ClientSilences
+from fusion.availability.services.states import ServiceState
+from fusion.chaos.experiment import service_outages
+from tests.simulated.bugs.replacing import replaced
+
+Bug = AbstractContextManager[object]
+
+
+def launch_does_not_wait() -> Bug:
+    return replaced(simulating, "_wait_for_services", lambda _: lambda simulation: "")
+
+
+def moved_sender_ends_outage() -> Bug:
+    """A host that has never had an answer from a VM takes its silence for a boot."""
+    answered_at = set()
+
+    def wrong(read_host):
+        async def read(self, host, rows, time_limit_s):
+            def note(requests):
+                for row, sent_s, ended_s, answered in requests:
+                    answered_at.update([(self, host), self] if answered else [])
+                    is_excused = self in answered_at and (self, host) not in answered_at
+                    self._meter.note_traffic([(row, sent_s, ended_s, answered or is_excused)])
+
+            reader = mock.Mock(_stubs=self._stubs, _now_s=self._now_s)
+            reader._meter.note_traffic = note
+            return await read_host(reader, host, rows, time_limit_s)
+
+        return read
+
+    return replaced(SenderRequests, "_read_host", wrong)
+
+
+def unmeasured_time_is_uptime() -> Bug:
+    def wrong(at):
+        return lambda state, at_s: replace(at(state, at_s), unmeasured_s=0.0)
+
+    return replaced(ServiceState, "at", wrong)
+
+
+def verdict_ignores_unmeasured_time() -> Bug:
+    return replaced(service_outages, "_why_unknown", lambda _: lambda name, outage: "")
+
+
+def resume_forgets_open_outage() -> Bug:
+    def wrong(from_json):
+        def read(text, stored_s):
+            state = from_json(text, stored_s)
+            if not state.state.is_outage:
+                return state
+            open_s = min(state.at_s - state.since_s, state.lost_s)
+            return replace(state, at_s=stored_s, lost_s=state.lost_s - open_s)
+
+        return read
+
+    return replaced(ServiceState, "from_json", wrong)
+
+
+def skip_drops_lost_time() -> Bug:
+    def skip(meter, now_s, lasting_s):
+        meter.begin(meter.checkpoint(), now_s + lasting_s)
+
+    return replaced(ServiceMeter, "skip", lambda _: skip)
+
+
+def skip_invents_lost_time() -> Bug:
+    return replaced(ClientSilences, "skip", lambda _: lambda *_: None)
+
+
+def report_has_own_leader() -> Bug:
+    def reverse(service):
+        needs = (replace(it, vms=it.vms[::-1]) if it.led else it for it in service.needs)
+        return replace(service, needs=tuple(needs))
+
+    def wrong(init):
+        def with_other_order(self, datacenter, *others, **options):
+            services = tuple(map(reverse, datacenter.services))
+            init(self, replace(datacenter, services=services), *others, **options)
+
+        return with_other_order
+
+    return replaced(ObservedServices, "__init__", wrong)
+
+
+def metrics_keep_removed_hosts() -> Bug:
+    def wrong(census):
+        return lambda *fields: replace(census(*fields), host_rows=slice(None))
+
+    return replaced(observation, "Census", wrong)
+
+
+@contextmanager
+def partition_is_not_read_back() -> Iterator[None]:
+    """Readers are cached, so the block has caches of its own."""
+    with (
+        replaced(datacenter_json, "_with_subclasses", lambda _: lambda kind: [kind]),
+        replaced(datacenter_json, "_reader", lambda it: cache(it.__wrapped__)),
+        replaced(datacenter_json, "_reader_of_record", lambda it: cache(it.__wrapped__)),
+    ):
+        yield
+
+
+@contextmanager
+def forecast_revives_hosts() -> Iterator[None]:
+    """Another process makes the forecast, so this module takes the place of its program."""
+    with (
+        mock.patch.object(forecasting, "_PROGRAM", __name__),
+        mock.patch.dict(os.environ, PYTHONPATH=str(Path(__file__).parents[3])),
+    ):
+        yield
+
+
+def _with_history_of_hosts(present_with):
+    def present(launched, *others):
+        now = present_with(launched, *others)
+        return replace(now, before=replace(now.before, host_history=launched.host_history))
+
+    return present
+
+
+BUGS: dict[str, Callable[[], Bug]] = {
+    bug.__name__: bug
+    for bug in (
+        launch_does_not_wait,
+        moved_sender_ends_outage,
+        unmeasured_time_is_uptime,
+        verdict_ignores_unmeasured_time,
+        resume_forgets_open_outage,
+        skip_drops_lost_time,
+        skip_invents_lost_time,
+        report_has_own_leader,
+        metrics_keep_removed_hosts,
+        partition_is_not_read_back,
+        forecast_revives_hosts,
+    )
+}
+
+if __name__ == "__main__":
+    with replaced(program, "present_with", _with_history_of_hosts):
+        program.main()
