@@ -49,6 +49,9 @@ def effect_of(fault: Fault) -> str:
 #: Reason why a fault has no effect on a VM.
 NO_WORKING_GUEST = "has no guest that works"
 
+#: Reason why a fault of ports has no effect on a VM.
+OLD_PORTS = "has no ports, or its host has not received their change"
+
 #: Reasons why a fault of links has no effect on a party, and why a node is not lost entirely.
 NO_LINK = "has no link to these peers: it was removed, or runs in the same process"
 KEEPS_DISK = "keeps its disk, because no other node has all records"

@@ -12,6 +12,7 @@ from cluster.cli.terminal.options import DatacenterName, Json, percentage
 from fusion.chaos.faults.given import kind_of
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction
+from fusion.errors import InvalidInput
 
 chaos_live = typer.Typer(no_args_is_help=True)
 
@@ -180,7 +181,9 @@ def inject(
     if lasts_s and not kind.spec.has_duration:
         output.note(f"--for: ignored, since {kind} has no duration")
     if leader_of:
-        targets = [*(targets or []), by_hand.leader_target(datacenter, leader_of, kind)]
+        if targets:
+            raise InvalidInput("--leader-of: write either this or targets")
+        targets = [by_hand.leader_target(datacenter, leader_of, kind)]
     wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast

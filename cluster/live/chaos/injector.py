@@ -38,7 +38,7 @@ from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
 from cluster.programs.places import ProgramPlaces
 from cluster.runtime.faults import HealResult
-from cluster.runtime.injector import Health
+from cluster.runtime.injector import OLD_PORTS, Health
 from cluster.runtime.network import Network
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.schedule import Fault
@@ -79,7 +79,7 @@ class LiveInjector:
                 lookup,
                 self._book,
                 pending="the VRM has not changed its settings",
-                missed="is not a VM with ports",
+                missed=OLD_PORTS,
             ),
         }
         crashes, hangs = LiveRoleCrashes(lookup, self._book), LiveHangs(lookup)
@@ -150,15 +150,15 @@ class LiveInjector:
         return await self._handler(written.fault.kind).health(written)
 
     async def first_health(self, name: str) -> Health:
-        """Return the health of a new fault. One of VMs may wait for guests to work: then return
+        """Return the health of a new fault. One of VMs may wait for guests or hosts: then return
         when it has struck all, or after ``ACKNOWLEDGED_S`` of wall time.
         """
         until_s = self._clock.now() + ACKNOWLEDGED_S
         while True:
             health = await self.health(name)
-            waits = (
-                bool(health.missed)
-                and self._book.fault(name).fault.kind.spec.sort is FaultSort.GUEST
+            waits = bool(health.missed) and self._book.fault(name).fault.kind.spec.sort in (
+                FaultSort.GUEST,
+                FaultSort.PORT,
             )
             if not waits or self._clock.now() > until_s:
                 return health

@@ -67,6 +67,8 @@ class SimulatedFaults:
         name = f"fault-{self._count}"
         self._started[name] = StartedFault(name, dated, request=request), injector, inner
         until_s = dated.at_s + (GUESTS_S if fault.kind.spec.sort is FaultSort.GUEST else OTHERS_S)
+        if fault.kind.spec.sort is FaultSort.PORT:  # hosts fetch it after a heartbeat
+            until_s += self.datacenter().heartbeat_interval_s
         while (health := await self.health(name)).missed and self.clock.now() < until_s:
             await self.clock.sleep(LOOK_S)
         return name, health

@@ -10,6 +10,7 @@ from cluster.runtime.injector import (
     KEEPS_DISK,
     NO_LINK,
     NO_WORKING_GUEST,
+    OLD_PORTS,
     Health,
     health_of,
     other_ends,
@@ -83,9 +84,8 @@ class SimulatedInjector:
         if fault.kind.spec.sort is FaultSort.GUEST:
             return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
         struck = [target for target in fault.targets if self._is_struck(under_way, target)]
-        health = health_of(
-            fault, struck, NO_LINK if fault.kind.spec.of_links else "shows no effect"
-        )
+        why = OLD_PORTS if fault.kind.spec.sort is FaultSort.PORT else "shows no effect"
+        health = health_of(fault, struck, NO_LINK if fault.kind.spec.of_links else why)
         if health.acting and (kept := under_way.kept):
             missed = tuple(dict.fromkeys((*health.missed, *kept)))
             return Health(True, f"{', '.join(struck)} is dead; {kept[0]} {KEEPS_DISK}", missed)

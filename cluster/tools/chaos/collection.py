@@ -46,8 +46,8 @@ from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.reaction_times import alarmed_after_s
 from fusion.chaos.experiment.service_outages import (
     service_outcomes,
+    with_doubts,
     with_final_gauges,
-    with_unused_traffic,
 )
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import FusionError
@@ -111,7 +111,7 @@ async def collect_run(
     outcomes.update({key: after_s for key, after_s in first_s.items() if after_s is not None})
     services = await observer.service_results(lasts_s)
     if services:
-        services = with_unused_traffic(services, observer.datacenter.services, run)
+        services = with_doubts(services, observer.datacenter, run)
         looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))

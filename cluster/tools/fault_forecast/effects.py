@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.tools.fault_forecast.instants import FaultInstants
 from fusion.availability.services.outages import Outage
@@ -100,7 +100,11 @@ def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:
 def service_effects(run: Run, course: FaultInstants) -> Iterator[ServiceEffect]:
     """Yield the effect on each service that loses time, or is degraded."""
     for service in run.services:
-        steps = service.at_worst.steps
+        # The run ends early once nothing changes any more, so an open outage goes on.
+        steps = [
+            replace(step, to_s=course.end_s) if step.to_s >= run.looks[-1].at_s else step
+            for step in service.at_worst.steps
+        ]
         outage = Outage(tuple(step for step in steps if step.to_s > course.began_s))
         lost_s = outage.within(course.began_s, course.end_s)
         stuck = outage.within(course.healed_s - 2.0, course.healed_s - 1.0)

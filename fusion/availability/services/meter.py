@@ -76,8 +76,9 @@ class ServiceMeter:
             delay_s = max(UNCONFIRMED_S, limit_s + max(late_s, SLACK_S + delay_s))
         #: A silence is known at most this long after it began.
         self.delay_s = delay_s
-        #: Time within which all clients have asked.
-        self.warm_up_s = WARM_UP_S + max((it.every_s for it in self._clients.values()), default=0.0)
+        every_s = max((it.every_s for it in self._clients.values()), default=0.0)
+        #: Time within which all clients have asked, but for very slow ones.
+        self.warm_up_s = WARM_UP_S + min(every_s, LONGEST_WAIT_S)
         self._tracker = ServiceTracker(services)
         self._settled: dict[str, ServiceState] = {}
         self._by_clients: dict[str, ClientSilences] = {}
@@ -113,6 +114,14 @@ class ServiceMeter:
         for row, sent_s, ended_s, answered in requests:
             if client := self._clients.get(row):
                 self._by_clients[client.vm].note(sent_s, ended_s, answered)
+
+    def note_active(self, members: Sequence[str], vm: str, at_s: float) -> None:
+        """Note that ``vm`` has answered for the guest cluster of ``members``."""
+        known = self._tracker.active_members.get(vm, [])
+        if not known or known[-1][1] != vm:
+            settled = [each for each in known if each[0] < self.history.settled_s]
+            known = [*settled[-1:], *known[len(settled) :], (at_s, vm)]
+            self._tracker.active_members |= dict.fromkeys(members, known)
 
     def note_traffic(self, requests: Iterable[Request]) -> None:
         """Note requests of ``pairs``."""

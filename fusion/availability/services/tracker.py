@@ -34,6 +34,8 @@ class ServiceTracker:
         self.launched_s = -math.inf
         #: Instants before which services are not measured, by their names.
         self.measured_from_s: Mapping[str, float] = {}
+        #: Active member of the guest cluster of a VM, each from an instant on. It is the leader.
+        self.active_members: dict[str, list[tuple[float, str]]] = {}
         self._services = [
             (service, frozenset(service.asked), {each.service for each in service.groups} - {""})
             for service in in_order(services)
@@ -47,14 +49,17 @@ class ServiceTracker:
         troubled = set[str]()
         for service, asked, needed in self._services:
             state = states[service.name]
-            is_well = state.state is State.UP and troubled.isdisjoint(needed)
+            switches_s = self._switches_s(asked, from_s) if self.active_members else ()
+            is_well = state.state is State.UP and troubled.isdisjoint(needed) and not switches_s
             if is_well and silences.keys().isdisjoint(asked):
                 continue
             troubled.add(service.name)
             ours = {key: silences[key] for key in asked if key in silences}
             others = {name: (states[name], *found.get(name, ())) for name in needed}
             first_s = max(from_s, self.measured_from_s.get(service.name, from_s))
-            instants_s = sorted({first_s, self.launched_s, *_edges_s(service, ours, others)})
+            instants_s = sorted(
+                {first_s, self.launched_s, *switches_s, *_edges_s(service, ours, others)}
+            )
             changed = []
             for at_s in (at_s for at_s in instants_s if first_s <= at_s < to_s):
                 before = state.at(at_s)
@@ -63,6 +68,15 @@ class ServiceTracker:
             if changed:
                 found[service.name] = changed
         return found
+
+    def _switches_s(self, asked: frozenset[Asked], from_s: float) -> set[float]:
+        switches = (each for vm, _ in asked for each in self.active_members.get(vm, ()))
+        return {at_s for at_s, _ in switches if at_s >= from_s}
+
+    def _preferred(self, leader: str, at_s: float) -> tuple[str, ...]:
+        """Return the VMs that lead before any other if they answer, the first one first."""
+        active = [vm for from_s, vm in self.active_members.get(leader, ()) if from_s <= at_s]
+        return (*active[-1:], *([leader] if at_s >= self.launched_s else []))
 
     def _next(
         self, service: ServiceSpec, before: ServiceState, silences: Silences, others: Changes
@@ -79,7 +93,7 @@ class ServiceTracker:
         answers = [
             _of_service(state_at(others[group.service], at_s))
             if group.service
-            else _of_vms(group, silent_s, at_s, leader, keeps_lead=not is_launching)
+            else _of_vms(group, silent_s, at_s, leader, self._preferred(leader, at_s))
             for group, leader in zip(groups, before.leaders or [""] * len(groups), strict=True)
         ]
         needs = range(len(service.needs))
@@ -128,15 +142,14 @@ def _of_vms(
     silent_s: Mapping[Asked, float],
     at_s: float,
     leader: str,
-    *,
-    keeps_lead: bool,
+    preferred: Sequence[str],
 ) -> _Answers:
     """Return the answers of a group. ``silent_s`` has the beginnings of all present silences."""
     since_s = {vm: silent_s[vm, group.over] for vm in group.vms if (vm, group.over) in silent_s}
     up = [vm for vm in group.vms if vm not in since_s]
     still_asked = [vm for vm, from_s in since_s.items() if at_s < from_s + group.takeover_s]
-    if group.led and up and leader not in still_asked and not (keeps_lead and leader in up):
-        leader = up[0]
+    if group.led and up and leader not in still_asked:
+        leader = next((vm for vm in preferred if vm in up), up[0])
     if not up or len(up) < group.least:
         return _Answers(0.0, True, tuple(since_s), leader)
     share = float(leader in up) if group.led else len(up) / (len(up) + len(still_asked))

@@ -294,6 +294,8 @@ class ServiceResult:
     unmeasured_s: float = 0.0
     unmeasured: tuple[Step, ...] = ()
     leaders: tuple[ServiceLeader, ...] = ()
+    #: Longest outage that its requests may miss, if they are far apart; otherwise 0.
+    missable_s: float = 0.0
 
     @property
     def at_worst(self) -> Outage:

@@ -234,6 +234,8 @@ def _hosting(
         raise NotFound(f"the guest cluster {vm} has no active member")
     if not host_of.get(vm):
         raise NotFound(f"the VM {vm} is on no host")
+    if host_of[vm] not in parties.names[PartyRole.HOST]:
+        raise NotFound(f"{vm} runs on {host_of[vm]}, which is no host of this site")
     return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])
 
 

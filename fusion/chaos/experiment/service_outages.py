@@ -7,12 +7,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
+from fusion.availability.services.clients import frequent
 from fusion.availability.services.outages import Outage, Step
-from fusion.availability.services.spec import ServiceSpec, in_order
+from fusion.availability.services.silences import LONGEST_WAIT_S, Asked
+from fusion.availability.services.spec import in_order
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import Changes
 from fusion.chaos.experiment.evidence import Measurement, Run, ServiceLeader, ServiceResult
+from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.formatting import FigureKey, format_seconds
+from fusion.chaos.experiment.spec import Condition
+from fusion.spec import Datacenter
 
 SERVICE_GAUGE = "service_up_share"
 
@@ -79,21 +84,37 @@ def exact_looks(run: Run, pattern: str) -> tuple[Measurement, ...]:
     return with_final_gauges(looks, run.services, [pattern])
 
 
-def with_unused_traffic(
-    results: Sequence[ServiceResult], services: Sequence[ServiceSpec], run: Run
+def with_doubts(
+    results: Sequence[ServiceResult], datacenter: Datacenter, run: Run
 ) -> tuple[ServiceResult, ...]:
-    """Return ``results``; those are unknown that depend on traffic without a request in ``run``."""
+    """Return ``results`` with the doubts about traffic and probes that send seldom, or never."""
     used = {each.traffic for each in run.traffic if each.requests}
-    unused: dict[str, str] = {}  # by service
-    for service in in_order(services):
-        names = (unused[it.service] if it.service else it.over for it in service.groups)
-        unused[service.name] = next((name for name in names if name and name not in used), "")
-    return tuple(
-        replace(each, unknown=f"no request of {unused[each.name]} ended during the run")
-        if unused[each.name] and not each.unknown
-        else each
-        for each in results
-    )
+    every_s = {(each.vm, ""): each.every_s for each in frequent(datacenter.clients)}
+    every_s |= {(it.receiver, it.traffic): it.every_s for it in datacenter.traffic.requests}
+    asked: dict[str, tuple[Asked, ...]] = {}  # by service, also through those that it needs
+    for service in in_order(datacenter.services):
+        others = (key for group in service.groups for key in asked.get(group.service, ()))
+        asked[service.name] = tuple(dict.fromkeys((*service.asked, *others)))
+
+    def doubted(result: ServiceResult) -> ServiceResult:
+        keys = asked[result.name]
+        unused = next((over for _, over in keys if over and over not in used), "")
+        longest_s = max((every_s.get(key, 0.0) for key in keys), default=0.0)
+        return replace(
+            result,
+            unknown=result.unknown or (unused and f"no request of {unused} ended during the run"),
+            missable_s=longest_s if longest_s > LONGEST_WAIT_S else 0.0,
+        )
+
+    return tuple(map(doubted, results))
+
+
+def missable_s(condition: Condition, run: Run) -> float:
+    """Return the longest outage that the requests behind a figure of services may have missed."""
+    if FIGURES[condition.figure].by is not FigureScope.SERVICE:
+        return 0.0
+    ours = (each for each in run.services if fnmatchcase(each.name, condition.pattern or "*"))
+    return max((each.missable_s for each in ours), default=0.0)
 
 
 def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator[tuple[str, float]]:

@@ -29,7 +29,7 @@ from fusion.chaos.experiment.formatting import (
 )
 from fusion.chaos.experiment.lasting_outages import lasting_outage, least_of_services
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
-from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks
+from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 
 #: Modes that cover the time before the first fault, and modes that cover the end.
@@ -240,6 +240,10 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         condition = hypothesis.condition
         at_end = hypothesis.when in AT_END
         missing = missing_requests(condition, run) or unanswered(condition, run, at_end=at_end)
+        is_over_time = hypothesis.when in (When.CONTINUOUS, When.ON_CHAOS)
+        rare_s = missable_s(condition, run) if is_over_time else 0.0
+        if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
+            missing = missing or _too_rare(rare_s)
         if missing:
             return finding(INCONCLUSIVE, f"{UNMEASURED}: {missing}.")
         passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
@@ -286,11 +290,20 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         return Finding(condition, INCONCLUSIVE, sentence, None, beside)
     sentence = format_outcome(shown, condition)
     if condition.comparison.holds(value, condition.bound):
+        rare_s = missable_s(condition, run)
+        most = value + rare_s * (len(run.faults) + len(run.orders))  # each may hide an outage
+        if not condition.comparison.holds(most, condition.bound):
+            sentence = f"{UNMEASURED}: {_too_rare(rare_s)}."
+            return Finding(condition, INCONCLUSIVE, sentence, value, beside)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {figure.shown_bare(beside)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
+
+
+def _too_rare(every_s: float) -> str:
+    return f"its requests are {format_seconds(every_s)} apart, and may have missed an outage"
 
 
 def _decides(condition: Condition, least: float) -> bool:

@@ -187,6 +187,16 @@ def test_the_leader_stays_in_forecasts_and_saved_states(tmp_path):
         )
 
 
+def test_a_forecast_ends_no_outage_of_a_deleted_vm():
+    with Datacenter.simulate(
+        PAIR | {"services": [{"name": "data", "needs": [{"any": "db-1"}]}]}
+    ) as dc:
+        dc.vms["db-1"].stop("force")
+        dc.vms["db-1"].delete()
+        (data,) = dc.forecast("host_crash", "h3").services
+        assert (data.down_already, data.lost_s) == (True, None)
+
+
 def test_faults_follow_the_leader(experiment):
     aim = {"targets": {"leader_of": "data"}}
     faults = [{"kind": "host_crash", "lasts": 18, **aim}, {"kind": "guest_hang", "at": 17, **aim}]
@@ -244,6 +254,40 @@ def test_traffic_without_a_request_is_no_evidence(experiment):
     faults = [{"kind": "partition", "targets": "h1", "peers": "h2", "lasts": 3}]
     found = experiment(source, duration=5, faults=faults, expectations=["service_lost_s <= 1s"])
     assert found.verdict.judgement == "inconclusive"
+
+
+@pytest.mark.parametrize(("every_s", "first"), [(5, "pass"), (6, "inconclusive")])
+def test_rare_requests_prove_only_wide_bounds(experiment, every_s, first):
+    source = APART | {"traffic": [SHOP["traffic"][0] | {"every": every_s}]}
+    faults = [{"kind": "host_hang", "targets": "h3", "lasts": 2}]
+    found = experiment(
+        source,
+        duration=10,
+        faults=faults,
+        hypotheses=[{"that": "service_up_share >= 100%", "when": "continuous"}],
+        expectations=["service_lost_s <= 5s", "service_lost_s <= 6s"],
+    )
+    assert [each.judgement for each in found.verdict.findings] == [first, first, "pass"]
+
+
+def test_an_experiment_with_several_services_repeats_exactly(experiment):
+    source = PAIR | {"services": [{"name": it, "needs": [{"all": "db-*"}]} for it in "abcdefgh"]}
+    keys = {"duration": 4, "expectations": ["violations == 0"]}
+    faults = [{"kind": "host_hang", "targets": "h*", "lasts": 3}]
+    assert len({experiment(source, faults=faults, **keys).digest for _ in range(2)}) == 1
+
+
+def test_the_active_member_of_a_guest_cluster_leads():
+    cluster = {"name": "orders", "vms": ["db-1", "db-2"], "volume": {"size": "1GiB", "thin": False}}
+    source = PAIR | {"guest_clusters": [cluster], "clients": [{"guest_cluster": "orders"}]}
+    with Datacenter.simulate(source) as dc:
+        leaders = []
+        for _ in range(2):
+            dc.run(15)
+            (active,) = (it.vm for it in dc.guest_clusters["orders"].members if it.role == "active")
+            leaders.append((dc.services["data"].leader, active))
+            dc.guest_clusters["orders"].switch()
+        assert sorted(leaders) == [("db-1", "db-1"), ("db-2", "db-2")]
 
 
 def test_a_hang_between_two_slow_heartbeats_is_unmeasured():

@@ -44,6 +44,14 @@ def verdict_of(folder: Path, datacenter: dict[str, Any], **keys: object) -> Verd
     [
         (PACKED, [fault("partition", "cna-1", peers="cna-2")], "in the same process"),
         (PACKED, [fault("partition", "cna-1", peers="vrm")], ""),
+        *(
+            (
+                {"networks": {}},
+                [fault("partition", host, 0, peers="vrm", lasts=6), fault("closed_port", "web-1")],
+                reason,
+            )
+            for host, reason in (("cna-1", "has not received"), ("cna-2", ""))
+        ),
         (PAIRED, [fault("vrm_node_loss", "vrm-*")], "vrm-2 keeps its disk"),
         (PAIRED, [fault("vrm_node_loss", "vrm-2")], ""),
         *(

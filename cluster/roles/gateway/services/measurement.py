@@ -62,6 +62,12 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
         self.meter = ServiceMeter(self.services, self.facts.clients, self.requests, late_s)
         self._senders = SenderRequests(self.meter, self.network, lambda: self.facts.now_s)
         self._stubs = Stubs(self.network, ServiceReportsStub)
+        #: Members of guest clusters with one active member, by the rows of their clients.
+        self._members = {
+            row: each.members
+            for row, each in enumerate(self.facts.clients)
+            if each.members and not each.together
+        }
         self._position = 0  # in the log of the clients
         self._checked_s, self._has_stalled = self.clock.now(), False
         self._unstored: list[str] = []
@@ -124,10 +130,14 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
     def read_history(self, request: pb.ReadServiceHistoryRequest) -> pb.ReadServiceHistoryResponse:
         part = self.meter.history.since(request.from_s)
         states = (each for own in part.changes.values() for each in own)
+        silent = list(dict.fromkeys(vm for each in states for vm in each.silent))
+        sums = checksums(self.services) if request.from_s == -math.inf else {}
         return pb.ReadServiceHistoryResponse(
             history=changes_to_message(part) if self.meter.history.states else None,
-            hosts={vm: self._host_of(vm) for each in states for vm in each.silent},
-            checksums=checksums(self.services) if request.from_s == -math.inf else None,
+            silent_vm=silent,
+            host=map(self._host_of, silent),
+            service=sums.keys(),
+            checksum=sums.values(),
             delay_s=self.meter.delay_s,
         )
 
@@ -172,6 +182,15 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
         new, self._position = self.facts.attempts_since(self._position), self.facts.position
         columns = new["client"], new["sent_s"], new["ended_s"], new["outcome"] == Outcome.ANSWERED
         self.meter.note_clients(zip(*(column.tolist() for column in columns), strict=True))
+        for row, members in self._members.items():
+            for answer in new[columns[-1] & (new["client"] == row)][-1:]:
+                self._note_active(members, int(answer["vm_number"]), float(answer["ended_s"]))
+
+    def _note_active(self, members: Sequence[str], vm_number: int, at_s: float) -> None:
+        for vm in members:
+            location = self.locations.last_location(vm)
+            if location is not None and location.vm_number == vm_number:
+                self.meter.note_active(members, vm, at_s)
 
     def _store(self, changed: Iterable[str]) -> None:
         names, self._unstored = dict.fromkeys((*self._unstored, *changed)), []

@@ -33,8 +33,9 @@ class PortMistakes:
         core.hooks.port_in_effect.answer_with(self._altered)
 
     def strikes(self, vm: str) -> bool:
-        """Return whether there is a VM of that name with a mistake."""
-        return vm in self.by_vm and self._core.inventory.vm_named(vm) is not None
+        """Return whether there is a VM of that name with a mistake that its host has received."""
+        found = self._core.inventory.vm_named(vm)
+        return vm in self.by_vm and found is not None and not self._ports.is_unsent(found)
 
     def replace(self, mistakes: Mapping[str, PortMistake]) -> None:
         """Replace all mistakes. Hosts of the VMs concerned get their ports again."""

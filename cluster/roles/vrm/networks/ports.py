@@ -49,6 +49,7 @@ class Ports:
         self._states_of = states_of
         self._hooks = core.hooks
         self._of_vm: dict[int, tuple[Port, ...]] = {}
+        self._unsent: set[int] = set()  # VMs whose hosts have yet to fetch a change
         self._changed: dict[int, int] = {}  # revision of the last change, by VM
         self._cards: dict[int, tuple[Vnic, ...]] = {}  # for which the ports were made
         self._dynamic: dict[int, None] = {}  # VMs with ports that end with their run
@@ -210,6 +211,7 @@ class Ports:
     def message(self, vm: Vm) -> pb.VmPorts:
         """Return the ports of ``vm``, which starts or migrates, for its host."""
         self._update(release=False)
+        self._unsent.discard(vm.number)
         if vm.state is not VmState.MIGRATING:
             self._write(self._fitted([vm], on=True, again=True), revision=0)
         return pb.VmPorts(
@@ -222,6 +224,7 @@ class Ports:
         """Yield all ports of those of ``vms`` of which one has changed after ``revision``."""
         self._update(release=False)
         for number in vms:
+            self._unsent.discard(number)
             if self._changed.get(number, 0) > revision and number in self._inventory.vms:
                 yield from self._messages(self._inventory.vms[number])
 
@@ -252,9 +255,14 @@ class Ports:
             self._of_vm[vm.number] = ports
             self._write(self._fitted([vm], on=not _is_off(vm)) or [(vm, ports)])
 
-    def send_again(self, vms: Iterable[Vm]) -> None:
+    def send_again(self, vms: Sequence[Vm]) -> None:
         """Send the ports of ``vms`` to their hosts, in a new revision."""
         self._write([(vm, self.of(vm)) for vm in vms])
+        self._unsent.update(vm.number for vm in vms)
+
+    def is_unsent(self, vm: Vm) -> bool:
+        """Return whether the host of ``vm`` has not fetched its ports since ``send_again``."""
+        return vm.host is not None and vm.number in self._unsent
 
     def rebind(self) -> None:
         """Make or remove ports after the binding of a port group has changed."""
