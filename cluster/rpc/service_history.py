@@ -33,8 +33,8 @@ class HistoryReader:
             self.was_answered = False
             return self.history.interrupt()
         self.was_answered, self.delay_s = True, reply.delay_s
-        self.hosts.update(zip(reply.silent_vm, reply.host, strict=True))
-        self.checksums.update(zip(reply.service, reply.checksum, strict=True))
+        self.hosts.update(reply.hosts)
+        self.checksums.update(reply.checksums)
         if not reply.HasField("history"):
             return self.history.interrupt()
         return self.history.add(changes_from_message(reply.history))

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import grpc
 
+from cluster.simulated.network.encoding import encode
 from cluster.simulated.network.exchange import OK, Exchange, Metadata, StatusCode
 from cluster.simulated.network.serving import as_metadata
 
@@ -204,7 +205,7 @@ class _StreamRequest(_Call):
             raise asyncio.InvalidStateError("RPC already finished.")
         if self._half_closed:
             raise asyncio.InvalidStateError('RPC is half closed after calling "done_writing".')
-        await self._exchange.client_write(self._serialise(request) if self._serialise else request)
+        await self._exchange.client_write(encode(self._serialise, request))
         if self.done():
             failure = self._failure()
             if failure is not None:
@@ -264,7 +265,7 @@ class _UnaryRequestMethod(_Method):
         compression: Any = None,
     ) -> Any:
         exchange = self._channel.exchange(self, timeout, metadata, wait_for_ready)
-        message = self._serialise(request) if self._serialise else request
+        message = encode(self._serialise, request)
         exchange.client_open(message, half_close=True)
         return self.call(exchange, self._deserialise)
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import grpc
 
+from cluster.simulated.network.encoding import encode
 from cluster.simulated.network.exchange import OK, Exchange, Metadata, StatusCode
 from cluster.simulated.time.party import PARTY
 
@@ -199,9 +200,7 @@ class CallContext(grpc.aio.ServicerContext):  # type: ignore[type-arg]
             self._exchange.server_finish((code, details, self._trailing), last)
 
     def _serialise(self, message: Any) -> bytes:
-        serialise = self._handler.response_serializer
-        encoded: bytes = serialise(message) if serialise else message
-        return encoded
+        return encode(self._handler.response_serializer, message)
 
     async def send_initial_metadata(self, initial_metadata: Any) -> None:
         self._exchange.server_send_initial(as_metadata(initial_metadata))

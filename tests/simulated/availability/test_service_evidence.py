@@ -270,13 +270,6 @@ def test_rare_requests_prove_only_wide_bounds(experiment, every_s, first):
     assert [each.judgement for each in found.verdict.findings] == [first, first, "pass"]
 
 
-def test_an_experiment_with_several_services_repeats_exactly(experiment):
-    source = PAIR | {"services": [{"name": it, "needs": [{"all": "db-*"}]} for it in "abcdefgh"]}
-    keys = {"duration": 4, "expectations": ["violations == 0"]}
-    faults = [{"kind": "host_hang", "targets": "h*", "lasts": 3}]
-    assert len({experiment(source, faults=faults, **keys).digest for _ in range(2)}) == 1
-
-
 def test_the_active_member_of_a_guest_cluster_leads():
     cluster = {"name": "orders", "vms": ["db-1", "db-2"], "volume": {"size": "1GiB", "thin": False}}
     source = PAIR | {"guest_clusters": [cluster], "clients": [{"guest_cluster": "orders"}]}

@@ -11,8 +11,10 @@ from functools import cache
 
 import pytest
 
+from cluster.rpc.v1.services_pb2 import ReadServiceHistoryResponse
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import VRM
+from cluster.simulated.network.encoding import encode
 from cluster.simulated.network.wires import Quality
 from cluster.simulated.runs.run import run
 from cluster.simulated.world.world import SimulatedWorld
@@ -81,3 +83,9 @@ def test_two_seeds_are_two_runs(packed: bool) -> None:
     first = played(7, packed)
     assert first == play(7, packed)
     assert first["digest"] != play(8, packed)["digest"]
+
+
+def test_messages_with_maps_have_one_encoding() -> None:
+    message = ReadServiceHistoryResponse(checksums={f"service-{k}": k for k in range(20)})
+    encoded = encode(ReadServiceHistoryResponse.SerializeToString, message)
+    assert encoded == message.SerializeToString(deterministic=True)

@@ -130,14 +130,10 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
     def read_history(self, request: pb.ReadServiceHistoryRequest) -> pb.ReadServiceHistoryResponse:
         part = self.meter.history.since(request.from_s)
         states = (each for own in part.changes.values() for each in own)
-        silent = list(dict.fromkeys(vm for each in states for vm in each.silent))
-        sums = checksums(self.services) if request.from_s == -math.inf else {}
         return pb.ReadServiceHistoryResponse(
             history=changes_to_message(part) if self.meter.history.states else None,
-            silent_vm=silent,
-            host=map(self._host_of, silent),
-            service=sums.keys(),
-            checksum=sums.values(),
+            hosts={vm: self._host_of(vm) for each in states for vm in each.silent},
+            checksums=checksums(self.services) if request.from_s == -math.inf else None,
             delay_s=self.meter.delay_s,
         )
 
