@@ -117,7 +117,7 @@ def rows(
     comparisons: Sequence[BranchComparison],
 ) -> tuple[list[Sequence[ComparedFigure]], list[FigureKey]]:
     """Return the figures in which any branch differs, each for all branches, and those in which
-    none does.
+    none does. Unmeasured time is left out if there is none.
     """
     differing, same = list[Sequence[ComparedFigure]](), list[FigureKey]()
     found = [{figure.key: figure for figure in each.figures} for each in comparisons]
@@ -125,7 +125,7 @@ def rows(
         row = [each.get(key, ComparedFigure(key, None, None)) for each in found]
         if any(figure.differs for figure in row):
             differing.append(row)
-        else:
+        elif key.figure != "service_unmeasured_s" or any(figure.original for figure in row):
             same.append(key)
     return differing, same
 

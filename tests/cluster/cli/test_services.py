@@ -7,7 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from cluster.cli.chaos import by_hand
+from cluster.rpc.services import add_services
 from cluster.rpc.v1 import services_pb2 as pb
+from cluster.rpc.v1.services_pb2_grpc import ServicesServicer
 from tests.support.cli_output import Fusion
 from tests.support.cli_vrm import ServedVrm, a_run
 
@@ -18,7 +21,12 @@ SILENT = [pb.Service.SilentVm(vm=f"db-{k}", host="cna-01" if k < 3 else "") for 
 def served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ServedVrm]:
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     monkeypatch.setenv("COLUMNS", "100")
-    with ServedVrm() as server:
+
+    class Services(ServicesServicer):
+        async def ListServices(self, request, context):
+            return pb.ListServicesResponse(services=server.vrm.services)
+
+    with ServedVrm(add_others=lambda it: add_services(it, Services())) as server:
         a_run("demo", server.port, tmp_path / "run-1")
         yield server
 
@@ -69,3 +77,19 @@ def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion) -> None
     ]
     rows = fusion("status", "--json").document["services"]
     assert [(row["leader"], row["unmeasured_s"]) for row in rows] == [("db-2", 0), (None, 4)]
+
+
+@pytest.mark.parametrize(("kind", "target"), [("guest_hang", "db-2"), ("partition", "cna-01")])
+def test_a_fault_targets_the_leader_or_its_host(kind, target, served, fusion, monkeypatch) -> None:
+    leaders = [pb.Service.Leader(group="primary db-*", vm="db-2", host="cna-01")]
+    served.vrm.services = [
+        pb.Service(name="data", state=pb.SERVICE_STATE_UP, leaders=leaders),
+        pb.Service(name="web", state=pb.SERVICE_STATE_UP),
+        pb.Service(name="idle"),
+    ]
+    injected = []
+    monkeypatch.setattr(by_hand, "inject", lambda _, fault, json: injected.append(fault.targets))
+    for service in ("web", "idle", "other"):
+        assert fusion("chaos", "inject", kind, "--leader-of", service).code == 2
+    fusion("chaos", "inject", kind, "--leader-of", "data")
+    assert injected == [(target,)]

@@ -114,7 +114,11 @@ def test_no_counter_is_shown_as_it_is_but_the_time_that_services_have_lost() -> 
     for panel in panels():
         for target in panel.get("targets", ()):
             raw = re.findall(r"(\w+_total)\{[^}]*\}(?!\[)", target["expr"])
-            assert set(raw) <= {"fusion_service_lost_seconds_total", "fusion_node_takeovers_total"}
+            assert set(raw) <= {
+                "fusion_service_lost_seconds_total",
+                "fusion_service_unmeasured_seconds_total",
+                "fusion_node_takeovers_total",
+            }
 
 
 def test_a_selection_is_offered_only_where_every_panel_follows_it() -> None:
