@@ -21,7 +21,7 @@ from fusion.hosts.memory.sharing import LinkedMemory
 from fusion.spec import HostSpec, VmSpec
 from fusion.storage.load_guests import NO_DISK, GuestDisks
 from fusion.vms.guest.workload import WorkloadBank
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, FaultyGuest, GuestFault
+from fusion.vms.guest_faults.faults import FaultyGuest, GuestFault
 from fusion.vms.rules import check, value_violations
 from fusion.vms.states import ON_HOST, TRANSITIONS, VmAction, VmState, next_state, vm_id
 
@@ -234,9 +234,13 @@ class Domains:
 
         A guest that hangs or has crashed does not work again before it boots.
         """
-        if self.faulty and guest is Guest.WORKING:
+        if self.faulty:
             key = int(self.vms.host_row[row]), int(self.vms.number[row])
-            if key in self.faulty:
+            left_s = float(self.vms.timer_s[row]) - self.now_s
+            if key in self.faulty and self.vms.guest[row] == Guest.HUNG and 0 < left_s < math.inf:
+                # Otherwise regular pauses, as for copies to another site, would hide a hang.
+                self.faulty[key] = replace(self.faulty[key], undetected_s=left_s)
+            if key in self.faulty and guest is Guest.WORKING:
                 guest, lasting_s = _phase_of(self.faulty[key])
         self.vms.state[row], self.vms.guest[row] = CODE_OF[state], guest
         self.vms.timer_s[row] = self.now_s + lasting_s
@@ -310,4 +314,4 @@ def _phase_of(faulty: FaultyGuest) -> tuple[Guest, float]:
     crashed = faulty.fault is GuestFault.CRASH
     if faulty.detected:
         return Guest.IDLE if crashed else Guest.HUNG, math.inf
-    return Guest.HUNG, 0.0 if crashed else HANG_DETECTED_S
+    return Guest.HUNG, 0.0 if crashed else faulty.undetected_s

@@ -36,6 +36,8 @@ class FaultyGuest:
 
     fault: GuestFault
     detected: bool
+    #: Time for which a hanging guest has yet to execute until its host detects that.
+    undetected_s: float = HANG_DETECTED_S
 
 
 @dataclass(frozen=True, slots=True)
