@@ -107,7 +107,7 @@ class Registry(registry_pb2_grpc.RegistryServicer):
             self.lost(host)
         host.session, host.sequence = session, sequence
         self.core.inventory.host_states.apply_event(host, HostEvent.REGISTERED)
-        self.core.inventory.host_figures.last_report_s[host.row] = self.core.clock.now()
+        self.reports.note_registration(host)
         self.detector.watch(host.row, self.core.clock.now())
         if host.state is HostState.INITIALISING and first:
             self._admit(host)

@@ -29,6 +29,9 @@ _ON_HOST[[VM_STATES[state] for state in ON_HOST]] = True
 
 _CONNECTED = (HostState.NORMAL, HostState.MAINTENANCE)
 
+#: Share of a heartbeat interval within which the reports arrive that a cut link has held back.
+_TOGETHER = 0.5
+
 
 @dataclass(slots=True, eq=False)
 class _CachedReport:
@@ -69,6 +72,7 @@ class Reports:
     def __post_init__(self) -> None:
         self._cached: dict[str, _CachedReport] = {}  # by the first host of the report
         self._strays: set[tuple[int, int]] = set()  # (host row, VM number) that were reported
+        self._last_gaps: dict[int, tuple[float, float]] = {}  # between reports, by host row
 
     def apply_repeated(self, report: registry_pb2.ReportRequest) -> list[float] | None:
         """Apply a report that differs from the last one of its hosts by its figures alone.
@@ -128,13 +132,24 @@ class Reports:
         self.core.inventory.usage.take_hosts(rows, which, message)
         return self._heartbeats(rows, [host.state in _CONNECTED for host in found])
 
+    def note_registration(self, host: Host) -> None:
+        """Count a registration as a report."""
+        last_s, now_s = self.core.inventory.last_report_s(host), self.core.clock.now()
+        self.core.inventory.host_figures.last_report_s[host.row] = now_s
+        if 0 <= last_s < now_s - _TOGETHER * self.core.interval_s:
+            self._last_gaps[host.row] = last_s, now_s
+
     def _heartbeats(self, rows: Sequence[int], connected: Sequence[bool]) -> list[float]:
         """Record heartbeats; return the time since the last one of each connected host."""
         last_report_s, now_s = self.core.inventory.host_figures.last_report_s, self.core.clock.now()
-        gaps_s = []
+        gaps_s, together_s = [], _TOGETHER * self.core.interval_s
         for row, counts in zip(rows, connected, strict=True):
             last_s = last_report_s.item(row)
             last_report_s[row] = now_s
+            if not counts and row in self._last_gaps:  # the report completes a registration
+                self._last_gaps[row] = self._last_gaps[row][0], now_s
+            elif 0 <= last_s < now_s - together_s:
+                self._last_gaps[row] = last_s, now_s
             if counts and last_s >= 0:
                 gaps_s.append(now_s - last_s)
         self.detector.record_heartbeat(rows[0] if len(rows) == 1 else integers(rows), now_s)
@@ -254,10 +269,20 @@ class Reports:
             why = "it ended while it was unknown" if doubted else "it stopped without a request"
             message = f"VM {vm.title} is no longer on {host.name}: {why}"
             self.core.events.emit_about(vm, Severity.WARNING, "vm.halted", message, host=host)
-        last_seen_s = self.core.inventory.last_report_s(host)
+        last_seen_s = self._earlier_report_s(host)
         self.core.operations.observe(vm, state)
         if state is VmState.STOPPED and not self.core.operations.starting(vm):
             self.halted(host, vm, last_seen_s)
+
+    def _earlier_report_s(self, host: Host) -> float:
+        """Return the instant of the last report before those that have just arrived.
+
+        The report that lacks a VM is no sign of its life.
+        """
+        gap = self._last_gaps.get(host.row)
+        if gap and self.core.clock.now() - gap[1] <= _TOGETHER * self.core.interval_s:
+            return gap[0]
+        return self.core.inventory.last_report_s(host)
 
     def _adopt(self, vm: Vm, host: Host, state: VmState) -> None:
         self.core.inventory.assignments.adopt(vm, host)
