@@ -10,10 +10,12 @@ from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from tests.support.generated.periods import Period, widened, within
 from tests.support.generated.truth import ALWAYS, Guests, Truth
 
-#: Longest interval of the requests by which generated services are measured, and their time limit.
-INTERVAL_S, TIME_LIMIT_S = 1.0, 2.0
-#: Documented error of an outage: it can be measured this much too long, or be unseen if shorter.
-ERROR_S = INTERVAL_S + TIME_LIMIT_S
+#: Longest interval of the clients by which services are measured.
+INTERVAL_S = 1.0
+#: That interval with the usual time limit of requests.
+ERROR_S = INTERVAL_S + 2.0
+#: An answer that is this late counts as missing, whatever the time limit of its request.
+_OVERDUE_S = 5.0
 
 
 def _kinds(*sorts: FaultSort, of: tuple[PartyRole, ...] = ()) -> frozenset[FaultKind]:
@@ -38,14 +40,27 @@ def interval_s(truth: Truth) -> float:
     return max(intervals_s, default=INTERVAL_S)
 
 
+def retry_s(truth: Truth) -> float:
+    """Return the time by which an outage can be measured too long: until the next request."""
+    datacenter = truth.world.datacenter
+    often = (it for it in datacenter.clients if it.every_s <= INTERVAL_S)
+    askers = (*often, *datacenter.traffic.requests)
+    return max([ERROR_S, *(it.every_s + it.time_limit_s for it in askers)])
+
+
+def unseen_s(truth: Truth) -> float:
+    """Return the longest outage that a request can outlast."""
+    return min(retry_s(truth), INTERVAL_S + _OVERDUE_S)
+
+
 def notice_s(truth: Truth) -> float:
     """Return the time after which the VRM shows a silence, or that reports about it are missing."""
-    return ERROR_S + 5 * truth.world.datacenter.heartbeat_interval_s
+    return unseen_s(truth) + 5 * truth.world.datacenter.heartbeat_interval_s
 
 
 def disturbed(truth: Truth, kinds: frozenset[FaultKind]) -> list[Period]:
     """Return the periods of faults, until connections that they broke have been replaced."""
-    return widened(truth.faults(kinds), ERROR_S, KEEPALIVE_S + ERROR_S)
+    return widened(truth.faults(kinds), ERROR_S, KEEPALIVE_S + retry_s(truth))
 
 
 def without_gateway(truth: Truth) -> list[Period]:
@@ -73,7 +88,7 @@ class ServiceBounds:
                 silences = self._truth.silences(vm)
                 periods += [(it[0], min(it[1], it[0] + group.takeover_s)) for it in silences]
         periods += self._unconfirmed_returns(periods)
-        return widened(periods, INTERVAL_S, ERROR_S) + disturbed(self._truth, DELAYING)
+        return widened(periods, INTERVAL_S, retry_s(self._truth)) + disturbed(self._truth, DELAYING)
 
     def possibly_unmeasured(self) -> list[Period]:
         """Return the time before the first answer, and that in which the gateway may not work."""
@@ -83,7 +98,7 @@ class ServiceBounds:
     def least_lost_s(self, span: Period) -> float:
         """An outage begins up to an interval before a request, and ends for one that waits."""
         outages = within(self.outages(), span)
-        return sum(max(to_s - from_s - ERROR_S, 0.0) for from_s, to_s in outages)
+        return sum(max(to_s - from_s - unseen_s(self._truth), 0.0) for from_s, to_s in outages)
 
     def _unconfirmed_returns(self, outages: list[Period]) -> list[Period]:
         """An outage that senders have noticed lasts until a sender can get an answer."""
@@ -94,7 +109,7 @@ class ServiceBounds:
         if not senders:
             return []
         away = truth.periods(lambda guests: senders.isdisjoint(guests.reachable - guests.elsewhere))
-        causes = widened(outages, 0.0, ERROR_S) + disturbed(truth, DELAYING)
+        causes = widened(outages, 0.0, retry_s(truth)) + disturbed(truth, DELAYING)
         return [it for it in away if within(causes, it)]
 
     def _needed_groups(self, name: str) -> Iterator[ServiceGroup]:

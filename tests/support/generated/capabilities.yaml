@@ -102,6 +102,7 @@ placement:
     vms: [{name: "[wd]*-1", initial_host: $host}]
 
 pinning:
+  not_with: [admission]  # a VM cannot start on a spare host
   share: 0.06
   file:
     vms: [{name: cache-1, pinned_to: $host}]
@@ -232,8 +233,7 @@ fault-tolerance:
   share: 0.06
   file:
     clusters: [!some {name: main, protected_vms_per_host: 2, protected_vcpus_per_host: 6}]
-    # An answer waits for up to two checkpoints, and clients of services wait for 500 ms.
-    vms: [{name: web-1, fault_tolerance: {interval: 200ms, timeout: 1s}}]
+    vms: [{name: web-1, fault_tolerance: {interval: 500ms, timeout: 1500ms}}]
   orders: [[ft switch web-1], [vm unprotect web-1, vm protect web-1 --interval 200ms --timeout 1s]]
 
 vrm-pair:
@@ -405,7 +405,7 @@ clients:
   file:
     clients:
       - {name: user, vms: !one [all, [web-1, db-1]], every: !one [500ms, 1s, 1s, 5s]}
-      - !some {name: user, time_limit: 1s, size: 1KiB, durability: ram, port: 80, volume: 0, overwrites: true}
+      - !some {name: user, time_limit: !one [1s, 1s, 10s], size: 1KiB, durability: ram, port: 80, volume: 0, overwrites: true}
 
 services:
   share: 0.8
@@ -446,6 +446,13 @@ requests-between-vms:
       - !some {name: sql, time_limit: 1s, request: 2KiB, response: 4KiB}
     services: [{name: queries, needs: [{any: "web-*"}, {any: db-1, over: sql}]}]
   orders: [[vm stop db-1, !one [vm migrate web-1, vm reboot web-1], vm start db-1]]
+
+rare-requests:
+  share: 0.08
+  needs: [services]
+  file:
+    traffic: [{name: reports, from: [cache-1], to: [db-2], every: !one [2s, 10s], time_limit: !one [2s, 8s]}]
+    services: [{name: reporting, needs: [{any: db-2, over: reports}]}]
 
 # Sites
 

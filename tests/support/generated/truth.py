@@ -54,6 +54,11 @@ class Truth:
     def changed_s(self) -> float:
         return self._changes[-1][0]
 
+    @property
+    def vms(self) -> set[str]:
+        """All that have ever run."""
+        return {vm for _, guests in self._changes for vm in guests.running}
+
     def read(self, scene: Scene) -> None:
         self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)

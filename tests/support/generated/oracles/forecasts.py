@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.support.generated.bounds import ERROR_S, notice_s
+from tests.support.generated.bounds import notice_s, retry_s
 from tests.support.generated.library_run import LibraryRun
 from tests.support.generated.periods import longest_s, within
 
@@ -23,7 +23,7 @@ def _compare(run: LibraryRun, host: str) -> None:
     began_s, before = dc.now, {it["name"]: it for it in dc.services.to_dicts()}
     dc.fault("host_crash", host)
     # The forecast is the middle one of its tries, so it can be at one end of their spread.
-    error_s = 2 * forecast.spread_s + ERROR_S
+    error_s = 2 * forecast.spread_s + retry_s(truth)
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
     run.wait(max([20, *filter(None, ends_s)]) + error_s + notice_s(truth))
     if any(it.restarts_per_host < len(forecast.vms) for it in truth.world.datacenter.clusters):

@@ -6,6 +6,7 @@ import json
 import math
 from pathlib import Path
 
+from cluster.api.operations.rows import Row
 from cluster.files.datacenter_json import to_json
 from cluster.simulated.runs.manifest import read_manifest
 from cluster.tools.console.catalog import read
@@ -39,13 +40,26 @@ def check_console(
     findings: Findings, truth: Truth, folder: Path, lost: dict[str, float], span: Period
 ) -> None:
     """Compare the time that services have ``lost`` in ``span`` with the sums of the console."""
-    downtimes = read(folder).document["tables"]["downtimes"].values()
+    tables = read(folder).document["tables"]
+    downtimes = tables["downtimes"].values()
     for name, lost_s in lost.items():
-        shown_s = sum(
+        drawn_s = sum(
             total_s(within([(row["began"], row["ended"] or math.inf)], span)) * (1 - row["share"])
             for row in downtimes
             if row["name"] == name
         )
-        if shown_s or lost_s:
-            holds = abs(shown_s - lost_s) <= interval_s(truth)
-            findings.expect("console.lost", holds, f"{name}: console {shown_s}, status {lost_s}")
+        rows = [row for row in tables["services"].values() if row["name"] == name]
+        shown_s = _total_at(rows, span[1]) - _total_at(rows, span[0])
+        if shown_s or drawn_s or lost_s:
+            holds = max(abs(shown_s - lost_s), abs(drawn_s - lost_s)) <= interval_s(truth)
+            message = f"{name}: console {shown_s}, its lanes {drawn_s}, status {lost_s}"
+            findings.expect("console.lost", holds, message)
+
+
+def _total_at(rows: list[Row], at_s: float) -> float:
+    """Return the lost time of a service as ``totalsOf`` of the page does."""
+    for row in rows:
+        if row["began"] <= at_s < (row["ended"] or math.inf):
+            losing = 0.0 if row["state"] == "unknown" else 1.0 - row["share"]
+            return row["lost"] + losing * (at_s - row["began"])
+    return 0.0

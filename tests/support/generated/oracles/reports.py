@@ -72,12 +72,18 @@ def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
                 stops.append((from_s, min([to_s, *again_s])))
     # A VM that was booting or paused is lost only when a fault strikes it.
     struck_s = [run.began_s + it.began_s for it in run.faults]
+    struck_s += [to_s for _, to_s in of_guests]
+    # A slow link delays the last sign of life on its way to the VRM.
+    slow = [
+        it.fault.parameters for it in truth.world.faults if it.fault.kind is FaultKind.SLOW_LINK
+    ]
+    late_s = truth.error_s + sum(it.latency_s + it.jitter_s for it in slow)
     losses = [
         (max([from_s, *(at_s for at_s in struck_s if at_s < to_s)]), to_s) for from_s, to_s in stops
     ]
     message = f"rto_s is {rto_s}; the restarted guests did not work in {stops}"
     if stops:
-        findings.expect("report.rto", rto_s >= longest_s(losses) - truth.error_s, message)
+        findings.expect("report.rto", rto_s >= longest_s(losses) - late_s, message)
     # Behind a cut link, a guest runs on after its last sign of life. A VRM that is away
     # records the end of a boot only at its return.
     if stops and not within(disturbed(truth, DELAYING | BLINDING), span_of(run)):
@@ -86,14 +92,15 @@ def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
 
 def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
     outages = [ServiceBounds(truth, it.name).outages() for it in run.services]
+    running = [truth.periods(lambda it, vm=vm: vm in it.running) for vm in truth.vms]
     # The last request of a client decides about a VM on a silent host.
     lag_s = notice_s(truth) + max((it.every_s for it in truth.world.datacenter.clients), default=0)
     for look in run.looks:
         at_s = run.began_s + look.at_s
         around = at_s - lag_s, at_s + 1.0
         if count := look.values.get("vms_running"):
-            fewer = truth.periods(lambda guests, count=count: len(guests.running) < count)
-            findings.expect("report.gauges", not covers(fewer, around), f"{count} VMs at {at_s} s")
+            most = sum(bool(within(periods, around)) for periods in running)
+            findings.expect("report.gauges", count <= most, f"{count} VMs at {at_s} s, not {most}")
         if any(covers(it, around) for it in outages):
             share = look.values.get("service_up_share")
             findings.expect("report.gauges", not share, f"service_up_share {share} at {at_s} s")

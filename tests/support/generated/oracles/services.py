@@ -78,7 +78,11 @@ def check_gap(findings: Findings, truth: Truth, name: str, gap_s: float, span: P
     if (least_s := longest_s(within(asked, (max(span[0], first_s), span[1] - error_s)))) > ERROR_S:
         findings.expect("clients.least", gap_s >= least_s - truth.error_s, shown)
     if not client.members:  # the truth does not have the active member of a guest cluster
-        causes = widened(silences + disturbed(truth, DELAYING | BLINDING), client.every_s, error_s)
+        causes = widened(
+            silences + disturbed(truth, DELAYING | BLINDING),
+            client.every_s + truth.error_s,
+            error_s,
+        )
         most_s = max(longest_s(within(causes, (0.0, span[1]))), error_s)
         findings.expect("clients.most", gap_s <= most_s, shown)
 
