@@ -29,6 +29,9 @@ NAME = "forecast"
 #: Time for which a datacenter runs before the first measurement, and then before the first fault.
 SETTLE_S, LEAD_S = 5.0, 2.0
 
+#: Time after a restart within which the clients of services have asked the VM.
+_ANSWER_S = 3.0
+
 
 @dataclass(frozen=True, slots=True)
 class Effects:
@@ -113,10 +116,15 @@ class Attempt:
         experiment = Experiment(NAME, "", datacenter.name, course.end_s, tuple(planned))
         calm_s = datacenter.lease_s + datacenter.renewal_s
         calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
+        restarting_s = 0.0
 
         def finished(looks: Sequence[Measurement]) -> bool:
             """Return whether nothing will happen any more."""
-            return all_answered(looks, calm_s) and not settled.restarts()
+            nonlocal restarting_s
+            if settled.restarts():
+                restarting_s = looks[-1].at_s
+            # Until its first answer, a restarted VM would look as if it stayed down.
+            return all_answered(looks, calm_s) and looks[-1].at_s > restarting_s + _ANSWER_S
 
         run = settled.run(experiment, disturbed=True, finished=finished).run
         if run.aborted:

@@ -17,7 +17,6 @@ from cluster.tools.fault_forecast.loads import later
 from cluster.tools.fault_forecast.members import with_leaders, with_members
 from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
-from fusion.availability.sites import SiteGroup
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault
@@ -115,6 +114,9 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
             arrays=tuple(_array(array, reading) for array in running.arrays),
             vms=(*placed, *coming),
             faults=None,
+            site_groups=tuple(
+                it for it in running.site_groups if any(matches(it.vms, vm) for vm in names)
+            ),
             starts_at=running.starts_at + timedelta(seconds=now_s),
             network=network_of(running.network, reading.network),
             clients=tuple(one for one in running.clients if names.keys() & set(one.vms)),
@@ -127,7 +129,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         settled=datacenter(down, map(restarted, placed)),
         before=datacenter(down - dying, placed),
         faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
-        left_out=(*map(_presumed, deaths), *_left_out(reading, faults, running.site_groups)),
+        left_out=(*map(_presumed, deaths), *_left_out(reading, faults, running)),
     )
 
 
@@ -221,15 +223,17 @@ def _moved(vm: PlannedVm, now_s: float) -> PlannedVm:
 
 
 def _left_out(
-    reading: Reading, faults: Sequence[ActiveFault], groups: Sequence[SiteGroup]
+    reading: Reading, faults: Sequence[ActiveFault], running: PresentDatacenter
 ) -> Iterator[str]:
     """Yield how the simulation differs from the present state."""
     vms, hosts = reading.status.vms, reading.status.hosts
-    copied = tuple(pattern for group in groups for pattern in group.vms)
+    copied = tuple(pattern for group in running.site_groups for pattern in group.vms)
+    here = {vm.spec.name for vm in vms if VM_STATE_OF[vm.state] is not VmState.STOPPED}
+    absent = (vm.spec.name for vm in running.vms if vm.spec.name not in here)
     for names, state in (
         (
-            [vm for vm in _in_state(vms, VmState.STOPPED) if matches(copied, vm)],
-            "stopped at this site, and treated as stopped at the other site too",
+            [vm for vm in absent if matches(copied, vm)],
+            "not running at this site, and treated as stopped at the other site too",
         ),
         (_in_state(vms, VmState.HIBERNATED), "hibernated, and treated as stopped"),
         (_in_state(vms, VmState.CREATING), "being created, and treated as stopped"),
