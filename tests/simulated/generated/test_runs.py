@@ -19,6 +19,12 @@ from tests.support.trial import trials
 HERE = Path(__file__).parent
 #: With fewer, chance alone would sometimes leave a rare order unreached.
 NIGHTLY_RUNS = trials(2 * ENOUGH_RUNS)
+#: Part of the error of each planted bug that ends its run.
+ERRORS = {
+    "moved_sender_ends_outage": "11 (services)",
+    "unmeasured_time_is_uptime": "11 (services)",
+    "metrics_keep_removed_hosts": "zip()",
+}
 
 
 # Seeds that follow each other would wait for the night.
@@ -50,7 +56,10 @@ def test_a_planted_bug_is_found(bug: str) -> None:
     file = HERE / "planted" / f"{bug}.yaml"
     oracle = file.read_text("utf-8").removeprefix("# Oracle ").partition(":")[0]
     with BUGS[bug]():
-        assert oracle in check(Plan.read(file)).failures
+        failures = check(Plan.read(file)).failures
+    assert oracle in failures
+    # A planted bug that no longer fits the product would also raise an exception.
+    assert oracle != "run" or ERRORS[bug] in failures[oracle]
 
 
 @pytest.mark.parametrize("bug", BUGS)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from cluster.simulated.network.wires import KEEPALIVE_S
 from fusion.availability.services.spec import ServiceGroup
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
-from tests.support.generated.periods import Period, widened, within
+from tests.support.generated.periods import Period, covers, widened, within
 from tests.support.generated.truth import ALWAYS, Guests, Truth
 
 #: Longest interval of the clients by which services are measured.
@@ -77,6 +77,17 @@ class ServiceBounds:
     def outages(self) -> list[Period]:
         """Return when no user can have had an answer."""
         return self._truth.periods(lambda guests: any(_lacks(it, guests) for it in self.groups))
+
+    def is_plainly_down(self, span: Period) -> bool:
+        """Return whether the same guests were missing in all of ``span``.
+
+        If one returns just after another has failed, clients notice the return first.
+        """
+        for group in self.groups:
+            absences = self._truth.stops if group.over else self._truth.silences
+            if sum(not covers(absences(vm), span) for vm in group.vms) < group.least:
+                return True
+        return False
 
     def possible_outages(self) -> list[Period]:
         """Return when some users may have had no answer."""

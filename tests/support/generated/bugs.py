@@ -34,7 +34,7 @@ def moved_sender_ends_outage() -> Bug:
     answered_at = set()
 
     def wrong(read_host):
-        async def read(self, host, rows, time_limit_s):
+        async def read(self, host, *others):
             def note(requests):
                 for row, sent_s, ended_s, answered in requests:
                     answered_at.update([(self, host), self] if answered else [])
@@ -43,7 +43,7 @@ def moved_sender_ends_outage() -> Bug:
 
             reader = mock.Mock(_stubs=self._stubs, _now_s=self._now_s)
             reader._meter.note_traffic = note
-            return await read_host(reader, host, rows, time_limit_s)
+            return await read_host(reader, host, *others)
 
         return read
 

@@ -14,6 +14,7 @@ from cluster.api.errors import SimulationFailed, Unreachable, WaitTimeout
 from cluster.api.operations.services import find_leader
 from cluster.api.operations.tasks import ENDED
 from cluster.api.orders.reading import read_order
+from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.rpc.v1.vrm_pb2 import Task
 from cluster.simulated.invariants.settling import settling_s
 from cluster.simulated.world.world import SimulatedWorld
@@ -202,6 +203,10 @@ class LibraryRun:
             with suppress(Unreachable):
                 rows = collection.to_dicts()
                 figures |= {(row["name"], key): row[key] or 0 for row in rows for key in keys}
+        # A VRM without reports shows that time as unmeasured, until a report replaces it.
+        if (facts := self.truth.world.vrm_facts) and self.truth.world.datacenter.services:
+            is_final = facts.part(ServiceWatch).known
+            return {key: it for key, it in figures.items() if is_final or key[1] != "unmeasured_s"}
         return figures
 
     def _heal(self) -> None:

@@ -22,6 +22,10 @@ def check_export(run: LibraryRun) -> None:
         run.findings.expect("export", copy.now < settling_s(exported), f"it starts in {copy.now} s")
         notes = " ".join([*present.left_out, *moved])
         before, after = _places(run.dc), _places(copy)
+        for vm in exported.vms:  # its schedule goes on during the launch
+            if vm.created_s > 0 or vm.deleted_s <= copy.now:
+                before.pop(vm.spec.name, None)
+                after.pop(vm.spec.name, None)
         untold = {
             name: (before.get(name), after.get(name))
             for name in before | after

@@ -13,7 +13,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from tests.support.generated.bounds import BLINDING, DELAYING, ServiceBounds, disturbed, notice_s
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.services import check_gap, check_lost_time
-from tests.support.generated.periods import Period, covers, longest_s, within
+from tests.support.generated.periods import Period, longest_s, within
 from tests.support.generated.truth import Truth
 
 #: Lost time that generated experiments allow.
@@ -91,7 +91,7 @@ def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
 
 
 def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
-    outages = [ServiceBounds(truth, it.name).outages() for it in run.services]
+    services = [ServiceBounds(truth, it.name) for it in run.services]
     running = [truth.periods(lambda it, vm=vm: vm in it.running) for vm in truth.vms]
     # The last request of a client decides about a VM on a silent host.
     lag_s = notice_s(truth) + max((it.every_s for it in truth.world.datacenter.clients), default=0)
@@ -101,6 +101,6 @@ def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
         if count := look.values.get("vms_running"):
             most = sum(bool(within(periods, around)) for periods in running)
             findings.expect("report.gauges", count <= most, f"{count} VMs at {at_s} s, not {most}")
-        if any(covers(it, around) for it in outages):
+        if any(it.is_plainly_down(around) for it in services):
             share = look.values.get("service_up_share")
             findings.expect("report.gauges", not share, f"service_up_share {share} at {at_s} s")

@@ -38,7 +38,7 @@ def check_states(findings: Findings, truth: Truth, status: Row, vrm_started_s: f
     for service in status["services"]:
         bounds, is_up = ServiceBounds(truth, service["name"]), service["state"] in ANSWERING
         shown = f"{service['name']} is {service['state']} at {now_s} s"
-        if covers(bounds.outages(), recently):
+        if bounds.is_plainly_down(recently):
             findings.expect("state.down", not is_up and health != "ok", f"{shown}, health {health}")
         if not (awaits_report or within(bounds.possible_outages() + blind, recently)):
             findings.expect("state.up", is_up, shown)
