@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.availability.services.clients import frequent
-from fusion.availability.services.spec import in_order, vms_of
+from fusion.availability.services.spec import ServiceGroup, in_order, vms_of
 from fusion.availability.services.states import State
 from fusion.spec import Datacenter
 from fusion.vms.states import VmState
@@ -33,6 +33,7 @@ class ServiceMeasurements(Invariant):
     name = "11 (services)"
 
     def __init__(self) -> None:
+        self._missing_s: dict[str, float] = {}  # since when guests do not execute
         self._starved_s: dict[str, float] = {}  # since when services lack guests
         self._accounts: dict[str, _Account] = {}
         self._seen: object = None
@@ -40,6 +41,7 @@ class ServiceMeasurements(Invariant):
 
     def applies(self, datacenter: Datacenter) -> bool:
         self._services = in_order(datacenter.services)
+        self._vms = vms_of(self._services)
         self._slack_s = _slack_s(datacenter) if self._services else 0.0
         return bool(self._services)
 
@@ -47,7 +49,7 @@ class ServiceMeasurements(Invariant):
         sites = [site for site in (scene, scene.other) if site is not None]
         if (seen := [site.instances for site in sites]) != self._seen:
             self._seen = seen
-            if self._starved_s or scene.regular:
+            if self._missing_s or scene.regular:
                 self._find_starved(sites)
             else:  # a later beginning only lowers the bound, and most changes need no search
                 self._seen = None
@@ -66,15 +68,17 @@ class ServiceMeasurements(Invariant):
             for row, name in enumerate(vms.names)
             if vms.state_of(row) not in _SILENT
         }
-        before, self._starved_s = self._starved_s, {}
+        missing = (vm for vm in self._vms if vm not in executing)
+        self._missing_s = {vm: self._missing_s.get(vm, sites[0].now_s) for vm in missing}
         for service in self._services:
-            if any(
-                group.service in self._starved_s
-                if group.service
-                else len(executing.intersection(group.vms)) < group.least
-                for group in service.needs
-            ):
-                self._starved_s[service.name] = before.get(service.name, sites[0].now_s)
+            self._starved_s[service.name] = min(map(self._starved_since_s, service.needs))
+
+    def _starved_since_s(self, group: ServiceGroup) -> float:
+        """Return since when the same guests have been missing, and are too many; or infinity."""
+        if group.service:
+            return self._starved_s[group.service]
+        since_s = sorted(self._missing_s.get(vm, math.inf) for vm in group.vms)
+        return since_s[-group.least] if 0 < group.least <= len(since_s) else math.inf
 
     def _compare(self, watch: ServiceWatch, report: Report) -> None:
         at_s = watch.measured_s
