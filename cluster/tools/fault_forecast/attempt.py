@@ -19,6 +19,7 @@ from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.restart_time import restart_time_s
 from fusion.chaos.experiment.evidence import Measurement
 from fusion.chaos.experiment.recovery import all_answered
+from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
@@ -123,6 +124,9 @@ class Attempt:
             nonlocal restarting_s
             if settled.restarts():
                 restarting_s = looks[-1].at_s
+            # The figures of clients leave out those of services.
+            if looks and looks[-1].values.get(SERVICE_GAUGE, 1.0) < 1.0:
+                return False
             # Until its first answer, a restarted VM would look as if it stayed down.
             return all_answered(looks, calm_s) and looks[-1].at_s > restarting_s + _ANSWER_S
 

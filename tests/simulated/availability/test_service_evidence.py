@@ -197,6 +197,15 @@ def test_a_forecast_ends_no_outage_of_a_deleted_vm():
         assert (data.down_already, data.lost_s) == (True, None)
 
 
+def test_a_forecast_waits_for_vms_that_only_the_client_of_a_service_asks():
+    services = [{"name": "data", "needs": [{"any": "db-1"}]}]
+    with Datacenter.simulate(PAIR | {"services": services, "clients": [{"vms": ["db-2"]}]}) as dc:
+        (data,) = dc.forecast("guest_hang", "db-1").services
+        dc.fault("guest_hang", "db-1")
+        dc.run(45)
+        assert data.lost_s == pytest.approx(dc.services["data"].lost_s, abs=2)
+
+
 def test_faults_follow_the_leader(experiment):
     aim = {"targets": {"leader_of": "data"}}
     faults = [{"kind": "host_crash", "lasts": 18, **aim}, {"kind": "guest_hang", "at": 17, **aim}]
