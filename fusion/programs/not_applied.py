@@ -14,14 +14,16 @@ from fusion.spec import Datacenter
 
 _NAMED = 5
 
-#: Kinds of faults that only change the model of a guest, with their effects.
-MODEL_ONLY = {
+_OF_FAULTS = {
     FaultKind.SLOW_HOST: "the processor time that slow_host takes",
     FaultKind.LOAD_BURST: "the processor load of load_burst",
     FaultKind.GUEST_MEMORY_HOG: "the memory load of guest_memory_hog",
     FaultKind.GUEST_NETWORK_HOG: "the traffic of guest_network_hog",
     FaultKind.CLOCK_OFFSET: "the wrong time of clock_offset",
 }
+
+#: Kinds of faults that programs do not notice. A memory hog lengthens the pauses of migrations.
+MODEL_ONLY = frozenset(_OF_FAULTS) - {FaultKind.GUEST_MEMORY_HOG}
 
 
 def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
@@ -34,7 +36,7 @@ def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
     if limited := [spec.name for spec in ours if spec.cpu.limit_mhz < math.inf]:
         yield f"the processor limit of {format_names(limited, _NAMED)}"
     yield "the sizes and speeds of memory and disks"
-    yield from (clause for kind, clause in MODEL_ONLY.items() if kind in kinds)
+    yield from (clause for kind, clause in _OF_FAULTS.items() if kind in kinds)
 
 
 def spared_vms(
@@ -47,4 +49,4 @@ def spared_vms(
 
 def why_spared(kind: FaultKind) -> str:
     """Return the reason why a fault of ``kind`` does not reach real programs."""
-    return f"real programs do not get {MODEL_ONLY[kind]}" if kind in MODEL_ONLY else KEEP_WRITING
+    return f"real programs do not get {_OF_FAULTS[kind]}" if kind in MODEL_ONLY else KEEP_WRITING

@@ -146,7 +146,7 @@ def test_only_a_stall_of_a_whole_lease_is_sure_to_freeze_programs() -> None:
         ("slow_host", "cna-1", ("app",)),
         ("clock_offset", "cna-2", ()),
         ("load_burst", "app", ("app",)),
-        ("guest_memory_hog", "web-1", ()),
+        ("load_burst", "web-1", ()),
     ],
 )
 def test_faults_of_the_model_alone_spare_the_programs_that_they_target(kind, target, spared):
