@@ -77,6 +77,7 @@ class ArrayEpochs(Invariant):
         self.check(scene, report)
         if scene.known is None or scene.facts is None:
             return
+        reserved = {it.vm.number: it.epoch_lost for it in scene.facts.pairs() if it.under_way}
         for name, facts in self._facts.items():
             number, epoch = facts.epochs()
             issued = scene.known.vm_epoch
@@ -90,6 +91,8 @@ class ArrayEpochs(Invariant):
                     continue  # the VRM is about to learn the outcome
                 if scene.facts.image_order_under_way(int(number[k])):
                     continue  # the same for a VM that hibernates or wakes
+                if epoch[k] <= reserved.get(int(number[k]), 0):
+                    continue  # the same for a pair, whose hosts decide without the VRM
                 report(
                     vm,
                     name,
