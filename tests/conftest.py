@@ -12,6 +12,7 @@ pytest_plugins = [
     "tests.support.launch_world",
     "tests.support.recorded_times",
     "tests.support.run_notes",
+    "tests.support.seeded_tests",
     "tests.support.time_limits",
 ]
 

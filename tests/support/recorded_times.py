@@ -53,7 +53,7 @@ def pytest_collection_modifyitems(
             item.add_marker(pytest.mark.timeout(limit_s))
     suite = config.getoption("--suite")
     searches = [one for one in items if one.get_closest_marker(NIGHTLY)]
-    if searches and not suite:  # else the tests of their folder would take a quarter of an hour
+    if searches and not (suite or config.getoption("--seeds") or NIGHTLY in config.option.markexpr):  # else the tests of their folder would take a quarter of an hour
         config.hook.pytest_deselected(items=searches)
         items[:] = [one for one in items if one not in searches]
     if suite:

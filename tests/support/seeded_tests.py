@@ -1,0 +1,40 @@
+"""Plugin of pytest with the marker ``seeds``, for tests that hold with any seed.
+
+``@pytest.mark.seeds(1, 112)`` gives the parameter ``seed`` these values. ``--seeds 5..20`` replaces
+them, as the nightly run does with a new one. ``FUSION_TRIALS=N`` adds N seeds from the first on.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+
+import pytest
+
+SEEDS = "seeds"
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--seeds", type=parse_seeds, metavar="N[..M]", help="seeds of the tests marked 'seeds'"
+    )
+
+
+def parse_seeds(text: str) -> list[int]:
+    found = re.fullmatch(r"(\d+)(?:\.\.(\d+))?", text)
+    seeds = range(int(found[1]), int(found[2] or found[1]) + 1) if found else ()
+    if not 0 < len(seeds) <= 10_000:
+        raise argparse.ArgumentTypeError(
+            f"'{text}' is not a seed, or a range of at most 10,000 such as 5..20"
+        )
+    return list(seeds)
+
+
+@pytest.hookimpl(trylast=True)  # the seed ends the name of a case
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    if marker := metafunc.definition.get_closest_marker(SEEDS):
+        first = marker.args[0]
+        further = range(first, first + int(os.environ.get("FUSION_TRIALS", "0")))
+        seeds = metafunc.config.getoption("--seeds") or dict.fromkeys([*marker.args, *further])
+        metafunc.parametrize("seed", list(seeds))
