@@ -6,6 +6,7 @@ from typing import Any, TypeVar
 
 import grpc
 
+from cluster.runtime.disks import disk_error
 from fusion.errors import (
     DatastoreFull,
     FusionError,
@@ -86,6 +87,9 @@ def unary(
         except FusionError as error:
             await _abort(context, error)
             raise
+        except Exception as error:
+            await abort_if_disk_failed(context, error)
+            raise
 
     return answer
 
@@ -102,6 +106,9 @@ def unary_with_context(
         except FusionError as error:
             await _abort(context, error)
             raise
+        except Exception as error:
+            await abort_if_disk_failed(context, error)
+            raise
 
     return answer
 
@@ -110,6 +117,16 @@ async def _abort(context: Any, error: FusionError) -> None:
     silent = isinstance(error, Silent)
     status = grpc.StatusCode.UNAVAILABLE if silent else status_of(error)
     await context.abort(status, details_of(error))
+
+
+async def abort_if_disk_failed(context: Any, error: Exception) -> None:
+    """End a call as unavailable if a failed write has caused ``error``.
+
+    That is no refusal: a part of the request may be stored, and a standby or the restarted role
+    can answer its repetition.
+    """
+    if reason := disk_error(error):
+        await context.abort(grpc.StatusCode.UNAVAILABLE, f"cannot write to the disk ({reason})")
 
 
 def streaming(
@@ -124,5 +141,8 @@ def streaming(
                 yield reply
         except FusionError as error:
             await context.abort(status_of(error), details_of(error))
+        except Exception as error:
+            await abort_if_disk_failed(context, error)
+            raise
 
     return answer

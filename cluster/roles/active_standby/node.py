@@ -12,7 +12,6 @@ import grpc
 import structlog
 from prometheus_client.registry import Collector
 
-from cluster.roles.active_standby.disks import disk_error
 from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_service import NodeService
 from cluster.roles.active_standby.node_state_store import NodeStateStore
@@ -23,6 +22,7 @@ from cluster.rpc.services import add_services
 from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import Clock, calendar_s
+from cluster.runtime.disks import disk_error
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.role import Role

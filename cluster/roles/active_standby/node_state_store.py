@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 
-from cluster.roles.active_standby.disks import disk_error
+from cluster.runtime.disks import disk_error
 from cluster.runtime.hooks import Event
 from cluster.runtime.stores import Stores, opening
 from fusion.errors import FusionError

@@ -8,11 +8,11 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from cluster.roles.active_standby import transactions
-from cluster.roles.active_standby.disks import disk_error
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import Clock
+from cluster.runtime.disks import disk_error
 from cluster.runtime.stores import CopiedStores
 from fusion.policy import active_standby
 from fusion.policy.active_standby import Switchover

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import closing
 from functools import partial
 
 from prometheus_client.registry import Collector
@@ -109,8 +110,8 @@ class Gateway:
         try:
             await self._serve(log, serving)
         finally:
-            log.write()
-            log.close()
+            with closing(log):  # also if the disk is full
+                log.write()
 
     async def _serve(self, log: ClientLog, serving: Callable[[], None]) -> None:
         guests = GuestClient(clock=self._clock, network=self._network, interval_s=self._interval_s)

@@ -11,6 +11,7 @@ from typing import Any
 import grpc
 
 from cluster.rpc.callers import generation_of
+from cluster.rpc.errors import abort_if_disk_failed
 from cluster.rpc.wrapped_server import Behaviour, WrappedServer
 from cluster.runtime.network import Registration
 from cluster.runtime.stores import Stores, opening
@@ -70,7 +71,11 @@ class VrmGeneration:
                 "taken over",
             )
         if generation > self._newest:
-            self._store(generation)
+            try:
+                self._store(generation)
+            except sqlite3.Error as error:
+                await abort_if_disk_failed(context, error)
+                raise
             self._newest = generation
 
 

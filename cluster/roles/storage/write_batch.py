@@ -7,6 +7,8 @@ from collections.abc import Callable, Sequence
 from itertools import chain
 from typing import Any
 
+from cluster.runtime.disks import roll_back
+
 Row = tuple[Any, ...]
 
 #: Most rows that one statement inserts.
@@ -78,5 +80,4 @@ class WriteBatch:
     def _abort(self, error: BaseException) -> None:
         self._failed(error)
         self._changes.clear()
-        if self._connection.in_transaction:
-            self._connection.execute("ROLLBACK")
+        roll_back(self._connection, error)

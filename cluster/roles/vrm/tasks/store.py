@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
 from cluster.roles.vrm.tasks.schema import STEPS
+from cluster.runtime.disks import roll_back
 from cluster.runtime.stores import Stores, opening
 
 NAME = "vrm"
@@ -68,15 +69,20 @@ class VrmStore:
         """Commit the transaction, or roll it back after an ``error``."""
         try:
             if error is not None:
-                self._counters = None
-                self._failed(error)
-            if self._begun:
-                self._execute("COMMIT" if error is None else "ROLLBACK")
+                self._abort(error)
+            elif self._begun:
+                self._execute("COMMIT")
         except sqlite3.Error as failure:  # a full disk often shows only at the commit
-            self._failed(failure)
+            self._abort(failure)
             raise
         finally:
             self._in_transaction = self._begun = False
+
+    def _abort(self, error: BaseException) -> None:
+        self._counters = None
+        self._failed(error)
+        if not self.closed:
+            roll_back(self._connection, error)
 
     def _begin(self) -> None:
         """Begin the transaction in the database, at the first write of its block."""
@@ -89,7 +95,7 @@ class VrmStore:
             self._begin()
             self._execute(statement, tuple(values))
         except sqlite3.Error as error:
-            self._failed(error)
+            self._abort(error)
             raise
 
     def update(self, table: str, key: str, value: object, columns: Mapping[str, object]) -> None:

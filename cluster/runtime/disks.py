@@ -23,3 +23,15 @@ def disk_error(error: BaseException | None) -> str:
     if getattr(error, "sqlite_errorcode", 0) & _PRIMARY in _OF_SQLITE:
         return str(error)
     return disk_error(error.__cause__)
+
+
+def roll_back(connection: sqlite3.Connection, error: BaseException) -> None:
+    """End the transaction that ``error`` has interrupted; if the disk failed, refuse all writes.
+
+    A role ends a few steps after a failed write. Until then a smaller write could still fit on the
+    disk, although it depends on the lost one.
+    """
+    if connection.in_transaction:  # on a full disk, SQLite may have rolled back by itself
+        connection.execute("ROLLBACK")
+    if disk_error(error):
+        connection.execute("PRAGMA query_only = 1")
