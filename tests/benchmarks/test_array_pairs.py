@@ -21,7 +21,7 @@ from cluster.runtime.network import Network, Plane
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import GIB
 from tests.benchmarks.launched import launched
-from tests.support.array_pair_trial import run_array_trial
+from tests.support.array_pair_trial import SCENARIOS, run_array_trial
 from tests.support.array_pairs import small_paired
 from tests.support.array_world import write_request
 from tests.support.trial import trials
@@ -114,6 +114,11 @@ def test_live_writes(standby: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.timeout(7200)
-def test_random_faults() -> None:
-    found = {seed: run_array_trial(seed).found for seed in range(trials(140))}
+@pytest.mark.parametrize("standby_vrm", [False, True], ids=["one-vrm", "two-vrms"])
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_random_faults(scenario: str, standby_vrm: bool) -> None:
+    found = {
+        seed: run_array_trial(seed, scenario, standby_vrm=standby_vrm).found
+        for seed in range(trials(10))
+    }
     assert not {seed: text for seed, text in found.items() if text}

@@ -16,13 +16,14 @@ from tests.support.paired_sites import (
     running,
     small_shop,
 )
-from tests.support.site_trial import run_site_trial
+from tests.support.site_trial import SCENARIOS, run_site_trial
 from tests.support.trial import trials
 
 
-@pytest.mark.parametrize("seed", range(1, trials(100) + 1))
-def test_seeds_with_faults_and_orders_at_both_sites(seed: int) -> None:
-    assert run_site_trial(seed).found == ""
+@pytest.mark.parametrize("seed", range(1, trials(25) + 1))
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_seeds_with_faults_and_orders_at_both_sites(scenario: str, seed: int) -> None:
+    assert run_site_trial(seed, scenario).found == ""
 
 
 def test_a_group_of_a_hundred_vms_is_recovered_in_time() -> None:

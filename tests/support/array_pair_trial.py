@@ -1,9 +1,7 @@
-"""Trials of arrays in pairs; the seed also chooses what operators do with the disks."""
+"""Trials of arrays in pairs, while operators use the disks in several ways."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 
 from cluster.simulated.operators.operations import MIXES
@@ -17,7 +15,7 @@ from tests.support import (
     volume_trial,
 )
 from tests.support.array_pairs import with_standby_arrays
-from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
+from tests.support.trial import BUSY_UNTIL_S, STORED_PLAN, Trial, run_trial, stored_datacenter
 
 
 def _overwriting() -> Datacenter:
@@ -28,21 +26,43 @@ def _overwriting() -> Datacenter:
 
 
 #: Datacenter, faults, orders of operators, and the mean time between two of them.
-COURSES = (
-    (_overwriting, STORED_PLAN, None, 0.7),
-    (stored_datacenter, STORED_PLAN, snapshot_trial.KINDS, snapshot_trial.GAP_S),
-    (stored_datacenter, STORED_PLAN, clone_trial.KINDS, clone_trial.GAP_S),
-    (volume_trial.moving_datacenter, STORED_PLAN, volume_trial.KINDS, volume_trial.GAP_S),
-    (hibernation_trial.hibernating_datacenter, STORED_PLAN, hibernation_trial.KINDS, 0.7),
-    (migration_trial.migrating_datacenter, migration_trial.PLAN, migration_trial.KINDS, 1.0),
-    (fault_tolerance_trial.pair_datacenter, fault_tolerance_trial.PLAN, MIXES["pairs"], 2.0),
-)
+SCENARIOS = {
+    "overwrites": (_overwriting, STORED_PLAN, None, 0.7),
+    "snapshots": (stored_datacenter, STORED_PLAN, snapshot_trial.KINDS, snapshot_trial.GAP_S),
+    "clones": (stored_datacenter, STORED_PLAN, clone_trial.KINDS, clone_trial.GAP_S),
+    "volumes": (
+        volume_trial.moving_datacenter,
+        STORED_PLAN,
+        volume_trial.KINDS,
+        volume_trial.GAP_S,
+    ),
+    "hibernation": (
+        hibernation_trial.hibernating_datacenter,
+        STORED_PLAN,
+        hibernation_trial.KINDS,
+        0.7,
+    ),
+    "migration": (
+        migration_trial.migrating_datacenter,
+        migration_trial.PLAN,
+        migration_trial.KINDS,
+        1.0,
+    ),
+    "fault-tolerance": (
+        fault_tolerance_trial.pair_datacenter,
+        fault_tolerance_trial.PLAN,
+        MIXES["pairs"],
+        2.0,
+    ),
+}
 
 
 def run_array_trial(
-    seed: int, bug: Callable[[], AbstractContextManager[None]] = nullcontext
+    seed: int, scenario: str, *, standby_vrm: bool, busy_until_s: float = BUSY_UNTIL_S
 ) -> Trial:
-    """Run one of the ``COURSES`` on arrays in pairs; with odd seeds, the VRM has a standby, too."""
-    make, plan, kinds, gap_s = COURSES[seed % len(COURSES)]
-    datacenter = with_standby_arrays(replace(make(), standby_vrm=bool(seed % 2)))
-    return run_trial(seed, datacenter, plan=plan, kinds=kinds, gap_s=gap_s, bug=bug)
+    """Run one of the ``SCENARIOS`` on arrays in pairs."""
+    make, plan, kinds, gap_s = SCENARIOS[scenario]
+    datacenter = with_standby_arrays(replace(make(), standby_vrm=standby_vrm))
+    return run_trial(
+        seed, datacenter, plan=plan, kinds=kinds, gap_s=gap_s, busy_until_s=busy_until_s
+    )

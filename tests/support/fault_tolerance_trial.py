@@ -16,12 +16,11 @@ PLAN = STORED_PLAN.changed({FaultKind.GUEST_CRASH: None})
 PROTECTED = ("v-01", "v-02", "v-03", "v-04")
 
 
-def pair_datacenter(seed: int = 0) -> Datacenter:
+def pair_datacenter(strategy: StorageFault = StorageFault.WAIT) -> Datacenter:
     """Return six hosts of one cluster on two arrays, with four protected VMs and their clients.
 
-    The strategy on storage faults depends on ``seed``.
+    ``strategy`` is that of the cluster on storage faults.
     """
-    strategy = list(StorageFault)[seed % 2]
     plain = stored_datacenter()
     vms = tuple(
         replace(

@@ -26,6 +26,14 @@ KINDS = {
     **{"attach": 6, "detach": 5, "create-volume": 3, "resize-volume": 4, "move-volume": 5},
 }
 
+#: Options of ``limit_trial``.
+SCENARIOS: dict[str, dict[str, bool]] = {
+    "lost-limits": {"loses_limits": True},
+    "packed": {"packed": True},
+    "standbys": {"standbys": True},
+    "lost-limits-packed-standbys": {"loses_limits": True, "packed": True, "standbys": True},
+}
+
 
 def limited_datacenter(hosts_per_actor: int = 1) -> Datacenter:
     """Return a datacenter with loads, limits, and too little room for all swap files."""
@@ -50,20 +58,23 @@ def limited_datacenter(hosts_per_actor: int = 1) -> Datacenter:
 def limit_trial(
     seed: int,
     *,
+    loses_limits: bool = False,
+    packed: bool = False,
+    standbys: bool = False,
     kinds: Mapping[str, int] = KINDS,
     busy_until_s: float = 60.0,
     bug: Callable[[], AbstractContextManager[None]] = nullcontext,
 ) -> Trial:
     """Run a seed with random faults and orders.
 
-    Hosts lose their limits in odd seeds; in the others, nothing may be corrected or reported
-    by audits. Some seeds have several hosts in a process, or standbys of the VRM and of arrays.
+    Unless hosts lose their limits, nothing may be corrected or reported by audits. ``packed`` hosts
+    share processes, and ``standbys`` are those of the VRM and of arrays.
     """
-    datacenter = limited_datacenter(hosts_per_actor=3 if seed % 3 == 2 else 1)
-    if seed % 5 == 4:
+    datacenter = limited_datacenter(hosts_per_actor=3 if packed else 1)
+    if standbys:
         arrays = tuple(replace(each, standby=True) for each in datacenter.arrays)
         datacenter = replace(datacenter, arrays=arrays, standby_vrm=True)
-    losing = Recurrence(after=Exponential(30.0)) if seed % 2 else None
+    losing = Recurrence(after=Exponential(30.0)) if loses_limits else None
     plan, corrected = STORED_PLAN.changed({FaultKind.LOST_LIMITS: losing}), list[object]()
 
     def noting(report: Any) -> Any:

@@ -30,28 +30,40 @@ KINDS = MOVES | {
     "bring-back": 3,
 }
 
+#: Options of ``move_datacenter``.
+SCENARIOS: dict[str, dict[str, bool]] = {
+    "plain": {},
+    "overwrites-packed": {"overwrites": True, "packed": True},
+    "two-vrms": {"standby_vrm": True},
+    "overwrites-array-pairs": {"overwrites": True, "array_pairs": True},
+}
 
-def move_datacenter(seed: int) -> Datacenter:
-    """Return VMs on two arrays with three datastores; seeds differ in roles and clients."""
+
+def move_datacenter(
+    *,
+    overwrites: bool = False,
+    packed: bool = False,
+    standby_vrm: bool = False,
+    array_pairs: bool = False,
+) -> Datacenter:
+    """Return VMs on two arrays with three datastores."""
     plain = moving_datacenter()
     first, second = plain.arrays
     first = replace(first, datastores=(*first.datastores, DatastoreSpec("ds-3", 100 * GIB)))
-    clients = [
-        replace(each, overwrites=seed % 3 == 2 and not each.volume) for each in plain.clients
-    ]
+    clients = [replace(each, overwrites=overwrites and not each.volume) for each in plain.clients]
     datacenter = replace(
         plain,
         arrays=(first, second),
         clients=tuple(clients),
-        standby_vrm=seed % 4 == 3,
-        hosts_per_actor=2 if seed % 7 > 4 else 1,
+        standby_vrm=standby_vrm,
+        hosts_per_actor=2 if packed else 1,
     )
-    return with_standby_arrays(datacenter) if seed % 5 == 4 else datacenter
+    return with_standby_arrays(datacenter) if array_pairs else datacenter
 
 
 def run_move_trial(
-    seed: int, bug: Callable[[], AbstractContextManager[None]] = nullcontext
+    seed: int, scenario: str, bug: Callable[[], AbstractContextManager[None]] = nullcontext
 ) -> Trial:
     """Run moves and evacuations from ``seed``."""
-    datacenter = move_datacenter(seed)
+    datacenter = move_datacenter(**SCENARIOS[scenario])
     return run_trial(seed, datacenter, plan=STORED_PLAN, gap_s=0.5, kinds=KINDS, bug=bug)

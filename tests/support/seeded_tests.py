@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import os
 import re
+from collections.abc import Iterable
 
 import pytest
 
@@ -38,3 +39,21 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         further = range(first, first + int(os.environ.get("FUSION_TRIALS", "0")))
         seeds = metafunc.config.getoption("--seeds") or dict.fromkeys([*marker.args, *further])
         metafunc.parametrize("seed", list(seeds))
+
+
+@pytest.fixture
+def is_listed(request: pytest.FixtureRequest, seed: int) -> bool:
+    """Whether the marker lists the seed: only then may a test rely on what its run happens upon."""
+    return seed in request.node.get_closest_marker(SEEDS).args
+
+
+def at_night(*values: object) -> list[object]:
+    """Return nightly cases for ``parametrize``; a tuple has the values of several parameters."""
+    rows = (each if isinstance(each, tuple) else (each,) for each in values)
+    return [pytest.param(*row, marks=pytest.mark.nightly) for row in rows]
+
+
+def rest_at_night(values: Iterable[object], usual: int = 1) -> list[object]:
+    """Return cases for ``parametrize``, of which all but the ``usual`` first ones are nightly."""
+    cases = list(values)
+    return [*cases[:usual], *at_night(*cases[usual:])]

@@ -34,6 +34,14 @@ KINDS = {
     **{"hibernate": 4, "wake": 6, "snapshot": 5, "drop-snapshot": 4},
 }
 
+#: Options of ``trial_datacenter``.
+SCENARIOS: dict[str, dict[str, bool]] = {
+    "plain": {},
+    "two-vrms-bad-line": {"standby_vrm": True, "bad_line": True},
+    "two-vrms": {"standby_vrm": True},
+    "bad-line": {"bad_line": True},
+}
+
 
 def _often(after_s: int, lasts_s: int) -> dict[str, object]:
     lasts = {"kind": "lognormal", "median": f"{lasts_s}s", "sigma": 0.7}
@@ -60,21 +68,22 @@ class SiteTrial:
     recoveries: Counter[str]
 
 
-def trial_datacenter(seed: int) -> Datacenter:
-    """Return two sites: for every third seed with standby VRMs, and every fourth a bad line."""
-    line = {"delay": "150ms", "loss": "10%"} if seed % 4 == 0 else {}
-    vrm = {"standby": seed % 3 == 0}
+def trial_datacenter(seed: int, *, standby_vrm: bool = False, bad_line: bool = False) -> Datacenter:
+    """Return two sites with frequent faults."""
+    line = {"delay": "150ms", "loss": "10%"} if bad_line else {}
+    vrm = {"standby": standby_vrm}
     return replace(
         small_shop(second_site={"name": "lyon", **line}, vrm=vrm, faults=_FAULTS), seed=seed
     )
 
 
 def run_site_trial(
-    seed: int, bug: Callable[[], AbstractContextManager[object]] = nullcontext
+    seed: int, scenario: str, bug: Callable[[], AbstractContextManager[object]] = nullcontext
 ) -> SiteTrial:
     """Run until a violation, or until everything has settled after all faults and orders."""
     found: list[Violation] = []
-    with bug(), silence(), SimulatedWorld(trial_datacenter(seed), seed) as world:
+    datacenter = trial_datacenter(seed, **SCENARIOS[scenario])
+    with bug(), silence(), SimulatedWorld(datacenter, seed) as world:
         watch = Watch(world, found.append)
         world.launch()
         world.run_until(BEGIN_S)

@@ -13,9 +13,27 @@ from fusion.spec import Datacenter
 from tests.support.guest_clusters import PLAN, VM, datacenter_of
 from tests.support.trial import Trial, run_trial
 
+#: Options of ``storage_datacenter``.
+SCENARIOS: dict[str, dict[str, bool]] = {
+    "together": {"together": True},
+    "two-vrms": {"standby_vrm": True},
+    "packed-overcommit": {"packed": True, "overcommit": True},
+    "packed-array-pairs": {"packed": True, "array_pairs": True},
+    "together-overcommit-standbys": dict.fromkeys(
+        ("together", "overcommit", "standby_vrm", "array_pairs"), True
+    ),
+}
 
-def storage_datacenter(seed: int) -> Datacenter:
-    """Return a guest cluster and four other VMs on two arrays; seeds differ in their standbys."""
+
+def storage_datacenter(
+    *,
+    together: bool = False,
+    standby_vrm: bool = False,
+    array_pairs: bool = False,
+    packed: bool = False,
+    overcommit: bool = False,
+) -> Datacenter:
+    """Return a guest cluster and four other VMs on two arrays."""
     devices = [{"name": f"lun-{k}", "size": "100GiB"} for k in range(1, 5)]
     arrays = [
         {
@@ -26,12 +44,12 @@ def storage_datacenter(seed: int) -> Datacenter:
         for k in (1, 2)
     ]
     volumes = [{"size": "1GiB", "datastore": f"ds-{k}"} for k in (1, 2)]
-    mode = "together" if seed % 2 else "failover"
+    mode = "together" if together else "failover"
     datacenter = datacenter_of(
-        vrm={"standby": seed % 7 == 3},
-        storage={"arrays": arrays, "standby": seed % 11 == 5},
-        hosts_per_process=2 if seed % 5 == 4 else 1,
-        clusters=[{"name": "default", "memory_overcommit": seed % 3 == 0}],
+        vrm={"standby": standby_vrm},
+        storage={"arrays": arrays, "standby": array_pairs},
+        hosts_per_process=2 if packed else 1,
+        clusters=[{"name": "default", "memory_overcommit": overcommit}],
         vms=[
             {"name": "db-{}", "count": 2, **VM},
             {"name": "app-{}", "count": 4, "volumes": volumes, **VM},
@@ -53,10 +71,10 @@ def storage_datacenter(seed: int) -> Datacenter:
     return replace(datacenter, clients=clients)
 
 
-def storage_trial(seed: int) -> Trial:
+def storage_trial(seed: int, scenario: str) -> Trial:
     """Run a minute of dense orders and faults, and wait until everything has settled."""
     plan = PLAN.changed({FaultKind.LOST_LIMITS: Recurrence(after=Exponential(60.0))})
-    datacenter = storage_datacenter(seed)
+    datacenter = storage_datacenter(**SCENARIOS[scenario])
     return run_trial(
         seed, datacenter, plan=plan, gap_s=0.5, kinds=MIXES["storage"], busy_until_s=60.0
     )

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
+from itertools import cycle
 
 import pytest
 
@@ -14,16 +15,23 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
 from tests.support.array_pair_bugs import BUGS
-from tests.support.array_pair_trial import run_array_trial
+from tests.support.array_pair_trial import SCENARIOS, run_array_trial
 from tests.support.array_pairs import small_paired
+from tests.support.seeded_tests import at_night
 from tests.support.site import site
-from tests.support.trial import trials
 from tests.support.vrm_pair_bugs import without
 
+#: Each scenario with one VRM and with two; only one of both is not nightly.
+CASES = [
+    *zip(SCENARIOS, cycle(["one-vrm", "two-vrms"])),
+    *at_night(*zip(SCENARIOS, cycle(["two-vrms", "one-vrm"]))),
+]
 
-@pytest.mark.parametrize("seed", range(trials(2)))
-def test_random_faults_of_nodes_hosts_and_links(seed: int) -> None:
-    trial = run_array_trial(seed)
+
+@pytest.mark.seeds(3)
+@pytest.mark.parametrize(("scenario", "vrms"), CASES)
+def test_random_faults_of_nodes_hosts_and_links(scenario: str, vrms: str, seed: int) -> None:
+    trial = run_array_trial(seed, scenario, standby_vrm=vrms == "two-vrms", busy_until_s=60.0)
     assert not trial.found, "\n".join([trial.found, *trial.history])
 
 

@@ -10,8 +10,8 @@ import pytest
 from cluster.files.datacenter import load
 from cluster.roles.active_standby.node import PairTimes
 from fusion.spec import Datacenter
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import Site, site
-from tests.support.trial import seeds_from
 from tests.support.vrm_gaps import EVERY_S, LIMIT_S, longest_gap_s
 
 #: Interval of the clients' requests, and how long any VM may take to answer one.
@@ -43,8 +43,9 @@ def gaps_s(there: Site, vms: set[str], since_s: float) -> list[float]:
     return [float(s) for each in gaps for s in (each.to_s - each.from_s)[each.to_s > since_s]]
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 4))
-def test_operators_wait_for_a_lease_and_clients_do_not_wait(seed: int) -> None:
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("changes", rest_at_night([True, False]), ids=["changes", "questions"])
+def test_operators_wait_for_a_lease_and_clients_do_not_wait(changes: bool, seed: int) -> None:
     chance = random.Random(seed)
     with site(with_clients(), seed) as there:
         there.wait(chance.random())
@@ -58,7 +59,7 @@ def test_operators_wait_for_a_lease_and_clients_do_not_wait(seed: int) -> None:
         pair.lose(pair.active.name)
 
         lease_s = PairTimes.of(there.world.datacenter).lease_s
-        gap_s = longest_gap_s(there, FAILOVER_S, changes=bool(seed % 2))
+        gap_s = longest_gap_s(there, FAILOVER_S, changes=changes)
         assert lease_s / 2 < gap_s <= lease_s + LIMIT_S + EVERY_S
         there.settle()
         outages = gaps_s(there, staying, lost_s)

@@ -21,7 +21,7 @@ from fusion.policy.active_standby import PairRole
 from tests.support import trial
 from tests.support.site import Site, site
 from tests.support.small_worlds import small_datacenter
-from tests.support.trial import run_trial, seeds_from, stored_datacenter
+from tests.support.trial import run_trial, stored_datacenter
 from tests.support.vrm_gaps import LIMIT_S, longest_gap_s
 
 PAIRED = replace(small_datacenter(), standby_vrm=True)
@@ -111,13 +111,13 @@ def test_without_a_witness_the_active_vrm_goes_on() -> None:
 
 
 #: In the run of seed 1024, a VRM waits for half a minute until it may act, and must decide nothing.
-@pytest.mark.parametrize("seed", [*seeds_from(1, 4), 1024])
+@pytest.mark.seeds(1, 1024)
 def test_random_faults_of_both_nodes_and_of_the_witness(seed: int) -> None:
     found = run_trial(seed, replace(trial.small_datacenter(), standby_vrm=True))
     assert not found.found, f"seed {seed}: {found.found}"
 
 
-@pytest.mark.parametrize("seed", range(1, 4))
+@pytest.mark.seeds(1)
 def test_random_faults_with_arrays_and_clients(seed: int) -> None:
     datacenter = replace(stored_datacenter(), standby_vrm=True)
     found = run_trial(seed, datacenter, plan=trial.STORED_PLAN)

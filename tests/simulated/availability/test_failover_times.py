@@ -5,12 +5,11 @@ from __future__ import annotations
 import pytest
 
 from tests.support.outages import EVERY_S, outages
-from tests.support.trial import trials
 
 HEARTBEAT_S = 1.0
 
 
-@pytest.mark.parametrize("seed", range(1, trials(1) + 1))
+@pytest.mark.seeds(1)
 def test_failovers_take_as_long_as_clients_miss_their_vms(seed: int) -> None:
     measured, waiting = outages(seed)
     assert waiting == []

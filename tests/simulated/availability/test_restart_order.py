@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from collections import Counter
 
 import pytest
@@ -27,7 +28,6 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
-from tests.support.trial import seeds_from
 
 PRIORITIES = {
     "low": RestartPriority.LOW,
@@ -82,10 +82,15 @@ def failovers(facts: Datacenter, seed: int, faults: list[Fault]) -> list[Failove
     return found
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
+def phase_s(seed: int) -> float:
+    """Return an instant between two heartbeats."""
+    return random.Random(seed).random()
+
+
+@pytest.mark.seeds(1)
 def test_priorities_hold_over_all_vms_of_hosts_that_die_together(seed: int) -> None:
     facts = datacenter(hosts=4, vms_each=8, per_host=3)
-    lost = Fault(FaultKind.HOST_CRASH, 0.1 * seed, 60.0, ("h-1", "h-2"))
+    lost = Fault(FaultKind.HOST_CRASH, phase_s(seed), 60.0, ("h-1", "h-2"))
     found = failovers(facts, seed, [lost])
     by_turn = sorted(found, key=lambda each: each.placed_s)
     tops = sum(each.vm.name.startswith("top") for each in found)
@@ -94,7 +99,7 @@ def test_priorities_hold_over_all_vms_of_hosts_that_die_together(seed: int) -> N
     assert first["low"] == 0
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
+@pytest.mark.seeds(1)
 def test_vms_are_spread_though_hosts_return_one_by_one(seed: int) -> None:
     facts = datacenter(hosts=6, vms_each=8, per_host=8)
     others = tuple(host.name for host in facts.hosts[1:])
@@ -102,8 +107,8 @@ def test_vms_are_spread_though_hosts_return_one_by_one(seed: int) -> None:
         facts,
         seed,
         [
-            Fault(FaultKind.HOST_CRASH, 0.1 * seed, 60.0, ("h-1",)),
-            Fault(FaultKind.PARTITION, 0.1 * seed, 12.0, others, LinkCut(peers=("vrm",))),
+            Fault(FaultKind.HOST_CRASH, phase_s(seed), 60.0, ("h-1",)),
+            Fault(FaultKind.PARTITION, phase_s(seed), 12.0, others, LinkCut(peers=("vrm",))),
         ],
     )
     assert len(found) == 4

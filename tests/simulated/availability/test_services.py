@@ -194,8 +194,10 @@ def test_an_outage_while_the_vrm_was_away_counts_afterwards(tmp_path: Path) -> N
         assert place.alarms(active=False) == {}
 
 
-@pytest.mark.parametrize("seed", range(6))
-def test_states_agree_with_the_log_of_all_clients(seed: int, tmp_path: Path) -> None:
+@pytest.mark.seeds(0)
+def test_states_agree_with_the_log_of_all_clients(
+    seed: int, tmp_path: Path, is_listed: bool
+) -> None:
     """Hosts fail at random, and some of them while others do."""
     generator = seeds.generator(seed, "services")
     with shop(tmp_path, WEB, DATA, BOTH_WEB.replace("web,", "both,")) as place:
@@ -215,7 +217,8 @@ def test_states_agree_with_the_log_of_all_clients(seed: int, tmp_path: Path) -> 
             silent[client.vm, ""] = list(periods)
         expected = outages(place.world.datacenter.services, silent, 120.0)
         lost_s = {name: outage.within(20.0, 120.0) for name, outage in expected.items()}
-        assert sum(lost_s.values()) > 5.0
+        if is_listed:
+            assert sum(lost_s.values()) > 5.0
         assert {name: found[name].lost_s for name in lost_s} == pytest.approx(lost_s, abs=0.2)
 
 

@@ -11,6 +11,7 @@ import pytest
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import balancing_pb2_grpc, common_pb2, vrm_pb2
 from cluster.simulated.chaos import FaultRunner
+from fusion.base import seeds
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.policy.balancing.settings import Automation, VmException
@@ -18,7 +19,6 @@ from fusion.spec import PlannedVm
 from tests.support.balancing_world import CROWDED, INTERVAL_S, Balanced, balanced, crowded
 from tests.support.ha_world import disk_vm
 from tests.support.site import SUCCEEDED
-from tests.support.trial import trials
 
 
 def refusal(attempt: object) -> grpc.aio.AioRpcError:
@@ -144,7 +144,7 @@ def test_invalid_settings_change_nothing(
         assert cluster.state().balancing == before.balancing
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(2)))
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize(
     ("kind", "target"),
     [
@@ -159,7 +159,7 @@ def test_a_failure_while_vms_move_leaves_all_running_and_balanced(
 ) -> None:
     with balanced(crowded(), seed) as cluster:
         cluster.place.until(lambda: not cluster.settled(), "the first moves")
-        at_s = cluster.place.world.loop.now_s + 0.2 * seed
+        at_s = cluster.place.world.loop.now_s + seeds.generator(seed, "failure").uniform(0.0, 1.0)
         runner = FaultRunner(cluster.place.world, [Fault(kind, at_s, 5.0, (target,))])
         cluster.place.world.spawn(runner.run())
         cluster.place.wait(60.0)

@@ -10,6 +10,7 @@ from cluster.cli.terminal.automations import Automations
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.simulated.chaos import FaultRunner
+from fusion.base import seeds
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
@@ -18,7 +19,6 @@ from fusion.spec import Admission, AdmissionKind, ClusterSpec, Constant, Datacen
 from tests.support.balancing_world import Balanced, balanced
 from tests.support.ha_world import disk_vm, stored
 from tests.support.site import RUNNING
-from tests.support.trial import trials
 
 INTERVAL_S, BOOT_S, RISES_S = 30.0, 20.0, 350.0
 
@@ -140,7 +140,7 @@ def test_manual_power_management_recommends_and_waits() -> None:
         assert off(cluster) == [switches[0].host]
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize("kind", [FaultKind.VRM_CRASH, FaultKind.HOST_CRASH])
 def test_a_failure_at_night_finds_room(seed: int, kind: FaultKind) -> None:
     """VMs of a lost host restart, also if hosts have to be woken for them."""
@@ -152,7 +152,8 @@ def test_a_failure_at_night_finds_room(seed: int, kind: FaultKind) -> None:
         busy = sorted(set(cluster.hosts().values()))
         world = cluster.place.world
         target = "vrm" if kind is FaultKind.VRM_CRASH else busy[0]
-        faults = [Fault(kind, world.loop.now_s + seed, 30.0, (target,))]
+        at_s = world.loop.now_s + seeds.generator(seed, "failure").uniform(0.0, 10.0)
+        faults = [Fault(kind, at_s, 30.0, (target,))]
         world.spawn(FaultRunner(world, faults).run())
         cluster.place.wait(50.0)
         cluster.place.settle()

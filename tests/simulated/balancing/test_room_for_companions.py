@@ -15,7 +15,6 @@ from fusion.spec import ClusterSpec, Placement
 from tests.simulated.balancing.test_standby_hosts import managed, put_on_standby
 from tests.support.ha_world import disk_vm, stored
 from tests.support.site import RUNNING, SUCCEEDED, Site, site
-from tests.support.trial import seeds_from
 
 TRIO = Rule("trio", RuleKind.TOGETHER, ("db-*",))
 
@@ -123,7 +122,7 @@ def test_a_host_on_standby_comes_for_all_of_them() -> None:
         assert place.finish(settled=True) == []
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
+@pytest.mark.seeds(1)
 def test_all_run_again_whatever_sequence_hosts_fail_and_return_in(seed: int) -> None:
     """Each host has room for the group beside the VM that is pinned to it."""
     rng = np.random.default_rng(seed)

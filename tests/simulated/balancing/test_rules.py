@@ -22,8 +22,9 @@ from fusion.policy.balancing.settings import (
 from fusion.spec import ClusterSpec, Datacenter, Placement
 from tests.support.ha_world import disk_vm, stored
 from tests.support.ruled_datacenter import ruled_datacenter
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import SUCCEEDED, Site, site
-from tests.support.trial import STORED_PLAN, run_trial, trials
+from tests.support.trial import STORED_PLAN, run_trial
 
 TOGETHER, APART, _ = RuleKind
 PAIR = Rule("pair", TOGETHER, ("db-*",))
@@ -47,9 +48,10 @@ def empty(place: Site, host: str) -> vrm_pb2.Task:
     return place.ask(lambda: place.vrm.EnterMaintenance(order))
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_must_rules_hold_under_faults_and_operators(seed: int) -> None:
-    trial = run_trial(seed, ruled_datacenter(), plan=STORED_PLAN, aimed=seed % 2 == 0)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("aimed", rest_at_night([False, True]), ids=["random", "aimed"])
+def test_must_rules_hold_under_faults_and_operators(aimed: bool, seed: int) -> None:
+    trial = run_trial(seed, ruled_datacenter(), plan=STORED_PLAN, aimed=aimed)
     assert not trial.found
 
 

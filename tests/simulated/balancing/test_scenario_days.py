@@ -16,7 +16,6 @@ from fusion.policy.availability.admission import ClusterLoad, Member, judge
 from fusion.policy.balancing.settings import Automation
 from fusion.spec import Datacenter
 from fusion.vms.states import ON_HOST
-from tests.support.trial import trials
 
 #: From the evening until the hosts are needed again, and from the morning until the evening.
 NIGHT_S, WORKING_DAY_S = 16 * 3600.0, 12 * 3600.0
@@ -38,7 +37,7 @@ def measured(
     return cluster
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
     datacenter = fast("balancing", seed)
     (cluster,) = datacenter.clusters
@@ -54,7 +53,7 @@ def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
     assert balanced.migrations.returns == 0
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 def test_power_management_saves_energy_in_quiet_nights(seed: int) -> None:
     datacenter, admission = fast("nights", seed), AdmissionObserver()
     always_on = measured(Automations(power_management=OFF).apply_to(datacenter))

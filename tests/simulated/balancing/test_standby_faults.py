@@ -16,8 +16,9 @@ from fusion.policy.balancing.settings import Automation, PowerSettings
 from fusion.spec import Datacenter
 from tests.support.come_to_rest import come_to_rest
 from tests.support.power_management import power_management
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import site
-from tests.support.trial import BUSY_UNTIL_S, STORED_PLAN, stored_datacenter, trials
+from tests.support.trial import BUSY_UNTIL_S, STORED_PLAN, stored_datacenter
 
 #: Mean time between two hosts that go on standby.
 GAP_S = 8.0
@@ -35,9 +36,12 @@ def managed(hosts_per_actor: int) -> Datacenter:
     )
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_vms_run_whenever_hosts_are_put_on_standby(seed: int) -> None:
-    datacenter, rng = managed(1 + seed % 2), seeds.generator(seed, "power management")
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("hosts_per_actor", rest_at_night([2, 1]), ids=["packed", "alone"])
+def test_vms_run_whenever_hosts_are_put_on_standby(
+    hosts_per_actor: int, seed: int, is_listed: bool
+) -> None:
+    datacenter, rng = managed(hosts_per_actor), seeds.generator(seed, "power management")
     with power_management() as power, site(datacenter, seed) as here:
         chaos = FaultRunner(here.world, draw(STORED_PLAN, datacenter, BUSY_UNTIL_S, seed))
         faults = here.world.spawn(chaos.run())
@@ -52,5 +56,6 @@ def test_vms_run_whenever_hosts_are_put_on_standby(seed: int) -> None:
         if not here.found:
             come_to_rest(here._watch, here.found, here.world.loop.now_s)
         assert here.found == []
-        assert switched
+        if is_listed:
+            assert switched
         assert all(vm.state == common_pb2.VM_STATE_RUNNING for vm in here.vms().values())

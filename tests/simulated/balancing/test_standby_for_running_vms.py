@@ -32,7 +32,6 @@ from tests.simulated.balancing.test_standby_hosts import (
 from tests.support.ha_world import disk_vm, stored
 from tests.support.power_management import PowerManagement, power_management
 from tests.support.site import NORMAL, SUCCEEDED, Site, site
-from tests.support.trial import trials
 
 PROTECTED = PAIR_PHASE_PROTECTED
 MAINTENANCE = common_pb2.HOST_STATE_MAINTENANCE
@@ -85,7 +84,7 @@ def test_a_vm_migrates_to_a_host_on_standby_if_no_other_has_room(named: bool) ->
         here.settle()
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize("second", ["none", "host", "vrm"])
 def test_a_host_is_emptied_onto_hosts_on_standby(second: str, seed: int) -> None:
     with managed(hosts=5, vms=6, seed=seed) as (here, power):
@@ -229,7 +228,7 @@ def _unprotected(here: Site) -> list[str]:
     return [f"{each.vm_name}: {each.reason}" for each in pairs if each.phase != PROTECTED]
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 def test_vms_get_hosts_whatever_happens_to_theirs(seed: int) -> None:
     """Hosts die for good or leave for maintenance, one after the other, until three are left."""
     rng = seeds.generator(seed, "hosts")

@@ -25,7 +25,6 @@ from tests.simulated.bugs.replacing import replaced
 from tests.support.ha_world import disk_vm, stored
 from tests.support.power_management import PowerManagement, power_management
 from tests.support.site import SUCCEEDED, Site, site
-from tests.support.trial import trials
 
 BOOT_S = 60.0
 
@@ -131,7 +130,7 @@ def test_a_host_that_is_being_emptied_is_kept_for_lost_vms() -> None:
         here.settle()
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize("second", ["none", "host", "vrm", "array"])
 def test_lost_vms_get_hosts_on_standby_whatever_else_fails(second: str, seed: int) -> None:
     with managed(hosts=5, vms=6, seed=seed) as (here, power):

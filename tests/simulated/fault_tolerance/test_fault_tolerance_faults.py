@@ -5,13 +5,19 @@ from __future__ import annotations
 import pytest
 
 from cluster.simulated.operators.fault_tolerance_orders import PAIRS
+from fusion.spec import StorageFault
 from tests.support.fault_tolerance_trial import PLAN, pair_datacenter
-from tests.support.trial import run_trial, trials
+from tests.support.seeded_tests import rest_at_night
+from tests.support.trial import run_trial
 
 
-@pytest.mark.parametrize("seed", range(24, 24 + trials(1)))
-def test_nothing_is_wrong_with_pairs(seed: int) -> None:
-    trial = run_trial(seed, pair_datacenter(seed), plan=PLAN, gap_s=2.0, kinds=PAIRS, aimed=True)
+@pytest.mark.seeds(24)
+@pytest.mark.parametrize("strategy", rest_at_night(StorageFault))
+def test_nothing_is_wrong_with_pairs(strategy: StorageFault, seed: int, is_listed: bool) -> None:
+    trial = run_trial(
+        seed, pair_datacenter(strategy), plan=PLAN, gap_s=2.0, kinds=PAIRS, aimed=True
+    )
     assert not trial.found, "\n".join([trial.found, *trial.history])
-    assert trial.shots > 2, "hardly anything was aimed at"
-    assert trial.attempts > 500, "clients had no chance"
+    if is_listed:
+        assert trial.shots > 2, "hardly anything was aimed at"
+        assert trial.attempts > 500, "clients had no chance"

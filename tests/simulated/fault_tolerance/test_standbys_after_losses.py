@@ -14,7 +14,6 @@ from fusion.base import seeds
 from fusion.spec import PlannedVm
 from tests.support.ha_world import LEASE_S, RENEWAL_S, disk_vm, stored
 from tests.support.site import RUNNING, Site, site
-from tests.support.trial import seeds_from
 
 #: Time in which lost VMs run again, and others have had several chances to get standbys.
 RESTARTED_S = 40.0
@@ -117,7 +116,7 @@ def test_a_vm_that_loses_its_second_host_comes_first_again() -> None:
         here.settle()
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
+@pytest.mark.seeds(1)
 def test_no_vm_stays_down_for_a_standby_that_began_after_its_loss(seed: int) -> None:
     """All VMs are of one size, so room for a standby is room for any of them."""
     rng = seeds.generator(seed, "losses")

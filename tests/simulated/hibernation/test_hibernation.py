@@ -30,7 +30,7 @@ from tests.support.hibernation_trial import (
     hibernating_datacenter,
 )
 from tests.support.site import Site, site
-from tests.support.trial import run_trial, trials
+from tests.support.trial import run_trial
 
 RUNNING, HIBERNATED = common_pb2.VM_STATE_RUNNING, common_pb2.VM_STATE_HIBERNATED
 REFUSED = grpc.StatusCode.FAILED_PRECONDITION
@@ -323,8 +323,9 @@ def test_a_vm_keeps_its_memory_if_an_earlier_wake_is_granted() -> None:
         check_entries(there)
 
 
-@pytest.mark.parametrize("seed", range(1, trials(1) + 1))
-def test_hibernation_under_random_faults(seed: int) -> None:
+@pytest.mark.seeds(1)
+def test_hibernation_under_random_faults(seed: int, is_listed: bool) -> None:
     trial = run_trial(seed, hibernating_datacenter(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)
     assert not trial.found, "\n".join(trial.history)
-    assert trial.outcomes["hibernate", "OK"]
+    if is_listed:
+        assert trial.outcomes["hibernate", "OK"]

@@ -17,7 +17,6 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.spec import ClientSpec, ClusterSpec, Datacenter, Placement
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
 from tests.support.site import NORMAL, SUCCEEDED, Site, site
-from tests.support.trial import trials
 
 MAINTENANCE = common_pb2.HOST_STATE_MAINTENANCE
 SOURCE = "cna-01"
@@ -75,9 +74,9 @@ def _troubles(rng: np.random.Generator, now_s: float, gateway: Sequence[str]) ->
     return sorted(drawn, key=lambda fault: fault.at_s)
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(2)))
-def test_faults_that_heal(seed: int) -> None:
-    clients = seed % 2 == 0
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("clients", [False, True], ids=["idle", "clients"])
+def test_faults_that_heal(clients: bool, seed: int) -> None:
     with site(datacenter(4, clients=clients), seed) as place:
         rng = seeds.generator(seed, "troubles")
         task = empty(place)
@@ -89,11 +88,11 @@ def test_faults_that_heal(seed: int) -> None:
         assert in_use == (ended.status != SUCCEEDED), (ended.reason, faults)
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_destinations_that_die_for_good(seed: int) -> None:
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("others", [1, 2, 3], ids=["the-only-one", "one-of-two", "two-of-three"])
+def test_destinations_that_die_for_good(others: int, seed: int) -> None:
     """With another host the VMs go there; otherwise they stay, or return."""
     rng = seeds.generator(seed, "deaths")
-    others = 1 + seed % 3
     with site(datacenter(1 + others, clients=False), seed) as place:
         task = empty(place)
         place.wait(float(rng.uniform(0.0, 6.0)))

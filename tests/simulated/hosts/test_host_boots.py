@@ -13,8 +13,9 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter
 from tests.simulated.world.test_meter import steady
 from tests.support.ha_world import disk_vm, stored
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import SUCCEEDED, Site, site
-from tests.support.trial import run_trial, stored_datacenter, trials
+from tests.support.trial import run_trial, stored_datacenter
 
 BOOT_S = 100.0
 
@@ -118,7 +119,8 @@ def test_a_host_that_boots_draws_the_power_of_an_idle_one() -> None:
         assert cluster.hosts.energy_kwh == pytest.approx(100.0 * (BOOT_S - 1.0) / 3.6e6)
 
 
-@pytest.mark.parametrize("seed", range(trials(1)))
-def test_everything_settles_after_faults_of_slow_hosts(seed: int) -> None:
-    datacenter = slow(stored_datacenter(1 + seed % 2), 30.0)
+@pytest.mark.seeds(0)
+@pytest.mark.parametrize("hosts_per_actor", rest_at_night([1, 2]), ids=["alone", "packed"])
+def test_everything_settles_after_faults_of_slow_hosts(hosts_per_actor: int, seed: int) -> None:
+    datacenter = slow(stored_datacenter(hosts_per_actor), 30.0)
     assert run_trial(seed, datacenter).found == ""

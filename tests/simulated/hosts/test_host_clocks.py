@@ -13,7 +13,7 @@ from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.base.seeds import generator
-from tests.support.trial import STORED_PLAN, run_trial, stored_datacenter, trials
+from tests.support.trial import STORED_PLAN, run_trial, stored_datacenter
 
 MOST_AHEAD_S = 10_000.0
 
@@ -61,12 +61,13 @@ def clocks_of_their_own(seed: int) -> Iterator[list[float]]:
         yield ahead_s
 
 
-@pytest.mark.parametrize("seed", range(302, 302 + trials(1)))
-def test_under_faults_every_invariant_holds(seed: int) -> None:
+@pytest.mark.seeds(302)
+def test_under_faults_every_invariant_holds(seed: int, is_listed: bool) -> None:
     with clocks_of_their_own(seed) as ahead_s:
         trial = run_trial(seed, stored_datacenter(), plan=STORED_PLAN)
     assert trial.found == "", trial.history
-    assert len(ahead_s) > 6
-    assert trial.checks > 1000
-    assert trial.failovers > 0
-    assert trial.attempts > 500, "clients had no chance"
+    if is_listed:
+        assert len(ahead_s) > 6
+        assert trial.checks > 1000
+        assert trial.failovers > 0
+        assert trial.attempts > 500, "clients had no chance"

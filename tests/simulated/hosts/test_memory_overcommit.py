@@ -143,7 +143,8 @@ def test_a_vm_with_swapped_pages_migrates(desktops: Datacenter) -> None:
         assert there.finish() == []
 
 
-def test_frames_add_up_under_faults() -> None:
+@pytest.mark.seeds(1)
+def test_frames_add_up_under_faults(seed: int) -> None:
     """Hosts have a fifth of the memory that they promise, so that they swap."""
     plain = stored_datacenter()
     hosts = [replace(host, memory_bytes=2 * GIB, memory_ratio=5.5) for host in plain.hosts]
@@ -152,7 +153,7 @@ def test_frames_add_up_under_faults() -> None:
         for vm in plain.vms
     ]
     tight = replace(plain, hosts=tuple(hosts), vms=tuple(vms))
-    found = run_trial(1, tight, plan=STORED_PLAN).found
+    found = run_trial(seed, tight, plan=STORED_PLAN).found
     assert found == ""
 
 

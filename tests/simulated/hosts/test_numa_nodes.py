@@ -82,11 +82,12 @@ def test_vms_stay_on_nodes_until_they_are_bound_elsewhere(nodes: Datacenter) -> 
         assert there.finish() == []
 
 
-def test_nodes_add_up_under_faults() -> None:
+@pytest.mark.seeds(2)
+def test_nodes_add_up_under_faults(seed: int) -> None:
     plain = stored_datacenter()
     hosts = [replace(host, numa=HostNuma(nodes=2, guest=True)) for host in plain.hosts]
     divided = replace(plain, hosts=tuple(hosts))
-    assert run_trial(2, divided, plan=STORED_PLAN).found == ""
+    assert run_trial(seed, divided, plan=STORED_PLAN).found == ""
 
 
 # Planted bugs

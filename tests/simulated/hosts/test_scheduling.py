@@ -104,7 +104,8 @@ def test_hosts_do_no_more_than_their_cores(bug: bool, tmp_path: Path) -> None:
     assert vms["job-01"].cpu_used_mhz == pytest.approx((18_400 - 2 * 2000) / 10)
 
 
-def test_all_settings_hold_under_faults() -> None:
+@pytest.mark.seeds(1)
+def test_all_settings_hold_under_faults(seed: int) -> None:
     plain = stored_datacenter()
     hosts = [
         replace(host, threads_per_core=2, scheduler=Scheduler(), nested_paging_cost=0.15)
@@ -117,4 +118,4 @@ def test_all_settings_hold_under_faults() -> None:
         for vm, each in zip(plain.vms, cycle(DiskDevice), strict=False)
     ]
     changed = replace(plain, hosts=tuple(hosts), vms=tuple(vms))
-    assert run_trial(1, changed, plan=STORED_PLAN).found == ""
+    assert run_trial(seed, changed, plan=STORED_PLAN).found == ""

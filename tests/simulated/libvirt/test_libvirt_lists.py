@@ -17,15 +17,15 @@ from cluster.simulated.invariants.invariant import Invariant
 from cluster.simulated.invariants.scene import HostProcess, Scene
 from cluster.simulated.invariants.violation import Report
 from cluster.simulated.operators.fault_tolerance_orders import PAIRS
+from fusion.spec import StorageFault
 from tests.simulated.bugs.replacing import replaced
 from tests.support import fault_tolerance_trial, hibernation_trial
+from tests.support.seeded_tests import rest_at_night
 from tests.support.trial import (
     STORED_PLAN,
     run_trial,
-    seeds_from,
     small_datacenter,
     stored_datacenter,
-    trials,
 )
 
 
@@ -89,19 +89,20 @@ class Lists(Invariant):
                 report(name, text=f"{name} is in the lists of {listed or 'no host'}")
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
+@pytest.mark.seeds(1)
 def test_each_vm_is_in_one_list(seed: int) -> None:
     assert run_trial(seed, small_datacenter(), also=[Lists]).found == ""
 
 
-@pytest.mark.parametrize("seed", seeds_from(1001, 3))
-def test_each_vm_with_volumes_is_in_one_list(seed: int) -> None:
-    datacenter = stored_datacenter(hosts_per_actor=1 + 2 * (seed % 2))
+@pytest.mark.seeds(1001)
+@pytest.mark.parametrize("hosts_per_actor", rest_at_night([3, 1]), ids=["packed", "alone"])
+def test_each_vm_with_volumes_is_in_one_list(hosts_per_actor: int, seed: int) -> None:
+    datacenter = stored_datacenter(hosts_per_actor)
     assert run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists]).found == ""
 
 
-@pytest.mark.parametrize("seed", range(2001, 2001 + trials(2)))
-def test_each_vm_that_hibernates_is_in_one_list(seed: int) -> None:
+@pytest.mark.seeds(2001)
+def test_each_vm_that_hibernates_is_in_one_list(seed: int, is_listed: bool) -> None:
     trial = run_trial(
         seed,
         hibernation_trial.hibernating_datacenter(),
@@ -111,16 +112,21 @@ def test_each_vm_that_hibernates_is_in_one_list(seed: int) -> None:
         also=[Lists],
     )
     assert trial.found == ""
-    assert trial.outcomes["hibernate", "OK"]
+    if is_listed:
+        assert trial.outcomes["hibernate", "OK"]
 
 
-@pytest.mark.parametrize("seed", range(3001, 3001 + trials(2)))
-def test_each_protected_vm_is_in_one_list(seed: int) -> None:
-    datacenter = fault_tolerance_trial.pair_datacenter(seed)
+@pytest.mark.seeds(3001)
+@pytest.mark.parametrize("strategy", rest_at_night(reversed(StorageFault)))
+def test_each_protected_vm_is_in_one_list(
+    strategy: StorageFault, seed: int, is_listed: bool
+) -> None:
+    datacenter = fault_tolerance_trial.pair_datacenter(strategy)
     plan = fault_tolerance_trial.PLAN
     trial = run_trial(seed, datacenter, plan=plan, gap_s=2.0, kinds=PAIRS, aimed=True, also=[Lists])
     assert trial.found == ""
-    assert trial.shots, "no pair was disturbed"
+    if is_listed:
+        assert trial.shots, "no pair was disturbed"
 
 
 @contextmanager

@@ -42,7 +42,6 @@ from fusion.spec import (
     VmSpec,
     VolumeSpec,
 )
-from tests.support.trial import trials
 from tests.support.vrm_world import A_PAGE
 
 MIB = 1 << 20
@@ -139,9 +138,9 @@ def chosen(settings: MigrationSettings) -> common_pb2.MigrationSettings:
     return message
 
 
-@pytest.mark.parametrize("group", range(1, 1 + trials(1)))
-def test_a_forecast_is_within_five_percent_of_the_outcome(group: int) -> None:
-    rng = np.random.default_rng(1000 + group)
+@pytest.mark.seeds(1)
+def test_a_forecast_is_within_five_percent_of_the_outcome(seed: int) -> None:
+    rng = np.random.default_rng(1000 + seed)
     names = list(PROFILES)
     vms = []
     for k in range(TOGETHER):
@@ -153,7 +152,7 @@ def test_a_forecast_is_within_five_percent_of_the_outcome(group: int) -> None:
         MigrationSettings(compression=list(Compression)[int(rng.integers(len(Compression)))])
         for _ in vms
     ]
-    with running(around(vms, links_bps), seed=group + 1) as datacentre:
+    with running(around(vms, links_bps), seed=seed + 1) as datacentre:
         host_of = {vm.spec.name: vm.host for vm in datacentre.facts.vms()}
         taken = set(host_of.values())
         free = [host.name for host in datacentre.facts.hosts() if host.name not in taken]

@@ -5,7 +5,6 @@ In the end there is one valid instance of the VM, and a task that reports the ou
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterator
 from functools import cache
 from typing import Any
@@ -39,8 +38,8 @@ from fusion.spec import (
 from tests.support.come_to_rest import come_to_rest
 from tests.support.vrm_world import A_PAGE
 
-#: Distance between messages with a failure; with FUSION_TRIALS set it is 1.
-STEP = 1 if "FUSION_TRIALS" in os.environ else 18
+#: Distance between messages with a failure; the seed shifts the first of them.
+STEP = 18
 
 #: Longer than a lease, and than a source waits for its destination.
 LASTS_S = 6.0
@@ -220,18 +219,22 @@ def swept(act: Callable[[Sweep], None], first: int = 1) -> Iterator[Sweep]:
         yield sweep
 
 
+@pytest.mark.seeds(0)
 @pytest.mark.parametrize("what", FAULTS)
-def test_whatever_breaks_at_any_message_one_good_vm_is_left(what: str) -> None:
+def test_whatever_breaks_at_any_message_one_good_vm_is_left(what: str, seed: int) -> None:
     def act(sweep: Sweep) -> None:
         sweep.world.spawn(sweep.chaos.carry_out(FAULTS[what]))
 
     # Each of them begins at another message, so that together they cover most messages.
-    first = 1 + 5 * list(FAULTS).index(what) % STEP
+    first = 1 + (seed + 5 * list(FAULTS).index(what)) % STEP
     outcomes = [sweep.task.status for sweep in swept(act, first)]
     assert first + len(outcomes) * STEP > 40
 
 
-def test_an_operator_who_cancels_at_any_message_is_told_the_truth() -> None:
+@pytest.mark.seeds(0)
+def test_an_operator_who_cancels_at_any_message_is_told_the_truth(
+    seed: int, is_listed: bool
+) -> None:
     async def cancel(sweep: Sweep) -> None:
         tasks = (await sweep.stub.ListTasks(vrm_pb2.ListTasksQuery())).tasks
         moving = [task.id for task in tasks if task.kind == "vm.migrate"]
@@ -244,5 +247,7 @@ def test_an_operator_who_cancels_at_any_message_is_told_the_truth() -> None:
     def act(sweep: Sweep) -> None:
         sweep.world.spawn(cancel(sweep))
 
-    outcomes = {sweep.task.status for sweep in swept(act)}
-    assert outcomes == {vrm_pb2.TASK_STATUS_SUCCEEDED, vrm_pb2.TASK_STATUS_CANCELLED}
+    outcomes = {sweep.task.status for sweep in swept(act, 1 + seed % STEP)}
+    assert outcomes <= {vrm_pb2.TASK_STATUS_SUCCEEDED, vrm_pb2.TASK_STATUS_CANCELLED}
+    if is_listed:
+        assert len(outcomes) == 2

@@ -18,7 +18,6 @@ from fusion.spec import Datacenter, Nic
 from tests.support.ha_world import disk_vm, stored
 from tests.support.site import RUNNING, Site, site
 from tests.support.switched_datacenter import switched
-from tests.support.trial import seeds_from
 
 GBIT = 1e9
 NAMES = [f"vm-{row}" for row in range(8)]
@@ -74,7 +73,7 @@ class Transfers:
         assert all(each <= GBIT * (1 + 1e-6) for each in used.values())
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
+@pytest.mark.seeds(1)
 def test_they_follow_their_vms_through_overlapping_failures(seed: int) -> None:
     draw = seeds.generator(seed, "failures")
     with site(datacenter(), seed) as place:

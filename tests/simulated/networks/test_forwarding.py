@@ -4,13 +4,15 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.simulated.runs.run import RunRequest, run
+from tests.support.seeded_tests import rest_at_night
 from tests.support.switched_datacenter import busy_trial
-from tests.support.trial import STORED_PLAN, run_trial, trials
+from tests.support.trial import STORED_PLAN, run_trial
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_requests_reach_only_ports_that_admit_them(seed: int) -> None:
-    trial = run_trial(seed, busy_trial(), plan=STORED_PLAN, aimed=seed % 2 == 0)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("aimed", rest_at_night([False, True]), ids=["random", "aimed"])
+def test_requests_reach_only_ports_that_admit_them(aimed: bool, seed: int) -> None:
+    trial = run_trial(seed, busy_trial(), plan=STORED_PLAN, aimed=aimed)
     assert not trial.found
 
 

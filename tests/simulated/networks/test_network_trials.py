@@ -8,14 +8,21 @@ import pytest
 
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.uplinks import LinkState
+from tests.support.seeded_tests import rest_at_night
 from tests.support.switched_datacenter import switched_trial
-from tests.support.trial import run_trial, trials
+from tests.support.trial import run_trial
 from tests.support.two_uplinks import NETWORK_PLAN, with_two_uplinks
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_everything_works_again_after_overlapping_faults_of_the_network(seed: int) -> None:
-    shared = ("management", "storage") if seed % 2 else ()
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize(
+    ("shared", "aimed"),
+    rest_at_night([(("management", "storage"), False), ((), True)]),
+    ids=["shared-uplinks", "own-uplinks-aimed"],
+)
+def test_everything_works_again_after_overlapping_faults_of_the_network(
+    shared: tuple[str, ...], aimed: bool, seed: int
+) -> None:
     datacenter = with_two_uplinks(switched_trial(), ("management",), shared)
     left: list[object] = []
 
@@ -27,7 +34,7 @@ def test_everything_works_again_after_overlapping_faults_of_the_network(seed: in
 
     usual_close = SimulatedWorld.close
     with patch.object(SimulatedWorld, "close", close):
-        trial = run_trial(seed, datacenter, plan=NETWORK_PLAN, aimed=seed % 3 == 0)
+        trial = run_trial(seed, datacenter, plan=NETWORK_PLAN, aimed=aimed)
     assert not trial.found
     assert [each for each in left if each not in (LinkState(), {})] == []
     assert len(left) > len(datacenter.hosts)

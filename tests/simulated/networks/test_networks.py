@@ -16,9 +16,10 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import VRM
 from tests.support.ha_world import disk_vm
+from tests.support.seeded_tests import rest_at_night
 from tests.support.simulations import send, settle, simulate, world_of
 from tests.support.switched_datacenter import switched_trial, web_datacenter
-from tests.support.trial import STORED_PLAN, run_trial, trials
+from tests.support.trial import STORED_PLAN, run_trial
 
 REFUSE, ALLOW = "refuse tcp 80 from any", "allow tcp 80 from any"
 
@@ -160,7 +161,8 @@ def test_a_vm_with_a_wrong_network_card_is_not_created(
         send(dc, VrmStub, "CreateVm", request)
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_hosts_and_vrm_agree_after_faults_and_changes(seed: int) -> None:
-    trial = run_trial(seed, switched_trial(), plan=STORED_PLAN, aimed=seed % 2 == 0)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("aimed", rest_at_night([False, True]), ids=["random", "aimed"])
+def test_hosts_and_vrm_agree_after_faults_and_changes(aimed: bool, seed: int) -> None:
+    trial = run_trial(seed, switched_trial(), plan=STORED_PLAN, aimed=aimed)
     assert not trial.found

@@ -22,11 +22,11 @@ from fusion.networks.switching.config import Cable, HostSwitch, Uplink, Wiring
 from fusion.networks.traffic import specification
 from fusion.networks.traffic.specification import RequestSpec, pairs
 from fusion.spec import Nic
+from tests.support.seeded_tests import rest_at_night
 from tests.support.simulations import settle, simulate, world_of
 from tests.support.switched_datacenter import SWITCH, switched_trial, web_datacenter
-from tests.support.trial import STORED_PLAN, run_trial, seeds_from, trials
+from tests.support.trial import STORED_PLAN, run_trial
 
-SEEDS = seeds_from(1, 2)
 REFUSE, ALLOW = "refuse tcp 80 from any", "allow tcp 80 from any"
 
 #: Pause of the guest, its announcement, and the interval of requests. Without announcements,
@@ -109,7 +109,7 @@ def test_every_request_is_answered() -> None:
             assert not after[name].gaps
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize("vm", ["web-1", "web-2"])
 def test_a_migration_loses_no_request(vm: str, seed: int) -> None:
     with vm_traffic(seed=seed) as dc:
@@ -124,7 +124,7 @@ def test_a_migration_loses_no_request(vm: str, seed: int) -> None:
             assert after[name].answered > before[name].answered + 50
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.seeds(1)
 def test_the_death_of_a_host_is_a_gap_of_those_that_send_to_its_vms(seed: int) -> None:
     with vm_traffic(seed=seed) as dc:
         separate(dc)
@@ -145,7 +145,7 @@ def test_the_death_of_a_host_is_a_gap_of_those_that_send_to_its_vms(seed: int) -
         assert flows(dc, "back")
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.seeds(1)
 def test_hosts_find_a_vm_that_moved_when_the_vrm_died(seed: int) -> None:
     with vm_traffic(seed=seed) as dc:
         start, goal = dc.vms["web-2"].host, other_host(dc, "web-2")
@@ -350,8 +350,9 @@ def test_peers_of_any_number_share_a_message() -> None:
         assert answered == {"web-1>web-2", "web-2>web-1"}
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_random_faults_and_changes_break_nothing(seed: int) -> None:
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("aimed", rest_at_night([False, True]), ids=["random", "aimed"])
+def test_random_faults_and_changes_break_nothing(aimed: bool, seed: int) -> None:
     """All VMs send to another one; those in other VLANs get no answer."""
     plain = switched_trial()
     names = [planned.spec.name for planned in plain.vms]
@@ -360,5 +361,5 @@ def test_random_faults_and_changes_break_nothing(seed: int) -> None:
         for ends in pairs(names, names)
     ]
     datacenter = replace(plain, traffic=specification.Traffic(tuple(requests)))
-    trial = run_trial(seed, datacenter, plan=STORED_PLAN, aimed=seed % 2 == 0)
+    trial = run_trial(seed, datacenter, plan=STORED_PLAN, aimed=aimed)
     assert not trial.found

@@ -29,7 +29,7 @@ from tests.support.resume_trial import (
     wait_for_resume,
 )
 from tests.support.site import RUNNING
-from tests.support.trial import STORED_PLAN, seeds_from, stored_datacenter
+from tests.support.trial import STORED_PLAN, stored_datacenter
 from tests.support.vrm_pair_faults import NODE_FAULTS
 
 BUSY_S, GAP_S = 60.0, 0.5
@@ -76,7 +76,7 @@ def undisturbed(state: WorldState) -> dict[str, tuple[int, str]]:
         return {name: (VM_STATE_PAUSED if paused else RUNNING, host) for name, paused, host in rows}
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
+@pytest.mark.seeds(1)
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_a_resume_at_any_instant_comes_to_rest_without_a_failover(scenario: str, seed: int) -> None:
     datacenter, plan, kinds = SCENARIOS[scenario]()

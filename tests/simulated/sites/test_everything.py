@@ -2,21 +2,28 @@
 
 import pytest
 
-from cluster.cli.main import run as command
 from cluster.files.datacenter import load
 from cluster.roles.vrm.request_log.methods import CHANGES
 from cluster.simulated.network.serving import ServedMethods
 from cluster.simulated.operators.operations import EVERYTHING, MIXES, Operations
 from cluster.simulated.operators.site_orders import KINDS, REGROUPING, SiteOrders
+from cluster.simulated.runs.disturbances import orders_until_s
+from cluster.simulated.runs.run import RunRequest, opened
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.base import seeds
-from tests.support.trial import seeds_from
+from tests.support.seeded_tests import rest_at_night
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
-def test_nothing_is_violated(seed):
-    words = f"sim everything --for 9m --seed {seed} --orders 1s --orders-for everything"
-    assert command(words.split()) == 0
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("until_s", rest_at_night([90.0, 540.0]), ids=["beginning", "whole"])
+def test_nothing_is_violated(until_s, seed):
+    """The run is interrupted, since a shorter one would have no time for orders."""
+    request = RunRequest(load("everything"), 540.0, 1.0, EVERYTHING).with_seed(seed)
+    assert orders_until_s(request) > 120.0
+    with opened(request) as running:
+        running.interrupted = lambda: running.now_s >= until_s
+        outcome = running.finish()
+    assert (outcome.failure, outcome.violations) == (None, ())
 
 
 def test_each_method_that_changes_something_is_in_the_mix(monkeypatch):

@@ -11,16 +11,20 @@ import pytest
 from cluster import Datacenter, Site, TaskFailed
 from tests.support import copy_bugs, site_bugs
 from tests.support.paired_sites import await_copy, group, paired_sites, small_shop
+from tests.support.seeded_tests import rest_at_night
 from tests.support.simulations import violations
-from tests.support.site_trial import run_site_trial
-from tests.support.trial import seeds_from
+from tests.support.site_trial import SCENARIOS, run_site_trial
 
 
-@pytest.mark.parametrize("seed", seeds_from(2, 3))
-def test_one_site_serves_and_only_force_loses_entries(seed: int) -> None:
-    trial = run_site_trial(seed)
+@pytest.mark.seeds(2)
+@pytest.mark.parametrize("scenario", rest_at_night(SCENARIOS, 2))
+def test_one_site_serves_and_only_force_loses_entries(
+    scenario: str, seed: int, is_listed: bool
+) -> None:
+    trial = run_site_trial(seed, scenario)
     assert trial.found == ""
-    assert trial.recoveries.total() > 1
+    if is_listed:
+        assert trial.recoveries.total() > 1
 
 
 def test_a_run_may_end_at_any_instant_of_a_copy() -> None:

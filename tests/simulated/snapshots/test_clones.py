@@ -25,10 +25,10 @@ from tests.simulated.snapshots.test_snapshots import (
     kill_vrm,
 )
 from tests.support.ha_world import SAN_1, SAN_2, disk_vm, stored
+from tests.support.seeded_tests import at_night
 from tests.support.simulations import simulate, violations
 from tests.support.site import Site, site
 from tests.support.switched_datacenter import web_datacenter
-from tests.support.trial import trials
 
 RUNNING, STOPPED = common_pb2.VM_STATE_RUNNING, common_pb2.VM_STATE_STOPPED
 SUCCEEDED = vrm_pb2.TASK_STATUS_SUCCEEDED
@@ -252,10 +252,11 @@ SWEEP = [
     for failure in (kill_vrm, kill_array, kill_host, kill_all, kill_array_and_vrm)
     for moment_s in (0.0, 0.002, 0.004, 0.006, 0.008, 1.0)
     for linked in (False, True)
+    if (failure, moment_s, linked) not in FAILURES
 ]
 
 
-@pytest.mark.parametrize(("failure", "moment_s", "linked"), SWEEP if trials(1) > 1 else FAILURES)
+@pytest.mark.parametrize(("failure", "moment_s", "linked"), [*FAILURES, *at_night(*SWEEP)])
 def test_all_clones_exist_or_none(
     failure: Callable[[Site], None], moment_s: float, linked: bool
 ) -> None:

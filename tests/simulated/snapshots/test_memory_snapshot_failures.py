@@ -9,7 +9,6 @@ from fusion.spec import Durability
 from tests.simulated.snapshots.test_memory_snapshots import HIBERNATED, RUNNING, STOPPED, served
 from tests.simulated.snapshots.test_snapshots import Orders, change, check
 from tests.support.site import Site
-from tests.support.trial import trials
 
 #: Time that each order takes without a failure.
 ORDERS_S = {"Create": 2.5, "Restore": 12.0, "Delete": 0.05}
@@ -37,10 +36,10 @@ def revive(there: Site, party: str) -> None:
         there.world.run(there.world.start_array(party))
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(3)))
-def test_two_failures_lose_nothing(seed: int) -> None:
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("method", ORDERS_S)
+def test_two_failures_lose_nothing(method: str, seed: int) -> None:
     chance = generator(seed, "failures")
-    method = list(ORDERS_S)[seed % len(ORDERS_S)]
     first, second = chance.permutation(PARTIES)[:2].tolist()
     moments_s = chance.random(3) * (ORDERS_S[method], 3.0, 4.0)
     with served(Durability.DISK, seed) as there:

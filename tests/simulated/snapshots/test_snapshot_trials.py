@@ -5,11 +5,12 @@ from __future__ import annotations
 import pytest
 
 from tests.support.snapshot_trial import DATACENTER, GAP_S, KINDS, PLAN
-from tests.support.trial import run_trial, trials
+from tests.support.trial import run_trial
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_snapshots_survive_faults(seed: int) -> None:
+@pytest.mark.seeds(1)
+def test_snapshots_survive_faults(seed: int, is_listed: bool) -> None:
     trial = run_trial(seed, DATACENTER(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)
     assert not trial.found, trial.history
-    assert all(trial.outcomes.get((kind, "OK")) for kind in ("memory-snapshot", "restore"))
+    if is_listed:
+        assert all(trial.outcomes.get((kind, "OK")) for kind in ("memory-snapshot", "restore"))

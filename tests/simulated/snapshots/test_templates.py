@@ -20,8 +20,8 @@ from tests.simulated.snapshots.test_snapshots import (
     kill_host,
     kill_vrm,
 )
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import Site, site
-from tests.support.trial import trials
 
 
 @contextmanager
@@ -120,7 +120,7 @@ def test_impossible_orders_change_nothing() -> None:
 MOMENTS_S = (0.003, 0.0, 0.006)
 
 
-@pytest.mark.parametrize("moment_s", MOMENTS_S[: trials(1)])
+@pytest.mark.parametrize("moment_s", rest_at_night(MOMENTS_S))
 @pytest.mark.parametrize("failure", [kill_vrm, kill_array, kill_host, kill_all])
 def test_an_update_takes_place_once(failure: Callable[[Site], None], moment_s: float) -> None:
     with served() as there:

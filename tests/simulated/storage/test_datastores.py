@@ -32,7 +32,6 @@ from tests.simulated.bugs.replacing import replaced
 from tests.support.datastore_trial import datastore_trial
 from tests.support.ha_world import RENEWAL_S, SAN_2, disk_vm, stored
 from tests.support.site import SUCCEEDED, Site, site
-from tests.support.trial import seeds_from
 
 MIB = 1 << 20
 SAN = ArraySpec(
@@ -270,14 +269,15 @@ def test_the_invariant_detects_a_vrm_that_does_not_store_layouts():
         assert {each.invariant for each in there.finish(settled=True)} == {"2 (datastores)"}
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 3))
-def test_random_changes_under_faults(seed):
+@pytest.mark.seeds(1)
+def test_random_changes_under_faults(seed, is_listed):
     trial = datastore_trial(seed)
     assert trial.found == "", "\n".join(trial.history)
-    assert all(trial.outcomes.get((f"{verb}-datastore", "OK")) for verb in ("create", "expand"))
+    if is_listed:
+        assert all(trial.outcomes.get((f"{verb}-datastore", "OK")) for verb in ("create", "expand"))
 
 
-@pytest.mark.parametrize("seed", [1])
+@pytest.mark.seeds(1)
 def test_random_changes_with_standbys(seed):
     trial = datastore_trial(seed, standbys=True)
     assert trial.found == "", "\n".join(trial.history)

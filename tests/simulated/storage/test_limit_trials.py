@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from tests.support.limited_volumes import limit_trial
-from tests.support.trial import seeds_from
+from tests.support.limited_volumes import SCENARIOS, limit_trial
+from tests.support.seeded_tests import rest_at_night
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 2))
-def test_limits_hold_and_no_swap_file_is_left(seed: int) -> None:
-    trial = limit_trial(seed)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("scenario", rest_at_night(SCENARIOS, 2))
+def test_limits_hold_and_no_swap_file_is_left(scenario: str, seed: int) -> None:
+    trial = limit_trial(seed, **SCENARIOS[scenario])
     assert not trial.found, "\n".join([trial.found, *trial.history])

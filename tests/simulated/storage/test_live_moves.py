@@ -13,7 +13,7 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from fusion.spec import GIB, Datacenter
 from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.storage.test_volumes import SUCCEEDED, Volumes, change
-from tests.support.move_trial import run_move_trial
+from tests.support.move_trial import SCENARIOS, run_move_trial
 from tests.support.moving_volumes import (
     FIRST,
     ONLY,
@@ -22,8 +22,8 @@ from tests.support.moving_volumes import (
     longest_gap_s,
     three_arrays,
 )
+from tests.support.seeded_tests import rest_at_night
 from tests.support.site import Site, site
-from tests.support.trial import trials
 
 
 @contextmanager
@@ -169,8 +169,10 @@ def test_a_move_is_finished_or_undone(
     assert (moved, bool(restarted)) == (moves, restarts)
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_moves_survive_random_faults(seed: int) -> None:
-    trial = run_move_trial(seed)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("scenario", rest_at_night(SCENARIOS))
+def test_moves_survive_random_faults(scenario: str, seed: int, is_listed: bool) -> None:
+    trial = run_move_trial(seed, scenario)
     assert not trial.found, trial.history
-    assert trial.outcomes.get(("move-volume", "OK"))
+    if is_listed:
+        assert trial.outcomes.get(("move-volume", "OK"))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -19,6 +20,7 @@ from fusion.spec import ClientSpec, Datacenter
 from tests.support.array_pair_trial import run_array_trial
 from tests.support.guest_clusters import cluster_trial
 from tests.support.ha_world import disk_vm, stored
+from tests.support.seeded_tests import rest_at_night
 from tests.support.short_retention import shorten_retention
 from tests.support.site import Site, site
 from tests.support.storage_trial import storage_trial
@@ -94,6 +96,14 @@ def test_a_return_to_an_old_snapshot_is_no_loss() -> None:
         assert measure(there.world, ReadBack()).answered >= before.answered > before.summed
 
 
-@pytest.mark.parametrize("trial", [storage_trial, cluster_trial, run_array_trial])
-def test_nothing_is_lost_under_random_faults(trial: Callable[[int], Trial]) -> None:
-    assert trial(1).found == ""
+TRIALS: dict[str, Callable[[int], Trial]] = {
+    "storage": partial(storage_trial, scenario="together"),
+    "guest-clusters": cluster_trial,
+    "array-pairs": partial(run_array_trial, scenario="snapshots", standby_vrm=True),
+}
+
+
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("trial", rest_at_night(TRIALS, 2))
+def test_nothing_is_lost_under_random_faults(trial: str, seed: int) -> None:
+    assert TRIALS[trial](seed).found == ""

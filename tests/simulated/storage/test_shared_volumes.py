@@ -27,7 +27,6 @@ from tests.support.ha_world import disk_vm, stored
 from tests.support.shared_site import ARRAY, SHARED, Sharing, sharing, sharing_datacenter
 from tests.support.shared_trial import run_shared_trial
 from tests.support.site import RUNNING, SUCCEEDED, site
-from tests.support.trial import trials
 
 VOID, CONFLICT = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.PERMISSION_DENIED
 FAILED = vrm_pb2.TASK_STATUS_FAILED
@@ -293,7 +292,7 @@ def test_a_volume_is_provided_for_as_many_vms_as_it_can_have() -> None:
         shared.check()
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+@pytest.mark.seeds(1)
 def test_random_orders_and_faults(seed: int) -> None:
     trial = run_shared_trial(seed)
     assert not trial.found, "\n".join([trial.found, *trial.history])

@@ -1,4 +1,4 @@
-"""All storage services at once, under random faults; ``FUSION_TRIALS`` is the number of seeds."""
+"""All storage services at once, under random faults."""
 
 from __future__ import annotations
 
@@ -6,19 +6,25 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.simulated.runs.run import RunRequest, run
-from tests.support.storage_trial import storage_trial
-from tests.support.trial import seeds_from
+from tests.support.seeded_tests import rest_at_night
+from tests.support.storage_trial import SCENARIOS, storage_trial
 
 #: All hosts lose an array that has a disk load; a member hibernates while it writes a sign of life;
 #: the VRM restarts during the launch, and then an array creates no volumes.
-RARE = [262, 294, 764]
+RARE = [("two-vrms", 262), ("packed-overcommit", 294), ("packed-array-pairs", 764)]
 
 
-@pytest.mark.parametrize("seed", [*seeds_from(1, 3), *RARE])
-def test_no_invariant_is_violated(seed: int) -> None:
-    trial = storage_trial(seed)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("scenario", rest_at_night(SCENARIOS))
+def test_no_invariant_is_violated(scenario: str, seed: int) -> None:
+    trial = storage_trial(seed, scenario)
     assert not trial.found, "\n".join([trial.found, *trial.history])
     assert trial.attempts
+
+
+@pytest.mark.parametrize(("scenario", "seed"), RARE)
+def test_rare_coincidences_violate_nothing(scenario: str, seed: int) -> None:
+    test_no_invariant_is_violated(scenario, seed)
 
 
 def test_the_packaged_scenario_violates_nothing() -> None:

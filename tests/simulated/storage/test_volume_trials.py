@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from tests.support.trial import run_trial, trials
+from tests.support.trial import run_trial
 from tests.support.volume_trial import GAP_S, KINDS, PLAN, moving_datacenter
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
-def test_volumes_survive_faults(seed: int) -> None:
+@pytest.mark.seeds(1)
+def test_volumes_survive_faults(seed: int, is_listed: bool) -> None:
     trial = run_trial(seed, moving_datacenter(), plan=PLAN, gap_s=GAP_S, kinds=KINDS)
     assert not trial.found, trial.history
-    assert all(trial.outcomes.get((kind, "OK")) for kind in ("attach", "detach"))
+    if is_listed:
+        assert all(trial.outcomes.get((kind, "OK")) for kind in ("attach", "detach"))

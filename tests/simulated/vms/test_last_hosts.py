@@ -11,7 +11,7 @@ from cluster.roles.vrm.inventory.tables import InventoryTables
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
 from tests.simulated.bugs.replacing import replaced
-from tests.support.trial import run_trial, seeds_from, stored_datacenter
+from tests.support.trial import run_trial, stored_datacenter
 
 
 class LastHosts(Invariant):
@@ -49,7 +49,7 @@ def forgets_last_hosts() -> Iterator[None]:
         yield
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 4))
+@pytest.mark.seeds(1)
 def test_the_vrm_has_the_last_host_of_each_vm(seed: int) -> None:
     trial = run_trial(seed, stored_datacenter(), busy_until_s=60.0, also=[LastHosts])
     assert not trial.found, trial.found

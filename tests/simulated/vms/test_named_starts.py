@@ -16,7 +16,7 @@ from cluster.simulated.invariants.scene import Scene
 from cluster.simulated.invariants.violation import Report
 from cluster.simulated.operators.operations import NAMED_STARTS
 from tests.simulated.bugs.replacing import replaced
-from tests.support.trial import STORED_PLAN, Trial, run_trial, seeds_from, stored_datacenter
+from tests.support.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
 
 ORDERS = {
     **NAMED_STARTS,
@@ -73,12 +73,13 @@ def takes_any_host() -> AbstractContextManager[None]:
     return replaced(VmStarter, "_decision_on", with_any)
 
 
-@pytest.mark.parametrize("seed", seeds_from(1, 4))
-def test_a_vm_starts_there_or_nowhere(seed: int) -> None:
+@pytest.mark.seeds(1)
+def test_a_vm_starts_there_or_nowhere(seed: int, is_listed: bool) -> None:
     found = trial(seed)
     assert not found.found, found.found
-    assert found.outcomes["start-there", "OK"] > 0
-    assert found.outcomes["start-there", "FAILED_PRECONDITION"] > 0
+    if is_listed:
+        assert found.outcomes["start-there", "OK"] > 0
+        assert found.outcomes["start-there", "FAILED_PRECONDITION"] > 0
 
 
 def test_a_vrm_that_takes_another_host_is_detected() -> None:

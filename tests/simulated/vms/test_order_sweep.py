@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
-from tests.support.order_sweep import sweep
+from fusion.base import seeds
+from tests.support.order_sweep import FAILURES, SCENARIOS, sweep
+from tests.support.seeded_tests import rest_at_night
 
-#: A message and a failure for each order; with FUSION_TRIALS set, all later messages too.
+#: A message and a failure for each order.
 CASES = [
     ("hibernate", "host and VRM", 13),
     ("wake", "VRM and array", 9),
@@ -29,7 +29,14 @@ CASES = [
 def test_nothing_is_lost_or_left_behind(scenario: str, failure: str, at: int) -> None:
     swept = sweep(scenario, failure, at)
     assert (swept.messages, swept.problem) == (at, "")
-    while "FUSION_TRIALS" in os.environ and swept.messages == at:
-        at += 1
+
+
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize("scenario", rest_at_night(SCENARIOS))
+def test_nor_after_random_failures_at_random_messages(scenario: str, seed: int) -> None:
+    undisturbed, rng = sweep(scenario, "VRM", at=0), seeds.generator(seed, scenario)
+    assert undisturbed.problem == ""
+    for failure in rng.permutation([*FAILURES])[:3].tolist():
+        at = 1 + int(rng.integers(undisturbed.messages))
         swept = sweep(scenario, failure, at)
-        assert not swept.problem, f"message {at}: {swept.problem}"
+        assert (swept.messages, swept.problem) == (at, ""), failure

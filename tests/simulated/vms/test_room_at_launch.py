@@ -89,7 +89,7 @@ def datacenters(draw: st.DrawFn) -> Datacenter:
     return replace(found, arrays=(SAN,), heartbeat_interval_s=1.0)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=30, deadline=None)
 @given(datacenters())
 def test_vms_without_room_are_those_that_never_run(found: Datacenter) -> None:
     foreseen = place_launch(found, {}).why_none

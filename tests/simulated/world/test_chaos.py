@@ -44,7 +44,6 @@ from fusion.spec import (
     VmSpec,
 )
 from fusion.vms.states import TRANSIENT, VmState
-from tests.support.trial import seeds_from
 
 Kind = FaultKind
 SOUND = Quality()
@@ -553,7 +552,7 @@ def test_a_mistake_in_carrying_out_faults_fails_the_run(
         site.at(26.0)
 
 
-@pytest.mark.parametrize("seed", seeds_from(0, 2))
+@pytest.mark.seeds(0)
 def test_the_demo_gets_well_again_whatever_befalls_it(seed: int) -> None:
     demo = replace(load("demo"), tick_s=2.0, heartbeat_interval_s=2.0)
     dense = tuple(

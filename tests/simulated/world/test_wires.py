@@ -328,7 +328,7 @@ def test_a_slow_link_is_slow_one_way(nodes: Nodes) -> None:
     assert nodes.outcome("a", "b") == ("OK", 1.001)
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.seeds(*range(30))
 def test_a_stream_keeps_its_order_through_jitter_cuts_and_changes(wires: Wiring, seed: int) -> None:
     rng = seeds.generator(seed, "test")
     loop, link = wires(Quality(latency_s=0.01, jitter_s=0.05), seed)

@@ -182,7 +182,7 @@ def test_one_of_two_uplinks_fails_and_transfers_continue() -> None:
     in_virtual_time(run())
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.seeds(0)
 def test_shares_of_several_processes_equal_an_exact_solvers(seed: int) -> None:
     """Random transfers between six hosts, with priorities, weights and limits of ports."""
     draw = np.random.default_rng(seed)

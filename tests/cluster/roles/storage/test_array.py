@@ -218,8 +218,8 @@ def test_operations_of_one_vm_take_effect_in_the_order_of_their_arrival() -> Non
     in_virtual_time(scenario())
 
 
-@pytest.mark.parametrize("seed", range(10))
-def test_a_kill_at_any_instant_loses_no_acknowledged_data(seed: int) -> None:
+@pytest.mark.seeds(0)
+def test_a_kill_at_any_instant_loses_no_acknowledged_data(seed: int, is_listed: bool) -> None:
     async def scenario() -> None:
         chance = seeds.generator(seed, "kills")
         acknowledged: dict[tuple[int, int], bytes] = {}
@@ -249,8 +249,9 @@ def test_a_kill_at_any_instant_loses_no_acknowledged_data(seed: int) -> None:
                 for (vm_number, offset), data in acknowledged.items():
                     assert world.facts.data(vm_number, 0, offset) == data
             await writers
-            assert kills > 3
-            assert len(acknowledged) > 100
+            if is_listed:
+                assert kills > 3
+                assert len(acknowledged) > 100
             blocks = sum(len(world.facts.offsets(vm_number, 0)) for vm_number in vms)
             assert (await world.datastore()).allocated_bytes == 4096 * blocks
 

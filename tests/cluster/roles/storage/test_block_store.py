@@ -86,9 +86,9 @@ class Reference:
         return [found[offset] for offset in sorted(found) if offset >= from_offset]
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.seeds(*range(4))
 def test_any_changes_leave_the_same_blocks_as_without_folding(
-    seed: int, monkeypatch: pytest.MonkeyPatch
+    seed: int, monkeypatch: pytest.MonkeyPatch, is_listed: bool
 ) -> None:
     monkeypatch.setattr(block_store, "FOLD_EVERY", 4)
     monkeypatch.setattr(block_ranges, "MOST_MIXED", 20)
@@ -102,7 +102,8 @@ def test_any_changes_leave_the_same_blocks_as_without_folding(
             found = list(store.content.blocks(layers, from_offset))
             assert found == reference.visible(layers, from_offset)
         ranges += any(isinstance(each, BlockRange) for each in store.content.pieces(PLACES, 0))
-    assert ranges
+    if is_listed:
+        assert ranges
     sizes = {where: Blocks() for where in PLACES}
     for where, *run in store.content.sizes():
         sizes[where].put_run(*run)

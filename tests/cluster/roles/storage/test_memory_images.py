@@ -260,8 +260,10 @@ def test_impossible_requests_are_refused_with_a_reason() -> None:
     in_virtual_time(scenario())
 
 
-@pytest.mark.parametrize("seed", range(5))
-def test_an_image_is_whole_though_the_array_is_killed_again_and_again(seed: int) -> None:
+@pytest.mark.seeds(0, 1, 2)
+def test_an_image_is_whole_though_the_array_is_killed_again_and_again(
+    seed: int, is_listed: bool
+) -> None:
     async def scenario() -> None:
         chance = seeds.generator(seed, "kills")
         async with running(replace(SAN_1, iops=20.0, service_s=0.1)) as world:
@@ -284,7 +286,8 @@ def test_an_image_is_whole_though_the_array_is_killed_again_and_again(seed: int)
                 await world.clock.sleep(float(chance.exponential(0.5)))
                 await world.restart()
                 kills += 1
-            assert kills > 3
+            if is_listed:
+                assert kills > 3
             assert await taken(world) == 30 * MIB
             assert await hand_over(world, NOW, IMAGE)
             assert await load(world) == [(part, b"%d" % part) for part in range(30)]

@@ -150,8 +150,8 @@ def suppress_refusal(said: str) -> Iterator[None]:
         assert said in str(refusal.details())
 
 
-@pytest.mark.parametrize("seed", [0, 1, 2, 3])
-def test_data_equals_that_of_full_copies_whatever_happens(seed: int) -> None:
+@pytest.mark.seeds(0)
+def test_data_equals_that_of_full_copies_whatever_happens(seed: int, is_listed: bool) -> None:
     async def scenario() -> None:
         async with running() as world:
             await given(world)
@@ -163,7 +163,8 @@ def test_data_equals_that_of_full_copies_whatever_happens(seed: int) -> None:
                     await world.restart()
                     assert (world.facts.datastores(), world.facts.image_use()) == before
                 await copies.check()
-            assert copies.kept
+            if is_listed:
+                assert copies.kept
             (store,) = world.process.stores._opened
             stored = store.execute("SELECT sum(size_bytes) FROM blocks").fetchone()
             assert stored == ((await world.datastore()).allocated_bytes,)

@@ -382,7 +382,7 @@ class Copies:
             assert self.array.allocated_bytes == needed + sum(self.thick.values())
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.seeds(0)
 def test_volumes_and_snapshots_equal_copies(seed: int) -> None:
     copies = Copies(seed)
     for number in range(150):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -26,8 +25,8 @@ SAFE, FORCE = common_pb2.STOP_MODE_SAFE, common_pb2.STOP_MODE_FORCE
 
 VMS, HOSTS = 12, 6
 
-#: The VRM is killed after every so many commits, and with FUSION_TRIALS set after each one.
-STEP = 1 if "FUSION_TRIALS" in os.environ else 9
+#: The VRM is killed after every so many commits; the seed shifts the first of them.
+STEP = 9
 
 AWAY_S = 0.7
 
@@ -185,10 +184,11 @@ async def _finished(
     await all_ended(world)
 
 
+@pytest.mark.seeds(0)
 def test_a_vrm_killed_while_vms_are_created_finishes_each_of_them(
-    monkeypatch: pytest.MonkeyPatch,
+    seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    after = 1
+    after = 1 + seed % STEP
     while create_and_kill(after, monkeypatch):
         after += STEP
     print(f"killed after each of {after - STEP} commits, {STEP} apart")
@@ -235,12 +235,14 @@ async def _deployed(world: World) -> None:
     await until(met, "the end of the launch")
 
 
+@pytest.mark.seeds(0)
 def test_a_vrm_killed_while_it_launches_finishes_the_launch(
-    monkeypatch: pytest.MonkeyPatch,
+    seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    after = 1
+    step = STEP // 3
+    after = 1 + seed % step
     while launch_and_kill(after, monkeypatch):
-        after += max(1, STEP // 3)
+        after += step
     print(f"killed after each of {after} commits")
     assert after > HOSTS
 
