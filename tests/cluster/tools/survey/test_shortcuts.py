@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from cluster.files import datacenter as datacenter_file
+from cluster.roles.storage.channels import Channels
+from cluster.simulated.network.wires import Quality
 from cluster.tools.survey import shortcuts
 from cluster.tools.survey.confirmation import agree, confirmed_weak_spots
 from cluster.tools.survey.harm import Case, Harm, Method, Result
@@ -21,6 +25,7 @@ from cluster.tools.survey.text import lines
 from cluster.tools.survey.trials import Trials, trials
 from cluster.tools.survey.words import extent
 from fusion.spec import Datacenter
+from tests.support.seeded_tests import at_night
 from tests.support.single_role import alone
 
 HOSTS = """
@@ -82,9 +87,19 @@ services: [{name: app, needs: [{all: "app-*"}]}, {name: data, needs: [{all: db}]
 PAIR_STEP = 7
 
 
-class _SomePairs(Survey):
+class _Sample(Survey):
+    """Tries all deaths, and one in ``step`` of the other failures and of the usual pairs."""
+
+    def __init__(self, run: Trials, step: int) -> None:
+        super().__init__(run)
+        self._step = step
+        others = [group for group in self.classes if not group[0].deadly]
+        # A host has three of them in a row, and the sample should have each kind.
+        others.sort(key=lambda group: group[0].words)
+        self.classes = [*(group for group in self.classes if group[0].deadly), *others[::step]]
+
     def _pairs(self) -> Iterator[Any]:
-        return islice(super()._pairs(), 0, None, PAIR_STEP)
+        return islice(super()._pairs(), 0, None, PAIR_STEP * self._step)
 
 
 def _load(folder: Path, design: str, more: str = "") -> Datacenter:
@@ -97,28 +112,53 @@ def _result(survey: Survey) -> SurveyResult:
     return surveyed(survey, confirmed_weak_spots(survey)).result
 
 
-def _whole(datacenter: Datacenter, *, exact: bool) -> tuple[dict[Case, Result], SurveyResult]:
+@contextmanager
+def _constant_latencies() -> Iterator[None]:
+    """Give each operation of an array its mean service time, and links no jitter.
+
+    Spared requests draw no random numbers, so all others get other latencies than in the exact run.
+    These decide whether a request that is under way at a failure is still answered.
+    """
+    admit = Channels._admit
+
+    def admit_evenly(self: Channels, vms: Any, service_s: Any, work: Any) -> Any:
+        return admit(self, vms, [self._service_s] * len(service_s), work)
+
+    no_jitter = property(lambda _: 0.0, lambda *_: None)
+    with (
+        patch.object(Channels, "_admit", admit_evenly),
+        patch.object(Quality, "jitter_s", no_jitter),
+    ):
+        yield
+
+
+@_constant_latencies()
+def _whole(
+    datacenter: Datacenter, step: int, *, exact: bool
+) -> tuple[dict[Case, Result], SurveyResult]:
     """Return the results before any confirmation, and that of the survey."""
     with trials(datacenter, "design.yaml", 1, exact=exact) as run:
         run.quickest = Method.EXACT if exact else Method.PACKED  # though there are few hosts
-        survey = _SomePairs(run)
+        survey = _Sample(run, step)
         survey.try_singles()
         survey.try_pairs()
         return dict(run.known), _result(survey)
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("seed", [1, 2, 3])
-@pytest.mark.parametrize("design", DESIGNS)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize(
+    ("design", "step"), [("plain", 3), *at_night(*((each, 1) for each in DESIGNS))]
+)
 def test_harms_and_weak_spots_are_those_of_the_exact_survey(
-    tmp_path: Path, design: str, seed: int
+    tmp_path: Path, design: str, step: int, seed: int
 ) -> None:
-    alone(compare, _load(tmp_path, design, f"seed: {seed}"), patience_s=800.0)
+    alone(compare, _load(tmp_path, design, f"seed: {seed}"), step, patience_s=800.0)
 
 
-def compare(datacenter: Datacenter) -> None:
-    quick, quick_result = _whole(datacenter, exact=False)
-    exact, exact_result = _whole(datacenter, exact=True)
+def compare(datacenter: Datacenter, step: int) -> None:
+    quick, quick_result = _whole(datacenter, step, exact=False)
+    exact, exact_result = _whole(datacenter, step, exact=True)
     assert quick.keys() == exact.keys()
     assert {Method.SPARED, Method.PACKED} <= {each.method for each in quick.values()}
     for case, result in quick.items():
@@ -132,6 +172,28 @@ def compare(datacenter: Datacenter) -> None:
     for one, other in zip(quick_result.services, exact_result.services, strict=True):
         assert (one.name, one.verdict) == (other.name, other.verdict)
         assert one.expected_s == pytest.approx(other.expected_s, rel=0.005)
+
+
+def test_a_request_under_way_at_a_failure_differs_only_by_its_random_latency(
+    tmp_path: Path,
+) -> None:
+    """With this seed, the rack loses power while the array writes an entry of one of its VMs."""
+    alone(compare_a_request_under_way, _load(tmp_path, "crowded", "seed: 3"))
+
+
+def compare_a_request_under_way(datacenter: Datacenter) -> None:
+    def spared_and_exact() -> tuple[Result, Result]:
+        with trials(datacenter, "design.yaml", 1) as run:
+            survey = _deaths_of_racks(run)
+            [spared] = run.run([survey.alone(survey.classes[-1][0])])
+            assert spared.method is Method.SPARED
+            assert spared.harms["app"].lost_s > 0
+            [both] = run.repeat({spared.case: Method.EXACT})
+            return both
+
+    assert agree(*spared_and_exact(), deviation_s(datacenter, Method.SPARED))
+    with _constant_latencies():
+        assert agree(*spared_and_exact(), 1e-6)
 
 
 def _deaths_of_racks(run: Trials) -> Survey:
