@@ -15,6 +15,8 @@ from fusion.chaos.faults.kinds import FaultKind as K
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
 from tests.cluster.tools.fault_forecast.datacenter import datacenter, read_site
+from tests.support.seeded_tests import rest_at_night
+from tests.support.single_role import result_alone
 from tests.support.site import Site, site
 
 INFINITE = float("inf")
@@ -51,7 +53,7 @@ def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) 
         there.world.run(injector.inject(last))
         there.wait(60.0)
         ran_s = {vm: at_s - began_s for vm, at_s in restarts(there).items() if at_s > began_s}
-    found = forecast(now, last)
+    found = result_alone(forecast, now, last)
     expected = {each.vm: each.runs_after_s for each in found.vms if each.runs_after_s is not None}
     assert expected.keys() == ran_s.keys()
     assert expected == pytest.approx(ran_s, abs=2.0)
@@ -70,20 +72,27 @@ def test_a_second_host_dies_while_the_first_is_being_replaced(tmp_path: Path) ->
     }
 
 
-@pytest.mark.parametrize(
-    ("first", "after_s", "second", "known"),
-    [
-        (fault(K.HOST_CRASH, "cna-1"), 2.0, fault(K.HOST_CRASH, "cna-2"), True),
-        (fault(K.HOST_CRASH, "cna-1"), 60.0, fault(K.HOST_CRASH, "cna-2"), True),
-        (fault(K.HOST_CRASH, "cna-1"), 6.0, fault(K.HOST_CRASH, "cna-2"), False),
-        (fault(K.HOST_HANG, "cna-1"), 8.0, fault(K.PARTITION, "cna-2"), True),
-        (fault(K.PARTITION, "cna-1"), 30.0, fault(K.HOST_HANG, "cna-2"), True),
-        (fault(K.ARRAY_CRASH, "san-1"), 12.0, fault(K.HOST_CRASH, "cna-2"), True),
-    ],
-)
-def test_second_failures(
-    first: Fault, after_s: float, second: Fault, known: bool, tmp_path: Path
-) -> None:
+CRASH_1, CRASH_2 = fault(K.HOST_CRASH, "cna-1"), fault(K.HOST_CRASH, "cna-2")
+
+#: The first fault, the time until the second, the second, and whether the first is known.
+SECOND_FAILURES = {
+    "after an unknown crash": (CRASH_1, 6.0, CRASH_2, False),
+    "partition after a hang": (fault(K.HOST_HANG, "cna-1"), 8.0, fault(K.PARTITION, "cna-2"), True),
+    "before the detection": (CRASH_1, 2.0, CRASH_2, True),
+    "after the restarts": (CRASH_1, 60.0, CRASH_2, True),
+    "hang after a partition": (
+        fault(K.PARTITION, "cna-1"),
+        30.0,
+        fault(K.HOST_HANG, "cna-2"),
+        True,
+    ),
+    "without the array": (fault(K.ARRAY_CRASH, "san-1"), 12.0, CRASH_2, True),
+}
+
+
+@pytest.mark.parametrize("name", rest_at_night(SECOND_FAILURES, usual=2))
+def test_second_failures(name: str, tmp_path: Path) -> None:
+    first, after_s, second, known = SECOND_FAILURES[name]
     forecast_in(tmp_path, (0.0, first), (after_s, second), known=known)
 
 
@@ -102,7 +111,7 @@ def test_a_host_returns(lasts_s: float, tmp_path: Path) -> None:
     last = fault(K.HOST_CRASH, *(f"cna-{number}" for number in range(1, 6)), lasts_s=lasts_s)
     with site(datacenter(tmp_path)) as there:
         now = read_site(there)
-    found = forecast(now, last)
+    found = result_alone(forecast, now, last)
     assert len(found.vms) == 10
     assert all(lasts_s < (each.runs_after_s or 0.0) < lasts_s + 30.0 for each in found.vms)
     assert all(lasts_s < (each.silent_s or 0.0) < lasts_s + 30.0 for each in found.vms)

@@ -15,6 +15,7 @@ from cluster.tools.survey.services import basis_of, services_of
 from cluster.tools.survey.survey import BEFORE_REPAIR, Survey
 from cluster.tools.survey.trials import Trials, trials
 from cluster.tools.survey.weak_spots import weak_spots
+from tests.support.single_role import result_alone
 
 
 class _Deaths(Survey):
@@ -38,6 +39,10 @@ def deaths(
     file = design if isinstance(design, Path) else folder / "design.yaml"
     if not isinstance(design, Path):
         file.write_text(yaml.safe_dump({"datacenter": "design", **design}), encoding="utf-8")
+    return result_alone(_survey_deaths, file, roles, pairs)
+
+
+def _survey_deaths(file: Path, roles: Collection[str], pairs: bool) -> SurveyResult:
     loaded = datacenter_file.load(str(file))
     with trials(services_of(loaded), str(file), 1) as run:
         survey = _Deaths(run, roles)

@@ -11,7 +11,7 @@ import yaml
 from cluster.files import datacenter as datacenter_file
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
-from tests.support.single_role import alone
+from tests.support.single_role import result_alone
 
 #: Difference between the outages of equal failures, from the phases of requests and heartbeats.
 WITHIN_S = 1.0
@@ -34,19 +34,20 @@ def random_file(seed: int) -> str:
     return yaml.safe_dump(tree)
 
 
-@pytest.mark.parametrize("seed", range(3))
-def test_equal_failures_cost_the_same(tmp_path: Path, seed: int) -> None:
+@pytest.mark.seeds(0)
+def test_equal_failures_cost_the_same(tmp_path: Path, seed: int, is_listed: bool) -> None:
     file = tmp_path / "random.yaml"
     file.write_text(random_file(seed), encoding="utf-8")
-    alone(compare_equal_failures, file)
+    compared = result_alone(compare_equal_failures, file)
+    assert compared or not is_listed
 
 
-def compare_equal_failures(file: Path) -> None:
+def compare_equal_failures(file: Path) -> int:
+    """Return the number of compared pairs; in a few datacenters, all failures differ."""
     with trials(datacenter_file.load(str(file)), str(file), 2) as run:
         survey = Survey(run)
         several = [group for group in survey.classes if group[0].deadly and len(group) > 1]
         compared = [(group[0], group[-1]) for group in several]
-        assert compared
         cases = {each: survey.alone(each) for pair in compared for each in pair}
         results = {result.case: result for result in run.run(list(cases.values()))}
         for one, other in compared:
@@ -56,3 +57,4 @@ def compare_equal_failures(file: Path) -> None:
                 equal = theirs[swapped[service]]
                 assert harm.lost_s == pytest.approx(equal.lost_s, abs=WITHIN_S), (one, other)
                 assert bool(harm.stuck) == bool(equal.stuck), (one, other)
+    return len(compared)

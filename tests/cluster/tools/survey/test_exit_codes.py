@@ -10,7 +10,7 @@ import pytest
 from cluster.cli.chaos.survey_runs import exit_code
 from cluster.tools.survey.result import Verdict
 from tests.cluster.tools.survey.results import result
-from tests.support.cli_output import Fusion
+from tests.support.cli_output import Fusion, fusion_alone
 
 FILE = """
 datacenter: shop
@@ -40,13 +40,12 @@ def test_exit_codes(results: list, stopped: bool, code: int) -> None:
     assert exit_code(results, stopped) == code
 
 
-def test_the_document_does_not_depend_on_the_number_of_processes(
-    fusion: Fusion, tmp_path: Path
-) -> None:
+def test_the_document_does_not_depend_on_the_number_of_processes(tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
-    file.write_text(FILE, encoding="utf-8")
+    # One host still has pairs of failures, with the array and the VRM.
+    file.write_text(FILE.replace("count: 2", "count: 1"), encoding="utf-8")
     one, three = (
-        fusion("chaos", "survey", str(file), "--json", "--jobs", jobs) for jobs in ("1", "3")
+        fusion_alone("chaos", "survey", str(file), "--json", "--jobs", jobs) for jobs in ("1", "3")
     )
     assert one.code == 0, one.err
     assert one.out == three.out

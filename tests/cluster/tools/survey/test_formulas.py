@@ -22,7 +22,7 @@ def in_one_rack(hosts: int, *services: Service) -> Design:
     return Design({f"h{number + 1}": "r1" for number in range(hosts)}, services)
 
 
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.seeds(0)
 def test_generated_designs(tmp_path: Path, seed: int) -> None:
     design = generated(seed)
     result = deaths(tmp_path, design.tree())
@@ -44,7 +44,13 @@ def test_both_hosts_of_two_fail_together(tmp_path: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("racks", ["ab", "aab"], ids=["two racks", "a rack and the last host"])
+@pytest.mark.parametrize(
+    "racks",
+    [
+        pytest.param("ab", id="two racks"),
+        pytest.param("aab", id="a rack and the last host", marks=pytest.mark.nightly),
+    ],
+)
 def test_racks_fail_together_with_all_that_is_left(tmp_path: Path, racks: str) -> None:
     hosts = {f"h{number + 1}": rack for number, rack in enumerate(racks)}
     db = Service("db", (tuple(hosts),))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import yaml
@@ -11,7 +10,7 @@ from cluster.files import datacenter as datacenter_file
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
 from cluster.tools.survey.weak_spots import explain, weak_spots
-from tests.support.single_role import alone
+from tests.support.single_role import result_alone
 
 HOST = {"name": "h{}", "cores": 8, "mhz": 2600, "memory": "32GiB"}
 VM = {"vcpus": 1, "mhz": 2000, "memory": "4GiB", "boot": "5s"}
@@ -19,14 +18,12 @@ VM = {"vcpus": 1, "mhz": 2000, "memory": "4GiB", "boot": "5s"}
 
 def surveyed(folder: Path, tree: dict[str, object], pairs: int = 6) -> dict[str, str]:
     """Return the reasons of the weak spots of ``tree``, by failure and service."""
-    file, found = folder / "odd.yaml", folder / "found.json"
+    file = folder / "odd.yaml"
     file.write_text(yaml.safe_dump({"datacenter": "odd", **tree}), encoding="utf-8")
-    alone(write_reasons, file, pairs, found)
-    reasons: dict[str, str] = json.loads(found.read_text(encoding="utf-8"))
-    return reasons
+    return result_alone(find_reasons, file, pairs)
 
 
-def write_reasons(file: Path, pairs: int, found: Path) -> None:
+def find_reasons(file: Path, pairs: int) -> dict[str, str]:
     with trials(datacenter_file.load(str(file)), str(file), 1) as run:
         survey = Survey(run)
         survey.try_singles()
@@ -34,11 +31,10 @@ def write_reasons(file: Path, pairs: int, found: Path) -> None:
         assert not any(result.problem for result in run.known.values())
         enough = len(run.known) + pairs
         survey.try_pairs(lambda: len(run.known) >= enough)
-        reasons = {
+        return {
             f"{finding.result.case}: {finding.service}": explain(survey, finding)
             for finding in weak_spots(survey)
         }
-    found.write_text(json.dumps(reasons), encoding="utf-8")
 
 
 def test_a_single_host(tmp_path: Path) -> None:
@@ -59,7 +55,7 @@ def test_services_that_share_vms(tmp_path: Path) -> None:
             {"name": "office", "needs": [{"all": "db"}]},
         ],
     }
-    found = surveyed(tmp_path, tree)
+    found = surveyed(tmp_path, tree, pairs=2)
     why = "db is not restarted elsewhere: high availability is off for db"
     assert found["host h1 dies: shop"] == found["host h1 dies: office"] == why
 

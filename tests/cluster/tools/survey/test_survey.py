@@ -12,7 +12,8 @@ from cluster.tools.survey.files import Origin, write
 from cluster.tools.survey.result import surveyed
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
-from tests.support.cli_output import Fusion
+from tests.support.cli_output import Fusion, run_command
+from tests.support.single_role import result_alone
 
 #: Both databases are in rack r2, and the other hosts have no room for them.
 FILE = """
@@ -31,7 +32,11 @@ services:
 """
 
 
-def test_a_rack_with_both_databases_is_a_weak_spot(fusion: Fusion, tmp_path: Path) -> None:
+def test_a_rack_with_both_databases_is_a_weak_spot(tmp_path: Path) -> None:
+    result_alone(find_and_repeat_the_weak_spot, tmp_path)
+
+
+def find_and_repeat_the_weak_spot(tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
     file.write_text(FILE, encoding="utf-8")
     with trials(datacenter_file.load(str(file)), str(file), 1) as run:
@@ -52,7 +57,9 @@ def test_a_rack_with_both_databases_is_a_weak_spot(fusion: Fusion, tmp_path: Pat
     firsts = [spot[0] for spot in result.spots]
     write(tmp_path / "out", Origin(str(file), run.datacenter), document, firsts)
     number = found["rack r2 loses power"]["finding"]
-    repeated = fusion("chaos", "run", str(tmp_path / "out" / f"finding-{number}.yaml"), "--json")
+    repeated = run_command(
+        "chaos", "run", str(tmp_path / "out" / f"finding-{number}.yaml"), "--json"
+    )
     assert repeated.code == 1, repeated.err
     lost_s = {each["name"]: each["lost_s"] for each in repeated.document["run"]["services"]}
     steps = firsts[number - 1].harm.steps

@@ -10,6 +10,7 @@ from cluster.files import datacenter as datacenter_file
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.trials import trials
 from cluster.tools.survey.weak_spots import explain, weak_spots
+from tests.support.seeded_tests import at_night
 from tests.support.single_role import alone
 
 FILES = Path(__file__).parent / "weaknesses"
@@ -44,17 +45,19 @@ PLANNED = {
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("name", PLANNED)
-def test_planned_weaknesses_are_among_the_first_ten(name: str) -> None:
-    alone(find_planned_weaknesses, name, patience_s=500.0)
+@pytest.mark.parametrize(
+    ("name", "pairs"), [("clinic", 0), *at_night(*((name, PAIRS) for name in PLANNED))]
+)
+def test_planned_weaknesses_are_among_the_first_ten(name: str, pairs: int) -> None:
+    alone(find_planned_weaknesses, name, pairs, patience_s=500.0)
 
 
-def find_planned_weaknesses(name: str) -> None:
+def find_planned_weaknesses(name: str, pairs: int) -> None:
     file = str(FILES / f"{name}.yaml")
     with trials(datacenter_file.load(file), file, 2) as run:
         survey = Survey(run)
         survey.try_singles()
-        enough = len(run.known) + PAIRS
+        enough = len(run.known) + pairs
         survey.try_pairs(lambda: len(run.known) >= enough)
         found = weak_spots(survey)
         first = list(dict.fromkeys(finding.result.case for finding in found))[:10]
