@@ -49,7 +49,7 @@ def test_gymnasium_has_no_complaint(kind, file):
     check_env(made(kind, file, until_s=HOUR_S))  # its warnings are errors
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.seeds(0)
 @pytest.mark.parametrize("kind", KINDS)
 @without_power
 def test_what_masks_allow_is_possible_and_breaks_nothing(kind, seed, tmp_path):

@@ -350,7 +350,7 @@ def test_no_fault_is_drawn_for_the_guest_of_a_vm_that_nobody_starts(
     assert not [fault for fault in faults if "web" in str(fault["targets"])]
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.seeds(*range(10))
 def test_what_is_drawn_is_always_valid(fusion: Fusion, folder: Path, seed: int) -> None:
     arguments = ("--for", "10m", "--every", "5s", "--seed", str(seed), "--dry-run")
     said = fusion("chaos", "random", "small.yaml", *arguments)

@@ -43,7 +43,7 @@ def imported(folder: Path, seed: int, vms: int = 24) -> Path:
     return path
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.seeds(*range(40))
 def test_vms_start_on_the_hosts_of_the_launch(tmp_path: Path, seed: int) -> None:
     checked = check_file(str(imported(tmp_path, seed)))
     estate, launch = estate_of_file(checked), place_launch(checked.expand(), {})

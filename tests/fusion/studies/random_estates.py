@@ -28,7 +28,7 @@ VMS = [
 ]
 
 #: Kinds of loads and lifetimes.
-KINDS = ("measured", "overloaded", "formulas", "turnover")
+KINDS = ("measured", "overloaded", "bursts", "waves", "turnover")
 
 _FORECASTS = {}  # all estates have the same sizes, and each forecast takes a millisecond
 
@@ -55,9 +55,10 @@ def random_estate(seed, kind):
     most = 101 if kind == "overloaded" else 50
     percents = rng.integers(0, most, (count, 8)).astype(np.uint8)
     loads = [Trace(each.tobytes(), (300.0, 420.0)[row % 2]) for row, each in enumerate(percents)]
-    if kind == "formulas":
+    if kind in ("bursts", "waves"):
         loads[:3] = [Bursts(10.0, 90.0, 300.0, 100.0)] * 3
-        loads[3:6] = [Sine(40.0, 30.0, 86_400.0)] * 3 if seed % 2 else loads[3:6]
+    if kind == "waves":
+        loads[3:6] = [Sine(40.0, 30.0, 86_400.0)] * 3
     sources = [(each, f"vm-{row}") for row, each in enumerate(loads)]
     load = load_of(found.load.full_mhz, sources, np.arange(count), seed=seed, tick_s=20.0)
     found = replace(found, load=load)

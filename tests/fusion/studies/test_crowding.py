@@ -25,13 +25,13 @@ def test_a_host_is_crowded_if_the_others_lack_room_for_its_large_vms():
 @pytest.mark.parametrize("overload", [Threshold(), Quartiles(), Deviations(), Regression()])
 def test_shortcuts_change_no_plan(monkeypatch, overload):
     cases = []
-    for seed in range(12):
+    for seed, memory_factor in enumerate([1, 2, 3] * 4):
         rng, kind = np.random.default_rng(seed), np.arange(HOSTS) % 2
         capacity_mhz = np.array([8000.0, 12_000.0])[kind]
         curves = Curves([np.linspace(80, 130, 11).tolist(), np.linspace(90, 180, 11).tolist()])
         vms = Vms(np.full(VMS, 2000.0), np.ones(VMS), rng.choice([1.0, 2.0, 8.0], VMS))
         hosts = Hosts(kind, capacity_mhz, capacity_mhz / 4, np.full(HOSTS, 42.0), curves)
-        hosts = replace(hosts, memory=hosts.memory * (1 + seed % 3))
+        hosts = replace(hosts, memory=hosts.memory * memory_factor)
         history = rng.random(VMS) * rng.uniform(0.2, 0.9, (30, VMS))
         demand_mhz, host = history[0] * 2000.0, rng.integers(0, HOSTS - 2, VMS)
         present = Present(

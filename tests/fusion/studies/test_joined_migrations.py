@@ -30,11 +30,14 @@ def counting(monkeypatch, owner, name):
     return calls
 
 
-@pytest.mark.parametrize("seed", range(8))
-@pytest.mark.parametrize("policy", ["random", "vrm", "thr-mmt", "lr-mmt"])
-def test_every_step_and_measure_is_the_same(monkeypatch, policy, seed):
+@pytest.mark.seeds(0)
+@pytest.mark.parametrize(
+    ("policy", "most_steps"),
+    [("random", 512), ("random", 5), ("vrm", 512), ("thr-mmt", 5), ("lr-mmt", 512)],
+)
+def test_every_step_and_measure_is_the_same(monkeypatch, policy, most_steps, seed):
     calls = counting(monkeypatch, joined_migrations, "carry_out")
-    monkeypatch.setattr(joined_migrations, "MOST_STEPS", (512, 5)[seed % 3 == 2])
+    monkeypatch.setattr(joined_migrations, "MOST_STEPS", most_steps)
     monkeypatch.setattr(engine, "MANY_ENDS", 1)
     joined = [columns(seed, kind, policy) for kind in KINDS]
     assert calls
@@ -49,7 +52,7 @@ def test_every_step_and_measure_is_the_same(monkeypatch, policy, seed):
 
 
 @pytest.mark.parametrize("kind", ["measured", "turnover"])
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.seeds(0, 1, 2, 3)
 def test_migrations_begin_in_their_order_as_soon_as_they_have_slots(seed, kind):
     day, rng = random_estate(seed, kind), np.random.default_rng(seed)
     limits = day.clusters[0].migration

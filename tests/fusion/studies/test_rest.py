@@ -36,7 +36,7 @@ def studied(seed, **options):
     return result.steps.migrations.tolist(), result.vm_host.tolist()
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.seeds(0)
 def test_a_cluster_at_rest_gets_the_plans_that_it_would_get_otherwise(monkeypatch, seed):
     planned, plan = [0], vrm.plan_cluster
 

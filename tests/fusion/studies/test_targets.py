@@ -36,7 +36,7 @@ def targets(draw: np.random.Generator, overload: Overload) -> Targets:
 
 
 @pytest.mark.parametrize("overload", OVERLOADS)
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.seeds(*range(10))
 def test_vms_get_the_same_hosts_whether_costs_are_computed_for_one_or_for_all(
     seed: int, overload: Overload
 ) -> None:

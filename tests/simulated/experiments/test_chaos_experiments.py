@@ -54,9 +54,9 @@ from fusion.errors import FusionError
 from fusion.spec import GIB, ArraySpec, ClientSpec, DatastoreSpec, VolumeSpec
 from tests.support.program_experiments import allowed, assert_held
 from tests.support.raised_alarms import raised_alarms
+from tests.support.seeded_tests import at_night
 from tests.support.single_role import alone
 from tests.support.small_worlds import small_datacenter
-from tests.support.trial import trials
 
 ALL_RUN = Hypothesis("all run", Condition("vms_running_share", Comparison.AT_LEAST, 1.0))
 PLUG = PlannedFault("plug", FaultKind.HOST_CRASH, 5.0, 25.0, Selector(host_of="web-01"))
@@ -135,7 +135,7 @@ def test_a_lost_host_is_seen_by_everybody() -> None:
     assert any(event.severity != "info" for event in run.events)
 
 
-@pytest.mark.parametrize("seed", [3, 4])
+@pytest.mark.seeds(3)
 def test_whom_a_seed_strikes_is_known_before(seed: int) -> None:
     anybody = Selector(role="host", count=1)
     loaded = small(
@@ -448,9 +448,26 @@ def test_the_alarms_of_each_packaged_experiment_are_documented() -> None:
     assert set(documented_alarms(3)) <= {*experiments()}
 
 
-@pytest.mark.parametrize("seed", range(1, 1 + trials(1)))
+#: These run at the speed of the wall clock.
+WITH_PROGRAMS = [name for name in experiments() if re.search("etcd|patroni|redis", name)]
+LONG = ("an-hour-of-random-faults", "a-host-dies-while-others-are-emptied", *WITH_PROGRAMS)
+
+
+@pytest.mark.parametrize("name", WITH_PROGRAMS)
+def test_faults_of_packaged_experiments_with_programs_strike_the_model(name: str) -> None:
+    loaded = load(name)
+    assert loaded.datacenter.programs is not None
+    run = run_in_new_world(loaded, disturbed=True).run
+    assert (run.aborted, run.violations) == ("", ())
+    assert run.faults or run.migrations
+    assert all(fault.observed and not fault.unhealed for fault in run.faults)
+
+
+@pytest.mark.seeds(1)
 @pytest.mark.timeout(360)  # one of them lasts an hour
-@pytest.mark.parametrize("name", experiments())
+@pytest.mark.parametrize(
+    "name", [*(name for name in experiments() if name not in LONG), *at_night(*LONG)]
+)
 def test_packaged_experiments_pass(name: str, seed: int) -> None:
     loaded = allowed(load(name))
     with raised_alarms() as alarms:

@@ -14,7 +14,6 @@ from fusion.chaos.experiment.evidence import Judgement, Run
 from fusion.chaos.experiment.verdict import judge
 from fusion.vms.states import VmState
 from tests.support.fault_following import BOOT_S, following
-from tests.support.trial import seeds_from, trials
 
 NOTHING = Run((), {})
 LOAD = 0.3
@@ -40,7 +39,7 @@ TROUBLES: dict[str, tuple[Sequence[str], Sequence[str]]] = {
 
 
 @pytest.mark.parametrize("trouble", TROUBLES)
-@pytest.mark.parametrize("seed", seeds_from(0, 2))
+@pytest.mark.seeds(0)
 def test_who_crashes_is_missed_for_as_long_as_it_boots(
     trouble: str, seed: int, tmp_path: Path
 ) -> None:
@@ -59,7 +58,7 @@ def test_who_crashes_is_missed_for_as_long_as_it_boots(
 
 
 @pytest.mark.parametrize("trouble", TROUBLES)
-@pytest.mark.parametrize("seed", range(trials(1)))
+@pytest.mark.seeds(0)
 def test_a_burst_lasts_its_time_wherever_its_vm_runs(
     trouble: str, seed: int, tmp_path: Path
 ) -> None:

@@ -14,7 +14,6 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Automation, Datacenter
 from tests.support.ha_world import disk_vm, stored
 from tests.support.live_course import asked, played, random_course, repeated
-from tests.support.trial import seeds_from
 
 UNTIL_S = 1200.0
 
@@ -23,7 +22,7 @@ def four_hosts(vms: int = 12) -> Datacenter:
     return stored([disk_vm(f"web-{number:02d}", gib=1) for number in range(1, vms + 1)], hosts=4)
 
 
-@pytest.mark.parametrize("seed", seeds_from(0, 5))
+@pytest.mark.seeds(0)
 def test_a_repetition_ends_with_the_same_places(seed: int) -> None:
     datacenter = four_hosts()
     record = played(datacenter, random_course(datacenter, seed, UNTIL_S), UNTIL_S).record

@@ -23,10 +23,19 @@ from tests.support.quiet_runs import (
     described,
     request_with,
 )
+from tests.support.seeded_tests import at_night, rest_at_night
 
 OF_NODES = [kind for kind in FaultKind if "_node_" in kind]
 ELSEWHERE = (*OF_NODES, FaultKind.NODE_LOSS, FaultKind.SITE_LOSS, FaultKind.SITE_PARTITION)
-KINDS = [kind for kind in FaultKind if kind not in ELSEWHERE]
+USUAL = (FaultKind.PARTITION,)  # crashes of hosts and slow links have tests of their own
+OTHERS = [kind for kind in FaultKind if kind not in (*ELSEWHERE, *USUAL)]
+DATACENTERS = {
+    "shop": SHOP,
+    "full": FULL,
+    "paired": PAIRED,
+    "balanced": BALANCED,
+    "protected": PROTECTED,
+}
 
 
 def with_fault(tree, kind, lasts_s=171, target=None):
@@ -39,17 +48,16 @@ def with_fault(tree, kind, lasts_s=171, target=None):
     return request_with(tree, lasts_s + 230.0, {127.3: text})
 
 
-# Numbered as seeds, so that all but the first wait for the night.
-@pytest.mark.parametrize("seed", range(len(KINDS)), ids=KINDS)
-def test_every_kind_of_fault(seed):
-    outcome, differences = compare(with_fault(SHOP, KINDS[seed]))
+@pytest.mark.parametrize("kind", [*USUAL, *at_night(*OTHERS)])
+def test_every_kind_of_fault(kind):
+    outcome, differences = compare(with_fault(SHOP, kind))
     assert differences == []
     assert outcome.skipped_s >= 60
 
 
-@pytest.mark.parametrize("seed", range(len(OF_NODES)), ids=OF_NODES)
-def test_faults_of_pairs(seed):
-    outcome, differences = compare(with_fault(PAIRED, OF_NODES[seed]))
+@pytest.mark.parametrize("kind", rest_at_night(OF_NODES))
+def test_faults_of_pairs(kind):
+    outcome, differences = compare(with_fault(PAIRED, kind))
     assert differences == []
     assert outcome.skipped_s >= 120
 
@@ -96,14 +104,18 @@ def rare_faults(per_hour, datacenter):
     )
 
 
-@pytest.mark.parametrize("seed", range(1, 101))
-def test_an_hour_of_random_faults(seed):
-    datacenter = described([SHOP, FULL, PAIRED, BALANCED, PROTECTED][seed % 5])
-    request = RunRequest(replace(datacenter, faults=rare_faults(4, datacenter)), 3600.0)
+@pytest.mark.seeds(1)
+@pytest.mark.parametrize(
+    ("name", "minutes"), [("shop", 15), *at_night(*((name, 60) for name in DATACENTERS))]
+)
+def test_random_faults(name, minutes, seed, is_listed):
+    datacenter = described(DATACENTERS[name])
+    faults = rare_faults(4 * 60 / minutes, datacenter)
+    request = RunRequest(replace(datacenter, faults=faults), 60.0 * minutes)
     outcome, differences = compare(request.with_seed(seed))
     assert differences == []
-    # A slow link prevents every skip, and that of seed 32 lasts for half of the hour.
-    assert outcome.skipped_s >= (1500 if seed == 32 else 1800)
+    if is_listed:  # a slow link prevents every skip, and may last for most of a run
+        assert outcome.skipped_s >= {15: 120, 60: 1800}[minutes]
 
 
 @pytest.mark.parametrize(

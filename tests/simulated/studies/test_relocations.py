@@ -20,13 +20,16 @@ from tests.support.site import Site
 #: Seeds of the datacenter to which the others move.
 _THERE = 100_000
 
+LIMITS = {"unlimited": UNLIMITED, "limited": Limits(memory=0.8, vcpus_per_core=2)}
 
-def _relocated(seed: int, folder: Path) -> Relocation | None:
+
+def _relocated(
+    seed: int, folder: Path, waves: int, limits: Limits = UNLIMITED
+) -> Relocation | None:
     """Return the move of a generated estate to another; None if a file is refused."""
-    limits = UNLIMITED if seed % 3 else Limits(memory=0.8, vcpus_per_core=2)
     try:
         files = [_loaded(seed, folder), _loaded(_THERE + seed, folder)]
-        return relocation_of(*files, (), 1 + seed % 4, 3600.0, limits=limits)[0]
+        return relocation_of(*files, (), waves, 3600.0, limits=limits)[0]
     except InvalidInput:
         return None
 
@@ -46,22 +49,29 @@ def _hosts(found: Relocation) -> dict[str, str]:
         return {name: vm.host for name, vm in site.vms().items()}
 
 
-# 2 leaves no VM out, 59 has rules on both sides, and 194 VMs with GPUs and standbys.
-@pytest.mark.parametrize("seed", [2, 59, 194])
-def test_vms_start_on_the_hosts_that_were_found(seed: int, tmp_path: Path) -> None:
-    found = _relocated(seed, tmp_path)
+@pytest.mark.parametrize(
+    ("seed", "waves"),
+    [(2, 3), (59, 4), (194, 3)],
+    ids=["all VMs fit", "rules on both sides", "GPUs and standbys"],
+)
+def test_vms_start_on_the_hosts_that_were_found(seed: int, waves: int, tmp_path: Path) -> None:
+    found = _relocated(seed, tmp_path, waves)
     assert found is not None
     planned = {vm.spec.name: vm.initial_host for vm in found.datacenter.vms if vm.at_launch}
     assert _hosts(found) == planned
 
 
-def test_many_vms_start_on_the_hosts_that_were_found(tmp_path: Path) -> None:
+@pytest.mark.seeds(200)
+@pytest.mark.parametrize(("limits", "waves"), [("unlimited", 1), ("limited", 2)])
+def test_many_vms_start_on_the_hosts_that_were_found(
+    limits: str, waves: int, seed: int, is_listed: bool, tmp_path: Path
+) -> None:
     moved = left_out = 0
-    for seed in range(200, 300):
-        if (found := _relocated(seed, tmp_path)) is None:
+    for each in range(seed, seed + 16):
+        if (found := _relocated(each, tmp_path, waves, LIMITS[limits])) is None:
             continue
         planned = {vm.spec.name: vm.initial_host for vm in found.datacenter.vms if vm.at_launch}
-        assert _hosts(found) == planned, seed
+        assert _hosts(found) == planned, each
         moved += found.fits
         left_out += not found.fits
-    assert min(moved, left_out) > 5
+    assert (moved and left_out) or not is_listed

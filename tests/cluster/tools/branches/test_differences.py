@@ -92,7 +92,7 @@ def test_a_repeated_event_counts_as_often_as_it_happens() -> None:
     assert [(each.original_s, each.branch_s) for each in found] == [(20.01, None)]
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.seeds(*range(20))
 def test_differences_are_those_that_were_planted(seed: int) -> None:
     """Events at least 11 s apart are neither mixed up nor paired."""
     rng = seeds.generator(seed, "test")

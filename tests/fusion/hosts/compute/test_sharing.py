@@ -191,7 +191,7 @@ class TestPromises:
         assert together.granted_mhz == pytest.approx(alone[order], abs=EXACTNESS_MHZ)
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.seeds(0)
 def test_thousands_of_skewed_vms_on_one_host_are_shared_exactly(seed: int) -> None:
     draw = np.random.default_rng(seed)
     some = [

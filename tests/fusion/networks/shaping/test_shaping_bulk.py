@@ -393,9 +393,11 @@ class TestDivision:
         exact = [float(rate) for rate in shared_exactly(capacities, flows)]
         assert some.division().rate_bps.tolist() == pytest.approx(exact, rel=1e-6, abs=1e-6)
 
-    @given(st.integers(0, 10_000))
-    def test_processes_agree_on_the_rates_that_one_would_compute(self, seed: int) -> None:
-        site = Site.drawn(seed, dom0_cores=0.4 if seed % 2 else 64.0)
+    @given(st.integers(0, 10_000), st.sampled_from([0.4, 64.0]))
+    def test_processes_agree_on_the_rates_that_one_would_compute(
+        self, seed: int, dom0_cores: float
+    ) -> None:
+        site = Site.drawn(seed, dom0_cores=dom0_cores)
         together = gbps(site.traffic(range(site.hosts)))
         processes = [site.traffic([0]), site.traffic([1, 2])]
         offers = [process.offers() for process in processes]

@@ -46,7 +46,7 @@ def announce(real: OpenVSwitch, network: Network) -> None:
         network.announce(port.name)
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.seeds(0)
 def test_frames_and_copies_end_at_the_same_ports(real: OpenVSwitch, seed: int) -> None:
     draw = random.Random(seed)
     network = draw_network(draw)
@@ -57,7 +57,7 @@ def test_frames_and_copies_end_at_the_same_ports(real: OpenVSwitch, seed: int) -
         assert ours(network, source, packet) == real.send(source, packet), (source, packet)
 
 
-@pytest.mark.parametrize("seed", [0, 1, 2, 3])
+@pytest.mark.seeds(0)
 def test_switches_learn_the_same_while_vms_move(real: OpenVSwitch, seed: int) -> None:
     draw = random.Random(seed)
     network = draw_network(draw)

@@ -38,13 +38,16 @@ def summed(attempts: Attempts, parts: int) -> ClientSums:
     return sums
 
 
-@pytest.mark.parametrize("seed", range(12))
-def test_counts_and_gaps_are_exact_and_latencies_have_three_digits(seed: int) -> None:
+@pytest.mark.seeds(0, 1)
+@pytest.mark.parametrize("restarted", [False, True], ids=["same gateway", "restarted gateway"])
+@pytest.mark.parametrize("kept", [0, 1, 200])
+def test_counts_and_gaps_are_exact_and_latencies_have_three_digits(
+    kept: int, restarted: bool, seed: int
+) -> None:
     random = np.random.default_rng(seed)
     attempts = requests(random)
-    kept = [0, 1, 200][seed % 3]
     sums, later = summed(attempts[: 600 - kept], 40).sums, attempts[600 - kept :]
-    session = int(attempts["session"][-1]) + seed % 2
+    session = int(attempts["session"][-1]) + restarted
     assert sums.requests + len(later) == 600
     assert sums.answered(later) == client_log.by_outcome(attempts)[Outcome.ANSWERED]
     whole = client_log.gaps(attempts, session, 610.0)
@@ -60,14 +63,15 @@ def test_counts_and_gaps_are_exact_and_latencies_have_three_digits(seed: int) ->
     assert sums.latency_percentiles_s(later, percents) == pytest.approx(exact, rel=0.005)
 
 
-@pytest.mark.parametrize("seed", range(12))
-def test_lost_and_rolled_back_entries_are_counted_exactly(seed: int) -> None:
+@pytest.mark.seeds(0, 1, 2, 3)
+@pytest.mark.parametrize("lost_share", [0.0, 0.01, 0.5])
+def test_lost_and_rolled_back_entries_are_counted_exactly(lost_share: float, seed: int) -> None:
     random = np.random.default_rng(seed)
     attempts = requests(random)
     sums, later = summed(attempts[:500], 7), attempts[500:]
     since_s, epoch = int(random.integers(300)) + 0.5, int(attempts["epoch"][400])
     undone = (attempts["ended_s"] >= since_s) & (attempts["epoch"] < epoch)
-    gone = undone | (random.random(600) < [0.0, 0.01, 0.5][seed % 3])
+    gone = undone | (random.random(600) < lost_share)
     ledger = Runs()
     for number in attempts["number"][~gone & (attempts["outcome"] == Outcome.ANSWERED)].tolist():
         ledger.add(number)
@@ -103,7 +107,7 @@ def test_a_client_that_is_added_again_has_new_figures_and_its_old_entries() -> N
     assert sums.lost(attempts[:0], [2], [600]).entries == 1
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.seeds(*range(5))
 def test_runs_are_added_and_compared_like_sets(seed: int) -> None:
     random, both = np.random.default_rng(seed), []
     for _ in range(2):

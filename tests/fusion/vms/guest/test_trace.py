@@ -106,7 +106,7 @@ def test_synthetic_traces_depend_on_the_generator_alone() -> None:
     assert [len(trace) for trace in first] == [50] * 20
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.seeds(*range(5))
 def test_synthetic_traces_resemble_planetlab(seed: int) -> None:
     traces = synthetic_traces(1052, 288, generator(seed, "traces"))
     load = np.array([list(trace) for trace in traces])
