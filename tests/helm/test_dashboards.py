@@ -175,11 +175,17 @@ TIMES: dict[str, Values] = {
 }
 
 
-@pytest.mark.parametrize("operator", [True, False])
-@pytest.mark.parametrize("times", TIMES.values(), ids=TIMES)
-def test_rules_are_those_of_the_datacenter(times: Values, operator: bool, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("times", "operator"),
+    [
+        *((times, True) for times in TIMES),
+        # The operator changes the interval of scrapes, but not how the file is read.
+        *((times, False) for times in ("fast", "very slow heartbeats", "rare plans")),
+    ],
+)
+def test_rules_are_those_of_the_datacenter(times: str, operator: bool, tmp_path: Path) -> None:
     """The chart computes from the file what ``fusion observe write`` does."""
-    given = {**CUSTOM_DATACENTER, **times}
+    given = {**CUSTOM_DATACENTER, **TIMES[times]}
     if clusters := given.get("clusters"):
         hosts = [{**CUSTOM_DATACENTER["hosts"][0], "name": f"{c['name']}-{{}}"} for c in clusters]
         given["hosts"] = [{**h, "cluster": c["name"]} for h, c in zip(hosts, clusters, strict=True)]
@@ -192,8 +198,8 @@ def test_rules_are_those_of_the_datacenter(times: Values, operator: bool, tmp_pa
     for name, text in (("alerts", alerts_yaml), ("recordings", recordings_yaml)):
         kind = "PrometheusRule" if operator else "ConfigMap"
         one = named(manifests, kind, f"{RELEASE}-rules-{name}")
-        found = one["spec"] if operator else yaml.safe_load(one["data"][f"{name}.yaml"])
-        assert found == yaml.safe_load(text("custom", timing))
+        found = [one["spec"]] if operator else objects([one["data"][f"{name}.yaml"]])
+        assert found == objects([text("custom", timing)])
 
 
 @pytest.mark.parametrize(

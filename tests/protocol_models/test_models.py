@@ -15,13 +15,14 @@ import pytest
 
 from tests.protocol_models.engine import STUCK, Model, Step, search
 from tests.protocol_models.protocols import PROTOCOLS
+from tests.support.seeded_tests import at_night
 
 ROOT = Path(__file__).parents[2]
 
 #: Most states of a search without a rule; all counterexamples come earlier.
 LIMIT = 60_000
 
-#: Configurations that take at most a few seconds of processor time.
+#: Configurations that take less than two seconds of processor time.
 CONFIGS = {
     "fault-tolerance": (
         "one-append",
@@ -29,7 +30,6 @@ CONFIGS = {
         "primary-cut",
         "primary-cut-home",
         "durable-two-arrays",
-        "reprotect",
         "reprotect-two-arrays",
     ),
     "hibernation": (
@@ -37,13 +37,10 @@ CONFIGS = {
         "ram-twice",
         "disk",
         "wakes",
-        "stop",
-        "delete",
         "migrate",
         "elsewhere",
-        "overlap",
     ),
-    "snapshots": ("small", "verdict", "basic", "delete", "all"),
+    "snapshots": ("small", "verdict", "basic", "delete"),
     "layers": ("tree",),
     "clones": ("clone",),
     "volumes": ("move", "hibernate", "delete"),
@@ -63,11 +60,7 @@ CONFIGS = {
         "link-cut",
         "witness-away",
         "launch",
-        "crashes",
-        "doubts",
         "commands",
-        "machine",
-        "planned",
         "reboots",
         "resume",
         "resume-machine",
@@ -85,6 +78,13 @@ CONFIGS = {
         "restarts",
     ),
 }
+#: Those that take a few seconds.
+LARGER_CONFIGS = {
+    "fault-tolerance": ("reprotect",),
+    "hibernation": ("stop", "delete", "overlap"),
+    "snapshots": ("all",),
+    "vrm-pair": ("crashes", "doubts", "machine", "planned"),
+}
 RULES = {name: model.RULES for name, model in PROTOCOLS.items()}
 
 
@@ -93,7 +93,7 @@ def cases(items: Mapping[str, Iterable[str]]) -> list[tuple[str, str]]:
     return [(name, item) for name in items for item in items[name]]
 
 
-@pytest.mark.parametrize(("name", "config"), cases(CONFIGS))
+@pytest.mark.parametrize(("name", "config"), [*cases(CONFIGS), *at_night(*cases(LARGER_CONFIGS))])
 def test_nothing_is_violated_with_all_rules(name: str, config: str) -> None:
     result = search(PROTOCOLS[name](config))
     assert result.complete

@@ -20,6 +20,7 @@ from cluster.telemetry.observe.prometheus import (
 )
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing, promql_duration
+from tests.support.seeded_tests import at_night
 
 needs_promtool = pytest.mark.skipif(
     shutil.which("promtool") is None,
@@ -215,7 +216,7 @@ def test_whatever_rules_yield_says_of_which_datacenter_it_is(rules: list[Path]) 
 
 
 @needs_promtool
-@pytest.mark.parametrize("scrape_s", [1.0, 5.0, 15.0, 30.0, 60.0, 300.0])
+@pytest.mark.parametrize("scrape_s", [1.0, 15.0, 300.0, *at_night(5.0, 30.0, 60.0)])
 def test_rates_have_enough_scrapes_to_compare(scrape_s: float, tmp_path: Path) -> None:
     timing = Timing(heartbeat_s=1.0, misses=3, speed=1.0, scrape_s=scrape_s)
     assert timing.window_wall_s >= 4 * scrape_s
