@@ -102,6 +102,7 @@ class PlacementRequest:
 _NEEDS = attrgetter(
     "cluster",
     "vcpus",
+    "vcpus_in_all",
     "memory_bytes",
     "memory_reserved_bytes",
     "cpu_mhz",
