@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import given
@@ -10,7 +12,14 @@ from hypothesis import strategies as st
 
 from cluster.roles.agent.host.connectivity import Connectivity
 from cluster.roles.agent.host.notices import NoticeQueue
-from cluster.roles.agent.vms.vm_copy import CopyTable, VmCopy, apply_renewal
+from cluster.roles.agent.vms.vm_copy import (
+    NOT_FROZEN,
+    CopyTable,
+    FreezeCause,
+    VmCopy,
+    apply_renewal,
+)
+from fusion.spec import VolumeSpec
 
 
 def copy(vm: int = 1, epoch: int = 3, host: str = "cna-01", **until_s: float) -> VmCopy:
@@ -125,3 +134,33 @@ def test_notices_are_repeated_until_they_are_acknowledged() -> None:
         notices.add("vm.held", f"later {k}", host="a")
     assert len(notices.pending(["a", "b"])[1]) == 3
     assert counts == {"vm.held": 6}
+
+
+@pytest.mark.parametrize("cause", [NOT_FROZEN, *FreezeCause])
+def test_a_guest_answers_only_unfrozen_and_within_its_lease(cause: FreezeCause) -> None:
+    one = replace(copy(), causes=cause)
+    assert (one.answers(9.9), one.answers(10.0)) == (cause is NOT_FROZEN, False)
+    assert one.changes_owner == one.may_be_elsewhere(0.0) == (cause is FreezeCause.HAND_OVER)
+
+
+@pytest.mark.parametrize("changing", [False, True])
+def test_a_protected_vm_may_be_elsewhere_once_its_standby_may_take_over(changing: bool) -> None:
+    one = replace(copy(), gate=SimpleNamespace(changing=changing, alone_until_s=5.0))
+    assert (one.may_be_elsewhere(4.9), one.may_be_elsewhere(5.0)) == (False, True)
+    assert one.changes_owner == changing
+
+
+def test_a_vm_needs_the_leases_of_its_present_volumes() -> None:
+    one = copy(a=10.0, b=12.0)
+    one.set_volumes((VolumeSpec("ds-b", "b", 1), VolumeSpec("ds-c", "c", 1)), {"c": 14.0})
+    assert one.lease_until_s == 12.0
+    for array in "ab":
+        one.extend_lease(array, 20.0)
+    assert (one.until_s, one.lease_until_s) == ({"b": 20.0, "c": 14.0}, 14.0)
+
+
+def test_a_refusal_spares_copies_that_changed_their_epoch_or_array_meanwhile() -> None:
+    sent = [copy(1, epoch=4), copy(2, other=10.0), copy(3)]
+    void = apply_renewal(sent, [3, 3, 3], "san", hosts=["cna-01"], barred=[1, 2, 3], until_s=20.0)
+    assert void == [sent[2]]
+    assert {one.lease_until_s for one in sent} == {10.0}
