@@ -163,3 +163,76 @@ def test_a_reader_has_the_totals_of_a_meter_that_restarts(every_s):
     found = Outage.of(copy.states["data"], 2.0, 90.0)
     assert (found.lost_s, found.unmeasured_s) == pytest.approx((state.lost_s, state.unmeasured_s))
     assert found.lost_s + found.unmeasured_s == pytest.approx(46)
+
+
+@pytest.mark.parametrize(
+    ("client_s", "sender_s", "late_s", "delay_s", "warm_up_s"),
+    [
+        (2.0, None, 9.0, 2.0, 3.0),
+        (9.0, None, 9.0, 5.0, 6.0),
+        (0.5, 1.0, 1.0, 3.0, 1.5),
+        (2.0, 2.0, 1.0, 5.0, 3.0),
+        (2.0, 2.0, 9.0, 11.0, 3.0),
+    ],
+)
+def test_states_settle_after_the_time_limits_of_the_requests_that_count(
+    client_s, sender_s, late_s, delay_s, warm_up_s
+) -> None:
+    clients = [ClientSpec("own", "db", client_s, client_s), ClientSpec("other", "mail", 4.0, 4.0)]
+    pairs = [RequestSpec("backup", "app-1", "db", 22, time_limit_s=30.0)]
+    pairs += [RequestSpec("sql", "app-1", "db", 5432, time_limit_s=sender_s)] if sender_s else []
+    meter = ServiceMeter([DATA], clients, pairs, late_s)
+    assert meter.warm_up_s == warm_up_s
+    meter.begin(Checkpoint(10.0, {"data": ServiceState(at_s=10.0)}), 10.0)
+    assert len(meter.history.states["data"]) == 1
+    meter.advance(10.5)
+    assert meter.history.settled_s == pytest.approx(10.0)
+    meter.advance(50.0)
+    meter.advance(40.0)
+    assert (meter.history.settled_s, meter.history.now_s) == (50.0 - delay_s, 50.0)
+
+
+def test_the_launch_ends_once() -> None:
+    bench = Bench(dead={"db": ALWAYS})
+    bench.meter.end_launch(8.0)
+    assert bench.run(10.5).state().unmeasured_s == 8.5
+
+
+def test_a_checkpoint_has_only_silences_that_last() -> None:
+    bench = Bench(closed={"app-1": (5.0, 10.5), "app-2": (6.0, 20.0)}).run(10.5)
+    assert bench.meter.checkpoint().silent_s == {("app-2", ""): 6.0}
+    assert bench.meter.awaited_vms() == []
+
+
+def test_senders_are_awaited_until_their_first_request() -> None:
+    assert Bench(every_s=10.0).run(5.5).meter.awaited_vms() == list(APPS)
+
+
+def test_states_are_steady_unless_a_takeover_is_under_way() -> None:
+    bench = Bench(dead={"app-1": (5.0, 99.0), "app-2": (10.0, 99.0)})
+    steady = [bench.run(until_s).meter.is_steady for until_s in (4.5, 6.5, 9.5, 20.5)]
+    assert steady == [True, False, True, True]
+
+
+def test_a_measurement_that_continues_does_not_wait_for_rare_senders() -> None:
+    bench = Bench(every_s=20.0).run(21.5)
+    bench.start(bench.meter.checkpoint(), 22.0)
+    assert bench.run(26.5).state().state is State.UP
+
+
+def test_clients_end_an_outage_that_they_saw_before_the_measurement_paused() -> None:
+    bench = Bench(dead={"db": (5.0, 12.0), **dict.fromkeys(APPS, (8.0, 99.0))}).run(10.5)
+    bench.start(bench.meter.checkpoint(), 11.0)
+    assert bench.run(20.5).state().state is State.UP
+
+
+def test_the_member_that_answers_for_a_guest_cluster_leads() -> None:
+    service = ServiceSpec("app", (ServiceGroup(GroupKind.PRIMARY, "app-*", APPS),))
+    meter = ServiceMeter([service], [ClientSpec(vm, vm, 1.0, 3.0) for vm in APPS], [], 0.0)
+    meter.begin(Checkpoint(0.0, {"app": ServiceState()}), 0.0)
+    for now_s, member in enumerate("1111212222221111"):
+        meter.note_clients([(row, now_s, now_s, True) for row in range(2)])
+        meter.note_active(APPS, f"app-{member}", now_s)
+        meter.advance(now_s + 0.5)
+    leaders = {each.at_s: each.leaders[0] for each in meter.history.states["app"][1:]}
+    assert leaders == {2: "app-1", 4: "app-2", 5: "app-1", 6: "app-2", 12: "app-1"}

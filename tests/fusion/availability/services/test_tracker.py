@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import math
+from dataclasses import replace
 
 import pytest
 from hypothesis import given
@@ -12,7 +13,7 @@ from hypothesis import strategies as st
 from fusion.availability.services.outages import outages
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState, State
-from fusion.availability.services.tracker import ServiceTracker
+from fusion.availability.services.tracker import ServiceTracker, state_at
 
 END_S = 100.0
 VMS = ("vm-1", "vm-2", "vm-3", "vm-4")
@@ -134,3 +135,48 @@ def test_the_first_vm_leads_if_it_answers_by_the_end_of_the_launch(boot_s, leade
     boots = {("db-1", ""): [(-math.inf, boot_s)], ("db-2", ""): [(-math.inf, 20.0)]}
     found = advanced(tracker, {"data": ServiceState(is_launching=True)}, boots, 0.0, 60.0)["data"]
     assert (found.leaders, found.lost_s, found.unmeasured_s) == ((leader,), 0.0, 0.0)
+
+
+PRIMARY = ServiceGroup(GroupKind.PRIMARY, "vm-*", VMS[:2])
+SINGLE = ServiceGroup(GroupKind.ANY, "vm-3", ("vm-3",))
+WELL = ServiceState(state=State.UP, share=1.0, has_answered=True, leaders=("",))
+
+
+def test_a_service_that_is_up_follows_one_that_it_needs() -> None:
+    shop = ServiceSpec("shop", (ServiceGroup(GroupKind.SERVICE, "db", service="db"),))
+    tracker = ServiceTracker([shop, ServiceSpec("db", (SINGLE,))])
+    changes = tracker.changes({"shop": WELL, "db": WELL}, {("vm-3", ""): [(5.0, 9.0)]}, 0.0, 9.0)
+    assert [(each.at_s, each.state) for each in changes["shop"]] == [(5.0, State.DOWN)]
+    assert state_at([WELL, *changes["shop"]], -1.0) == WELL
+
+
+@pytest.mark.parametrize("from_s", [0.0, 5.0])
+def test_the_active_member_of_a_guest_cluster_leads_from_its_instant(from_s: float) -> None:
+    service = ServiceSpec("db", (PRIMARY, SINGLE))
+    tracker, before = ServiceTracker([service]), replace(WELL, leaders=("vm-1", ""))
+    tracker.active_members = {vm: [(5.0, "vm-2")] for vm in PRIMARY.vms}
+    (after,) = tracker.changes({"db": before}, {}, from_s, 9.0)["db"]
+    assert after == replace(before, at_s=5.0, leaders=("vm-2", ""))
+    assert list(after.leading(service)) == [(PRIMARY, "vm-2")]
+
+
+@pytest.mark.parametrize(("booted_s", "leader"), [(4.9, "vm-1"), (5.0, "vm-2")])
+def test_the_first_vm_leads_if_it_boots_within_the_launch(booted_s: float, leader: str) -> None:
+    tracker = ServiceTracker([ServiceSpec("db", (PRIMARY,))])
+    tracker.launched_s = 5.0
+    silent = {("vm-1", ""): [(0.0, booted_s)]}
+    assert advanced(tracker, {"db": ServiceState()}, silent, 0.0, 9.0)["db"].leaders == (leader,)
+
+
+@pytest.mark.parametrize("launches", [False, True])
+def test_the_launch_of_a_service_ends_with_its_first_answer(launches: bool) -> None:
+    tracker = ServiceTracker([ServiceSpec("db", (SINGLE,))])
+    tracker.launched_s, first = 20.0, {"db": ServiceState(is_launching=launches)}
+    changes = tracker.changes(first, {("vm-3", ""): [(0.0, 5.0)]}, 0.0, 9.0)
+    assert [each.is_launching for each in changes["db"]] == [launches, False]
+
+
+def test_a_service_that_is_down_is_not_degraded_as_well() -> None:
+    service = ServiceSpec("shop", (PRIMARY,), wants=(SINGLE,))
+    outage = outages([service], {(vm, ""): [(5.0, 9.0)] for vm in VMS}, END_S)["shop"]
+    assert (outage.lost_s, outage.degraded_s) == (4.0, 0.0)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import combinations
 
 import numpy as np
@@ -294,3 +295,40 @@ def test_new_vms_are_admitted_in_their_order_until_one_lacks_room() -> None:
 
 def test_no_new_vms_are_admitted_whatever_the_shortage() -> None:
     assert admit([], by_slots(9), HOSTS, VMS) == (0, "")
+
+
+@pytest.mark.parametrize("need", ["cpu_mhz", "memory_bytes", "reserved_bytes"])
+def test_a_vm_needs_more_if_any_of_its_needs_grows(need: str) -> None:
+    load = ClusterLoad(5, 5, 5)
+    assert [replace(load, **{need: new}).exceeds(load) for new in (4, 5, 6)] == [False, False, True]
+
+
+def test_overcommitted_memory_has_to_fit_even_if_the_reserved_does() -> None:
+    hosts = [Member(name, 9000.0, 8 * GIB, 4 * GIB) for name in "abc"]
+    vms = [ClusterLoad(32.0, 4 * GIB, GIB)] * 4
+    assert judge(by_slots(), hosts, vms).slots.memory_bytes == 4 * GIB
+    assert spares(by_slots(), hosts, vms) == 0
+    refused = judge(by_slots(2), hosts, [replace(vm, reserved_bytes=3 * GIB) for vm in vms])
+    assert (refused.admitted, refused.tolerated_hosts) == (False, 1)
+
+
+def test_reserved_memory_counts_once_without_overcommitment() -> None:
+    assert judge(by_slots(), HOSTS, [ClusterLoad(32.0, GIB, GIB)]).admitted
+
+
+@pytest.mark.parametrize(
+    ("cpu", "memory", "count"), [(0, 0, 3), (50, 0, 2), (51, 0, 1), (0, 50, 2), (0, 51, 1)]
+)
+def test_hosts_that_stay_on_keep_both_percentages_free(cpu: int, memory: int, count: int) -> None:
+    assert spares(by_percentage(cpu, memory), hosts_of(*[(8, 8)] * 4), vms_of((8, 8))) == count
+
+
+@pytest.mark.parametrize(("vm", "admitted"), [((8, 8), True), ((9, 8), False), ((8, 9), False)])
+def test_cpu_and_memory_have_to_fit_beside_spare_hosts(vm: tuple[int, int], admitted: bool) -> None:
+    assert judge(by_spares("cna-02"), hosts_of((8, 8), (8, 8)), vms_of(vm)).admitted == admitted
+
+
+def test_three_spare_hosts_are_named_and_all_may_fail_without_vms() -> None:
+    verdict = judge(by_spares("a", "b", "c"), HOSTS, [])
+    assert "a, b and c" in verdict.why
+    assert verdict.tolerated_hosts == 3

@@ -182,3 +182,18 @@ def test_a_mistake_of_a_policy_is_the_reason_of_an_empty_plan(
     found = plan(crowded(**{setting: "x.py:Mine"}), custom(policy))
     assert found.moves == ()
     assert f"policy x.py:Mine {why}" in found.why
+
+
+@pytest.mark.parametrize(
+    "policy", [InterquartileRange(), MedianAbsoluteDeviation(), LocalRegression()]
+)
+def test_statistics_replace_the_threshold_from_ten_samples_on(policy) -> None:
+    assert [policy.limits(hosts([[0.5]] * count))[0] == 0.9 for count in (9, 10)] == [True, False]
+
+
+def test_local_regression_is_a_least_squares_fit_with_tricube_weights() -> None:
+    time = np.linspace(-1.0, 0.0, 10)
+    samples = 0.7 - 0.5 * time**2
+    line = np.polyfit(time, samples, 1, w=(1 + time**3) ** 1.5)
+    limits = LocalRegression(safety=1.25).limits(hosts(samples[:, None].tolist()))
+    assert limits == pytest.approx([0.7 + 0.8 - np.polyval(line, 1 / 9)])

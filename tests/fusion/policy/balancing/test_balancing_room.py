@@ -8,7 +8,13 @@ import numpy as np
 import pytest
 
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import Rule, RuleKind
+from fusion.policy.balancing.settings import (
+    Automation,
+    BalancingSettings,
+    Rule,
+    RuleKind,
+    VmException,
+)
 from fusion.policy.balancing.state import Reason, WaitingVm
 from tests.support.balancing_states import GIB, Host, Scene, Vm
 
@@ -48,3 +54,64 @@ def test_memory_of_vms_that_migrate_is_taken_on_their_sources() -> None:
     leaving = np.array([0, 50 * GIB])  # a VM that has begun to leave the second host
     busy = replace(state, hosts=replace(state.hosts, leaving_bytes=leaving))
     assert plan(busy).moves == ()
+
+
+@pytest.mark.parametrize(
+    ("gib", "allowed", "woken"),
+    [
+        ([8, 16], [0, 1, 2, 3], []),
+        ([8, 8, 8, 8], [0, 1, 2, 3], [2]),
+        ([32], [0, 1, 2, 3], [2]),
+        ([20, 33], [0, 1, 2, 3], [3]),
+        ([65, 17], [0, 1, 2, 3], [2]),
+        ([8], [3], [3]),
+        ([8], [0, 3], []),
+    ],
+)
+def test_a_host_is_woken_if_it_fits_and_no_other_will(
+    gib: list[int], allowed: list[int], woken: list[int]
+) -> None:
+    hosts = [
+        Host(16, 8),
+        Host(16, 16, "booting"),
+        Host(16, 32, "standby", 60),
+        Host(state="standby"),
+    ]
+    waiting = tuple(WaitingVm(each * GIB, np.isin(range(4), allowed)) for each in gib)
+    found = plan(Scene(hosts, [], settings={"waiting": waiting}).state())
+    assert [switch.host for switch in found.switches] == woken
+
+
+@pytest.mark.parametrize(
+    ("partner", "most", "allowed", "targets"),
+    [
+        ({"former": 1}, 1, [0, 1, 2], [1]),
+        ({}, 0, [0, 1, 2], []),
+        ({}, 1, [0, 2], []),
+        ({"movable": False}, 1, [0, 1, 2], []),
+    ],
+)
+def test_a_partner_moves_for_a_waiting_vm_even_if_it_is_exempt_from_balancing(
+    partner: dict[str, int], most: int, allowed: list[int], targets: list[int]
+) -> None:
+    settings = {
+        "waiting": (WaitingVm(20 * GIB, np.isin(range(3), allowed), (0,)),),
+        "balancing": BalancingSettings(exceptions=(VmException("*", Automation.OFF),)),
+        "moves": most,
+    }
+    hosts, rule = (
+        [Host(16, 8), Host(), Host(state="standby")],
+        Rule("pair", RuleKind.TOGETHER, ("*",)),
+    )
+    found = plan(Scene(hosts, [Vm(0, 1, **partner)], [rule], settings).state())
+    assert ([move.destination for move in found.moves], found.switches) == (targets, ())
+
+
+@pytest.mark.parametrize(("gib", "most", "moved"), [(44, 1, [1]), (56, 2, [2, 0]), (56, 1, [])])
+def test_the_fewest_and_smallest_vms_leave_the_emptiest_host(
+    gib: int, most: int, moved: list[int]
+) -> None:
+    vms = [*(Vm(0, 1, each, former=1) for each in (4, 8, 16)), Vm(1, 1, 28)]
+    settings = {"waiting": (WaitingVm(gib * GIB),), "moves": most}
+    found = plan(Scene([Host(), Host(memory=50)], vms, settings=settings).state())
+    assert [move.vm for move in found.moves] == moved

@@ -1,0 +1,82 @@
+"""Means that the repair of a "must" rule has, and that of a "should" rule has not."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from fusion.policy.balancing.planner import plan
+from fusion.policy.balancing.settings import (
+    Automation,
+    BalancingSettings,
+    Rule,
+    RuleKind,
+    Strength,
+    VmException,
+)
+from tests.support.balancing_states import Host, Scene, Vm
+
+ON_SECOND = Rule("licence", RuleKind.HOSTS, ("db*",), ("cna-2",))
+NOT_ON_SECOND = Rule("away", RuleKind.HOSTS, ("db*",), ("cna-2",), Strength.SHOULD_NOT)
+SETTINGS = BalancingSettings(
+    Automation.AUTOMATIC, exceptions=(VmException("*-exempt", Automation.OFF),)
+)
+
+
+def moves(
+    vms: list[Vm], *rules: Rule, most: int = 20, second: str = "open"
+) -> list[tuple[int, int]]:
+    settings = {"level": 1, "moves": most, "balancing": SETTINGS}
+    found = plan(Scene([Host(), Host(state=second), Host()], vms, rules, settings).state())
+    return [(move.vm, move.destination) for move in found.moves]
+
+
+@pytest.mark.parametrize(
+    ("vm", "other", "for_should"),
+    [
+        (Vm(0, 2, name="db", former=1), Vm(1, 12.4), [(0, 1)]),
+        (Vm(0, 2, name="db"), Vm(1, 12.5), []),
+        (Vm(0, 2, name="db-exempt"), Vm(1, 1), []),
+    ],
+)
+def test_only_a_must_rule_overloads_hosts_or_moves_exempt_vms(
+    vm: Vm, other: Vm, for_should: list[Any]
+) -> None:
+    assert moves([vm, other], ON_SECOND) == [(0, 1)]
+    assert moves([vm, other], replace(ON_SECOND, strength=Strength.SHOULD)) == for_should
+
+
+def test_room_is_made_only_for_a_must_rule_and_a_move_that_can_follow() -> None:
+    vm, other = Vm(0, 1, 8, vcpus=16, name="db-exempt"), Vm(1, 1, 60)
+    assert moves([vm, other], ON_SECOND, most=2) == [(1, 2), (0, 1)]
+    assert moves([vm, other], ON_SECOND, most=1) == []
+    assert moves([vm, other], ON_SECOND, second="closed") == []
+    assert moves([vm, other], replace(ON_SECOND, strength=Strength.SHOULD)) == []
+    for obstacle in ({"vcpus": 17}, {"allowed": (0, 2)}, {"movable": False}):
+        assert moves([replace(vm, **obstacle), other], ON_SECOND) == []
+
+
+def test_a_repair_breaks_the_fewest_should_rules() -> None:
+    vms = [Vm(0, 1, name="db"), Vm(2, 8)]
+    assert moves(vms, replace(ON_SECOND, hosts=("cna-2", "cna-3")), NOT_ON_SECOND) == [(0, 2)]
+    assert moves(vms, ON_SECOND, NOT_ON_SECOND) == [(0, 1)]
+    assert moves(vms, replace(ON_SECOND, strength=Strength.SHOULD), NOT_ON_SECOND) == []
+
+
+def test_must_rules_get_the_first_moves() -> None:
+    wish = Rule("wish", RuleKind.HOSTS, ("vm-1",), ("cna-3",), Strength.SHOULD)
+    assert moves([Vm(0, 1), Vm(0, 1, name="db")], wish, ON_SECOND, most=1) == [(1, 1)]
+
+
+@pytest.mark.parametrize("strength", [Strength.MUST, Strength.SHOULD])
+@pytest.mark.parametrize(
+    ("movable", "most", "expected"),
+    [(True, 1, [(0, 1)]), (False, 2, [(1, 0), (2, 0)]), (False, 1, [])],
+)
+def test_vms_meet_with_the_fewest_moves_that_are_possible(
+    strength: Strength, movable: bool, most: int, expected: list[Any]
+) -> None:
+    rule = Rule("all", RuleKind.TOGETHER, ("*",), strength=strength)
+    assert moves([Vm(0, 1, movable=movable), Vm(1, 1), Vm(1, 1)], rule, most=most) == expected
