@@ -96,8 +96,10 @@ class ServiceBounds:
         )
         for group in self.groups:
             for vm in group.vms:
-                silences = self._truth.silences(vm)
-                periods += [(it[0], min(it[1], it[0] + group.takeover_s)) for it in silences]
+                for from_s, to_s in self._truth.silences(vm):
+                    # A takeover that began before a save goes on after the resume.
+                    latest_s = max(from_s, self._truth.resumed_s)
+                    periods.append((from_s, min(to_s, latest_s + group.takeover_s)))
         periods += self._unconfirmed_returns(periods)
         return widened(periods, INTERVAL_S, retry_s(self._truth)) + disturbed(self._truth, DELAYING)
 

@@ -43,6 +43,8 @@ class Truth:
         self.world = world
         #: Ports and partitions are read at each heartbeat, so their instants can be this late.
         self.error_s = world.datacenter.heartbeat_interval_s
+        #: Beginning of a world that continues a saved state; nothing is known of earlier times.
+        self.resumed_s = world.loop.now_s if world.resumed else -math.inf
         self._changes = [(-math.inf, Guests())]
         self._by_site: dict[Scene, Guests] = {}
 
