@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
-from tests.support.generated.__main__ import main
 from tests.support.generated.bugs import BUGS
 from tests.support.generated.checking import check
 from tests.support.generated.generator import generate
 from tests.support.generated.plans import Plan
-from tests.support.generated.reach import ENOUGH_RUNS
-from tests.support.generated.shrinking import explain
-from tests.support.trial import trials
+from tests.support.seeded_tests import rest_at_night
 
 HERE = Path(__file__).parent
-#: With fewer, chance alone would sometimes leave a rare order unreached.
-NIGHTLY_RUNS = trials(2 * ENOUGH_RUNS)
+#: Datacenters for each seed of the tests, and those of them that do not wait for the night.
+RUNS, USUAL_RUNS = 60, 4
 #: Part of the error of each planted bug that ends its run.
 ERRORS = {
     "moved_sender_ends_outage": "11 (services)",
@@ -27,20 +23,17 @@ ERRORS = {
 }
 
 
-# Seeds that follow each other would wait for the night.
-@pytest.mark.parametrize("seed", range(2, 22, 2))
-def test_a_generated_datacenter_satisfies_all_oracles(seed: int) -> None:
-    plan = generate(seed)
-    findings = check(plan)
-    assert not findings.failures, explain(plan, findings, tries=20)
-    assert findings.reached & {"file", "experiment"}, findings.refused
-
-
-@pytest.mark.nightly
-@pytest.mark.timeout(30 * NIGHTLY_RUNS)
-def test_the_seeds_of_today_satisfy_and_reach_all_oracles() -> None:
-    first = int(datetime.now(UTC).strftime("%Y%m%d0000"))
-    assert main([f"{first}..{first + NIGHTLY_RUNS - 1}"]) == 0
+@pytest.mark.seeds(0)
+@pytest.mark.parametrize("number", rest_at_night(range(RUNS), USUAL_RUNS))
+def test_a_generated_datacenter_satisfies_all_oracles(
+    number: int, seed: int, is_listed: bool
+) -> None:
+    plan_seed = RUNS * seed + number
+    print(f"To repeat and shrink it: python -m tests.support.generated {plan_seed}")
+    findings = check(generate(plan_seed))
+    assert not findings.failures, f"seed {plan_seed} of the generator"
+    if is_listed and number < USUAL_RUNS:  # a few generated files are refused
+        assert findings.reached & {"file", "experiment"}, findings.refused
 
 
 @pytest.mark.parametrize("name", sorted(it.stem for it in HERE.glob("plans/*.yaml")))
