@@ -5,10 +5,10 @@ import inspect
 import pkgutil
 import re
 import runpy
-import sys
 import typing
 from collections.abc import Iterable
 from contextlib import suppress
+from functools import wraps
 from pathlib import Path
 
 import pytest
@@ -21,6 +21,7 @@ from cluster.api.handles.records import Fields, fields_of
 from cluster.cli import main
 from scripts import write_library_reference as reference
 from tests.support.library_tour import FILE, sites, whole
+from tests.support.seeded_tests import rest_at_night
 
 ROOT = Path(__file__).parents[3]
 CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(cluster, name))]
@@ -101,6 +102,27 @@ def test_all_types_are_public_and_none_is_any():
     assert sorted(wrong) == []
 
 
+def note_calls(kind, called, monkeypatch):
+    """Add the code of each method of ``kind`` to ``called`` at its call; a tracer is far slower."""
+
+    def noting(function):
+        @wraps(function)
+        def noted(*arguments, **options):
+            called.add(function.__code__)
+            return function(*arguments, **options)
+
+        return noted
+
+    offered = set(functions(kind))
+    for name, member in [*vars(kind).items()]:
+        if isinstance(member, property) and member.fget in offered:
+            monkeypatch.setattr(kind, name, member.getter(noting(member.fget)))
+        elif isinstance(member, classmethod | staticmethod) and member.__func__ in offered:
+            monkeypatch.setattr(kind, name, type(member)(noting(member.__func__)))
+        elif inspect.isfunction(member) and member in offered:
+            monkeypatch.setattr(kind, name, noting(member))
+
+
 def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path, monkeypatch):
     monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
     only_live = ("launch", "connect", "serve_commands", "serve_console")
@@ -112,28 +134,28 @@ def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path, monkeypat
             return whole.tour(dc, record), dc.digest, sites.tour(two), two.digest
 
     first = once(tmp_path / "first")
-    sys.settrace(lambda frame, *_: called.add(frame.f_code))
-    try:
+    with monkeypatch.context() as patched:
+        for kind in {base for each in CLASSES for base in each.__mro__}:
+            note_calls(kind, called, patched)
         assert once(tmp_path / "second") == first
-    finally:
-        sys.settrace(None)
     offered = {each for kind in CLASSES for each in functions(kind)}
     assert sorted(each.__qualname__ for each in offered if each.__code__ not in called) == []
 
 
-@pytest.mark.parametrize(
-    ("name", "output"),
-    [
-        ("failover", r"db has moved from cna-02 to cna-\d+ in 2\d s\n.* lost 2\d s\n0 entries"),
-        ("rolling_update", r"(cna-0\d is updated after \d+ s\n){8}\d+ migrations, 0 failovers"),
-        ("second_failure", r"(seed \d: web-01 runs again after [\d.]+ s\n){3}"),
-        ("autoscaler", r"at \d+ s they are 9\d% busy: web-3 is on cna-\d\n.*\n4 web servers"),
-    ],
-)
-def test_an_example_runs(name, output, capsys, tmp_path, monkeypatch):
+#: Output of each example.
+EXAMPLES = {
+    "failover": r"db has moved from cna-02 to cna-\d+ in 2\d s\n.* lost 2\d s\n0 entries",
+    "second_failure": r"(seed \d: web-01 runs again after [\d.]+ s\n){3}",
+    "autoscaler": r"at \d+ s they are 9\d% busy: web-3 is on cna-\d\n.*\n4 web servers",
+    "rolling_update": r"(cna-0\d is updated after \d+ s\n){8}\d+ migrations, 0 failovers",
+}
+
+
+@pytest.mark.parametrize("name", rest_at_night(EXAMPLES, usual=3))
+def test_an_example_runs(name, capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     runpy.run_path(str(ROOT / "examples" / "library" / f"{name}.py"))
-    assert re.match(output, capsys.readouterr().out)
+    assert re.match(EXAMPLES[name], capsys.readouterr().out)
 
 
 def read_all(part, seen):

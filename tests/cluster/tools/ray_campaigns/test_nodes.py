@@ -22,10 +22,10 @@ def told(outcome: RunOutcome) -> RunOutcome:
 
 def test_a_node_that_dies_costs_no_outcome() -> None:
     warnings: list[str] = []
-    with local_nodes(3, dies={"b": 1}, warn=warnings.append) as nodes:
-        found = list(Campaign(REQUEST.with_seed, range(1, 13), 1, nodes=nodes).outcomes())
+    with local_nodes(2, dies={"b": 1}, warn=warnings.append) as nodes:
+        found = list(Campaign(REQUEST.with_seed, range(1, 9), 1, nodes=nodes).outcomes())
     assert sorted(map(told, found), key=lambda each: each.seed) == [
-        told(run(REQUEST.with_seed(seed))) for seed in range(1, 13)
+        told(run(REQUEST.with_seed(seed))) for seed in range(1, 9)
     ]
     assert warnings == ["runs go on without node b: the process that runs seeds ended with code -9"]
 

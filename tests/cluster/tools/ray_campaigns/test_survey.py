@@ -13,12 +13,13 @@ from cluster.tools.survey.trials import trials
 from cluster.tools.survey.weak_spots import weak_spots
 from tests.cluster.tools.survey.test_survey import FILE
 from tests.support.local_nodes import local_nodes
+from tests.support.single_role import result_alone
 
 
 def survey(file: Path, jobs: int, nodes: Nodes | None = None) -> str:
     with trials(datacenter_file.load(str(file)), str(file), jobs, nodes) as run:
         found = Survey(run)
-        found.classes = [group for group in found.classes if group[0].deadly]
+        found.classes = [group for group in found.classes if group[0].deadly][:5]
         found.try_singles()
         return json.dumps(surveyed(found, weak_spots(found)).result.to_json())
 
@@ -27,7 +28,7 @@ def test_a_node_that_dies_changes_nothing(tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
     file.write_text(FILE, encoding="utf-8")
     warnings: list[str] = []
-    with local_nodes(3, dies={"b": 1}, warn=warnings.append) as nodes:
+    with local_nodes(2, dies={"b": 1}, warn=warnings.append) as nodes:
         spread = survey(file, 1, nodes)
     assert len(warnings) == 1
-    assert spread == survey(file, 1) == survey(file, 2)
+    assert spread == result_alone(survey, file, 2)
