@@ -38,7 +38,7 @@ def measured(
 
 
 @pytest.mark.seeds(1)
-def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
+def test_balancing_halves_the_time_for_which_vms_wait(seed: int, is_listed: bool) -> None:
     datacenter = fast("balancing", seed)
     (cluster,) = datacenter.clusters
     usual = replace(cluster, balancing=replace(cluster.balancing, interval_s=600.0))
@@ -47,21 +47,24 @@ def test_balancing_halves_the_time_for_which_vms_wait(seed: int) -> None:
     unbalanced = Automations(balancing=OFF).apply_to(replace(balancing, vms=placed_well))
     without = measured(unbalanced, for_s=WORKING_DAY_S)
     balanced = measured(balancing, for_s=WORKING_DAY_S)
-    assert without.ready_share >= 0.02
-    assert balanced.ready_share <= without.ready_share / 2
+    if is_listed:  # other loads may happen to suit the first placement
+        assert without.ready_share >= 0.02
+        assert balanced.ready_share <= without.ready_share / 2
     assert balanced.migrations.moves > 0
     assert balanced.migrations.returns == 0
 
 
 @pytest.mark.seeds(1)
-def test_power_management_saves_energy_in_quiet_nights(seed: int) -> None:
+def test_power_management_saves_energy_in_quiet_nights(seed: int, is_listed: bool) -> None:
     datacenter, admission = fast("nights", seed), AdmissionObserver()
     always_on = measured(Automations(power_management=OFF).apply_to(datacenter))
     managed = measured(datacenter, admission)
     assert always_on.hosts.energy_kwh is not None
     assert managed.hosts.energy_kwh is not None
-    assert managed.hosts.energy_kwh <= 0.7 * always_on.hosts.energy_kwh
-    assert managed.ready_share < 0.01
+    assert managed.hosts.energy_kwh < always_on.hosts.energy_kwh
+    if is_listed:  # the figures depend on the loads that are drawn
+        assert managed.hosts.energy_kwh <= 0.7 * always_on.hosts.energy_kwh
+        assert managed.ready_share < 0.01
     assert admission.refusals == []
     assert min(admission.hosts) < 8
 

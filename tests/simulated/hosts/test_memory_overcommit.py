@@ -153,7 +153,7 @@ def test_frames_add_up_under_faults(seed: int) -> None:
         for vm in plain.vms
     ]
     tight = replace(plain, hosts=tuple(hosts), vms=tuple(vms))
-    found = run_trial(seed, tight, plan=STORED_PLAN).found
+    found = run_trial(seed, tight, plan=STORED_PLAN, busy_until_s=60.0).found
     assert found == ""
 
 

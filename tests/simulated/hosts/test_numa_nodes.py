@@ -87,7 +87,7 @@ def test_nodes_add_up_under_faults(seed: int) -> None:
     plain = stored_datacenter()
     hosts = [replace(host, numa=HostNuma(nodes=2, guest=True)) for host in plain.hosts]
     divided = replace(plain, hosts=tuple(hosts))
-    assert run_trial(seed, divided, plan=STORED_PLAN).found == ""
+    assert run_trial(seed, divided, plan=STORED_PLAN, busy_until_s=60.0).found == ""
 
 
 # Planted bugs

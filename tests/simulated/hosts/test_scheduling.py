@@ -118,4 +118,4 @@ def test_all_settings_hold_under_faults(seed: int) -> None:
         for vm, each in zip(plain.vms, cycle(DiskDevice), strict=False)
     ]
     changed = replace(plain, hosts=tuple(hosts), vms=tuple(vms))
-    assert run_trial(seed, changed, plan=STORED_PLAN).found == ""
+    assert run_trial(seed, changed, plan=STORED_PLAN, busy_until_s=60.0).found == ""

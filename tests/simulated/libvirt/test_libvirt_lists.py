@@ -91,14 +91,16 @@ class Lists(Invariant):
 
 @pytest.mark.seeds(1)
 def test_each_vm_is_in_one_list(seed: int) -> None:
-    assert run_trial(seed, small_datacenter(), also=[Lists]).found == ""
+    assert run_trial(seed, small_datacenter(), also=[Lists], busy_until_s=60.0).found == ""
 
 
 @pytest.mark.seeds(1001)
 @pytest.mark.parametrize("hosts_per_actor", rest_at_night([3, 1]), ids=["packed", "alone"])
 def test_each_vm_with_volumes_is_in_one_list(hosts_per_actor: int, seed: int) -> None:
     datacenter = stored_datacenter(hosts_per_actor)
-    assert run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists]).found == ""
+    assert (
+        run_trial(seed, datacenter, plan=STORED_PLAN, also=[Lists], busy_until_s=60.0).found == ""
+    )
 
 
 @pytest.mark.seeds(2001)
@@ -110,6 +112,7 @@ def test_each_vm_that_hibernates_is_in_one_list(seed: int, is_listed: bool) -> N
         gap_s=hibernation_trial.GAP_S,
         kinds=hibernation_trial.KINDS,
         also=[Lists],
+        busy_until_s=60.0,
     )
     assert trial.found == ""
     if is_listed:
@@ -123,7 +126,16 @@ def test_each_protected_vm_is_in_one_list(
 ) -> None:
     datacenter = fault_tolerance_trial.pair_datacenter(strategy)
     plan = fault_tolerance_trial.PLAN
-    trial = run_trial(seed, datacenter, plan=plan, gap_s=2.0, kinds=PAIRS, aimed=True, also=[Lists])
+    trial = run_trial(
+        seed,
+        datacenter,
+        plan=plan,
+        gap_s=2.0,
+        kinds=PAIRS,
+        aimed=True,
+        also=[Lists],
+        busy_until_s=60.0,
+    )
     assert trial.found == ""
     if is_listed:
         assert trial.shots, "no pair was disturbed"

@@ -361,5 +361,5 @@ def test_random_faults_and_changes_break_nothing(aimed: bool, seed: int) -> None
         for ends in pairs(names, names)
     ]
     datacenter = replace(plain, traffic=specification.Traffic(tuple(requests)))
-    trial = run_trial(seed, datacenter, plan=STORED_PLAN, aimed=aimed)
+    trial = run_trial(seed, datacenter, plan=STORED_PLAN, aimed=aimed, busy_until_s=60.0)
     assert not trial.found
