@@ -116,13 +116,17 @@ class Pair:
                 self.up["standby"] = False
 
 
-def failures(primary: type[PrimaryStateMachine], standby: type[StandbyStateMachine]) -> int:
-    pairs = (Pair(Random(seed), primary(EPOCHS), standby()) for seed in range(SCHEDULES))
+def failures(
+    primary: type[PrimaryStateMachine], standby: type[StandbyStateMachine], seed: int = 0
+) -> int:
+    schedules = range(seed * SCHEDULES, (seed + 1) * SCHEDULES)
+    pairs = (Pair(Random(each), primary(EPOCHS), standby()) for each in schedules)
     return sum(not pair.run() for pair in pairs)
 
 
-def test_nothing_that_clients_were_shown_is_lost() -> None:
-    assert failures(PrimaryStateMachine, StandbyStateMachine) == 0
+@pytest.mark.seeds(0)
+def test_nothing_that_clients_were_shown_is_lost(seed: int) -> None:
+    assert failures(PrimaryStateMachine, StandbyStateMachine, seed) == 0
 
 
 class ReleasesAtOnce(PrimaryStateMachine):

@@ -194,7 +194,7 @@ def day(power: Automation, seed: int, load: Callable[[float], float] = working_h
     return run_day(state.state(), demand)
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.seeds(0)
 def test_quiet_nights_save_energy(seed: int) -> None:
     always_on, managed = day(Automation.OFF, seed), day(Automation.AUTOMATIC, seed)
     assert managed.energy_kwh <= 0.7 * always_on.energy_kwh
