@@ -193,3 +193,8 @@ def test_a_restart_waits_for_busy_hosts_only_if_it_may_have_one(
     hosts, booting = snapshot_of(facts, np.zeros(4, dtype=bool)), np.array([1, 0, 0, 0])
     found = next_turns(waiting, hosts, booting, policy=BALANCE, restarts_per_host=1, now_s=0.0)
     assert [turn.host for turn in found] == turns
+
+
+def test_vms_that_need_different_hosts_may_share_a_rack() -> None:
+    tenancy = replace(Tenancy.of([APART], "ab"), rack=np.array([0, 0]))
+    assert tenancy.sharing(0, np.array([0, 0, 1])).tolist() == [True, True, False]

@@ -142,3 +142,11 @@ def test_only_a_vm_that_answers_goes_on_answering_in_skipped_time(
     senders = by_senders(11.0)
     senders.skip(read_s, 100.0)
     assert senders.read({}, read_s + 100.0) == silent
+
+
+def test_a_late_failure_does_not_hide_those_that_are_noted_after_it() -> None:
+    senders = by_senders()
+    senders.settle({}, [], 12.0)
+    for at_s in (11.0, 13.0):
+        senders.note("app", at_s, at_s, answered=False)
+    assert senders.read({}, 40.0) == [(13.0, inf)]

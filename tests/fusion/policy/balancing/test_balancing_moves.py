@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
+from unittest.mock import Mock, patch
 
 import numpy as np
 import pytest
@@ -12,8 +13,10 @@ import pytest
 from fusion.policy.balancing import balance as balancing
 from fusion.policy.balancing.choice import Choice
 from fusion.policy.balancing.draft import Draft
+from fusion.policy.balancing.greedy import greedy_moves
 from fusion.policy.balancing.packaged import chosen
 from fusion.policy.balancing.relief import relieve
+from fusion.policy.balancing.search import distance_cost, fewest_moves
 from fusion.policy.balancing.settings import (
     Across,
     Automation,
@@ -46,8 +49,7 @@ def balanced(state: ClusterState) -> Moves:
 
 def greedy(state: ClusterState) -> Moves:
     """Balance as in a large cluster."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(balancing, "_SEARCHED", 0)
+    with patch.object(balancing, "_SEARCHED", 0):
         return balanced(state)
 
 
@@ -157,7 +159,7 @@ def test_balance_keeps_vms_that_are_spread_over_racks_in_theirs(way: Way) -> Non
 
 
 @every_way
-@pytest.mark.parametrize(("factor", "moves"), [(0.99, {0: 1}), (1.01, {})])
+@pytest.mark.parametrize(("factor", "moves"), [(0.999, {0: 1}), (1.001, {})])
 def test_a_move_gains_more_than_it_costs(way: Way, factor: float, moves: Moves) -> None:
     state = with_columns(
         cluster(Vm(0, 6), fixed(0, 8)), "vms", duration_s=[90.0, 0], pause_s=[0, 0]
@@ -283,7 +285,7 @@ def test_vms_change_places_in_an_order_in_which_both_have_room(
     assert list(balanced(exchange(first, second, gib))) == order
 
 
-@pytest.mark.parametrize(("factor", "moves"), [(0.99, {0: 1, 1: 0}), (1.01, {})])
+@pytest.mark.parametrize(("factor", "moves"), [(0.999, {0: 1, 1: 0}), (1.001, {})])
 def test_an_exchange_gains_more_than_both_moves_cost(factor: float, moves: Moves) -> None:
     difference = cluster(Vm(0, 3), fixed(0, 12), fixed(1, 9))
     difference = with_columns(difference, "vms", duration_s=[90.0] * 3, pause_s=[0] * 3)
@@ -291,3 +293,72 @@ def test_an_exchange_gains_more_than_both_moves_cost(factor: float, moves: Moves
     pause_s = factor * (gained_s - lost_s) / (8 + 5)
     state = with_columns(exchange({}, {}), "vms", duration_s=[45.0] * 4, pause_s=[pause_s] * 4)
     assert balanced(state) == moves
+
+
+@pytest.mark.parametrize(
+    ("units", "hosts", "moves", "excess", "widths"),
+    [
+        (10, 2, 1, 0.005, [64]),
+        (10, 2, 1, 0.006, [64, 64, 256]),
+        (10, 2, 2, 0.006, [64]),
+        (64, 10, 1, 0.006, [46, 7, 29]),
+        (100, 20, 1, 0.006, [15]),
+    ],
+)
+def test_the_effort_of_searches_is_bounded_and_rises_only_while_it_can_help(
+    units: int, hosts: int, moves: int, excess: float, widths: list[int]
+) -> None:
+    puzzle, first = Mock(may=np.ones((units, hosts)), tolerance=0.1), [((0, 1),)] * moves
+    found = [(first, excess), ([], excess), ([], excess)]
+    with patch.object(balancing, "fewest_moves", side_effect=found) as search:
+        assert balancing._steps(puzzle, most=2) == first
+    assert [call.kwargs["width"] for call in search.call_args_list] == widths
+
+
+def test_a_puzzle_of_some_hosts_has_the_mean_of_all() -> None:
+    draft = Draft(cluster(Vm(0, 12), Vm(1, 8), Vm(2, 4), hosts=3))
+    puzzle = balancing._puzzle(draft, np.arange(2), [(0,)], 0.1)
+    assert puzzle.centre(puzzle.shares(puzzle.held[None])).item() == puzzle.aim.item() == 0.5
+
+
+@pytest.mark.parametrize("most", [1, 3])
+def test_the_last_round_of_greedy_moves_ends_at_their_limit(most: int) -> None:
+    draft = Draft(cluster(*(Vm(row % 2, 2) for row in range(14)), hosts=4))
+    puzzle = balancing._puzzle(draft, np.arange(4), [(row,) for row in range(14)], 0.1)
+    assert len(greedy_moves(puzzle, most=most)) == most
+
+
+def test_the_host_that_is_furthest_above_its_own_limit_is_relieved_first() -> None:
+    draft = Draft(cluster(Vm(0, 2), Vm(1, 2), fixed(0, 13), fixed(1, 10), hosts=3, moves=1))
+    choice = Choice(draft, chosen(draft.state.balancing, {}))
+    relieve(draft, choice, np.array([0.9, 0.5, 0.9]), Reason.OVERLOAD)
+    assert moves_of(draft) == {1: 2}
+
+
+def test_distance_costs_its_part_beyond_the_tolerance_and_a_tenth_of_its_square() -> None:
+    puzzle = balancing._puzzle(Draft(cluster(Vm(0, 12), Vm(1, 4))), np.arange(2), [(0,)], 0.2)
+    cost = 0.25 - puzzle.tolerance + 0.25**2 / 10
+    assert distance_cost(puzzle, puzzle.held[None])[0] == pytest.approx([cost, cost])
+
+
+@pytest.mark.parametrize(
+    ("cores", "exchanges", "steps"),
+    [
+        ((1, 3, 5, 1), False, (((1, 1),),)),
+        ((8, 7, 10, 5), False, ()),
+        ((10, 8, 7, 5), True, (((1, 1), (3, 0)),)),
+    ],
+)
+def test_the_narrowest_search_takes_the_best_step(
+    cores: tuple[int, ...], exchanges: bool, steps: tuple[Any, ...]
+) -> None:
+    vms = [Vm(row // 3, each) for row, each in enumerate(cores)]
+    draft = Draft(cluster(*vms, fixed(1, sum(cores[:3]) - cores[3] - 6)))
+    puzzle = balancing._puzzle(draft, np.arange(2), [(row,) for row in range(4)], 0.01)
+    assert fewest_moves(puzzle, width=1, most=2, exchanges=exchanges)[0] == steps
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_vm_takes_part_in_one_exchange(order: int) -> None:
+    vms = [Vm(0, 8), Vm(1, 7, allowed=(0, 1)), Vm(2, 7, allowed=(0, 2))][::order]
+    assert len(balanced(cluster(*vms, fixed(0, 7), fixed(1, 2), fixed(2, 2), hosts=3))) == 2

@@ -115,3 +115,9 @@ def test_the_fewest_and_smallest_vms_leave_the_emptiest_host(
     settings = {"waiting": (WaitingVm(gib * GIB),), "moves": most}
     found = plan(Scene([Host(), Host(memory=50)], vms, settings=settings).state())
     assert [move.vm for move in found.moves] == moved
+
+
+def test_a_waiting_vm_takes_a_host_that_it_fills_exactly() -> None:
+    hosts = [Host(memory=10), Host(memory=12), Host(state="standby")]
+    waiting = tuple(WaitingVm(gib * GIB) for gib in (10, 6, 6))
+    assert plan(Scene(hosts, [], settings={"waiting": waiting}).state()).switches == ()

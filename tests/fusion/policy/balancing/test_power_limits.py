@@ -128,3 +128,27 @@ def test_a_host_that_a_rule_needs_stays_on() -> None:
     draft = draft_of("open open", Vm(0, 1))
     draft.needed[1] = True
     assert switched(switch_off, draft) == [0]
+
+
+def test_a_trend_has_to_last_twice_as_long_as_the_time_ahead() -> None:
+    state = draft_of("open", Vm(0, 10)).state
+    history = np.array([0] * 6 + [1, 2, 3, 4, 5, 6])[:, None] / 100
+    state = replace(state, hosts=replace(state.hosts, history=history))
+    assert expected_mhz(state, 3600.0) == 10 * CORE_MHZ
+
+
+def test_a_host_goes_on_if_none_takes_vms() -> None:
+    assert switched(switch_on, draft_of("closed standby", Vm(0, 10))) == [1]
+
+
+@pytest.mark.parametrize("limit", [{"movable": False}, {"name": "exempt"}])
+def test_a_host_whose_vm_has_to_stay_takes_those_of_others(limit: dict[str, Any]) -> None:
+    settings = BalancingSettings(exceptions=(VmException("exempt", Automation.OFF),))
+    draft = draft_of("open open open", Vm(0, 1), Vm(1, 1, **limit), Vm(2, 1), balancing=settings)
+    assert switched(switch_off, draft) == [2, 0]
+
+
+def test_the_busiest_vm_leaves_a_host_first() -> None:
+    draft = draft_of("open open", Vm(0, 1), Vm(0, 2), Vm(1, 1, movable=False))
+    switched(switch_off, draft)
+    assert [move.vm for move in draft.moves] == [1, 0]

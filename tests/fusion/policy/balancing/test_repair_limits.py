@@ -7,7 +7,11 @@ from typing import Any
 
 import pytest
 
+from fusion.policy.balancing.choice import Choice
+from fusion.policy.balancing.draft import Draft
+from fusion.policy.balancing.packaged import chosen
 from fusion.policy.balancing.planner import plan
+from fusion.policy.balancing.repair import breaks_must_rule, repair
 from fusion.policy.balancing.settings import (
     Automation,
     BalancingSettings,
@@ -80,3 +84,48 @@ def test_vms_meet_with_the_fewest_moves_that_are_possible(
 ) -> None:
     rule = Rule("all", RuleKind.TOGETHER, ("*",), strength=strength)
     assert moves([Vm(0, 1, movable=movable), Vm(1, 1), Vm(1, 1)], rule, most=most) == expected
+
+
+def repaired(vms: list[Vm], *rules: Rule, asleep: tuple[int, ...] = ()) -> Draft:
+    hosts = [Host(state="standby" if row in asleep else "open") for row in range(3)]
+    draft = Draft(Scene(hosts, vms, rules).state())
+    draft.asleep = (asleep,)
+    repair(draft, Choice(draft, chosen(SETTINGS, {})))
+    return draft
+
+
+@pytest.mark.parametrize(
+    ("strength", "gib", "is_open", "broken"),
+    [
+        (Strength.MUST, 4, True, False),
+        (Strength.SHOULD, 4, False, False),
+        (Strength.MUST, 65, False, True),
+    ],
+)
+def test_a_host_is_opened_only_if_that_satisfies_a_must_rule(
+    strength: Strength, gib: int, is_open: bool, broken: bool
+) -> None:
+    rules = [replace(ON_SECOND, strength=strength), *[NOT_ON_SECOND] * strength.strict]
+    draft = repaired([Vm(0, 1, gib, name="db", former=1)], *rules, asleep=(1, 2))
+    assert (draft.open.tolist(), breaks_must_rule(draft)) == ([True, is_open, False], broken)
+
+
+def test_a_rule_that_another_vm_satisfies_blocks_nothing() -> None:
+    draft = repaired([Vm(0, 1, movable=False), Vm(0, 1)], Rule("apart", RuleKind.APART, ("*",)))
+    assert (len(draft.moves), draft.blocking) == (1, {})
+
+
+def test_vms_that_are_together_stay() -> None:
+    assert moves([Vm(0, 1), Vm(0, 1)], Rule("all", RuleKind.TOGETHER, ("*",))) == []
+
+
+@pytest.mark.parametrize(("stuck", "moved"), [(7, 2), (8, 0)])
+def test_a_rule_is_given_up_after_eight_vms_that_cannot_move(stuck: int, moved: int) -> None:
+    vms = [Vm(0, 1, name=f"db-{row}", movable=row >= stuck) for row in range(stuck + 2)]
+    assert len(moves(vms, ON_SECOND)) == moved
+
+
+def test_room_is_made_on_the_emptiest_host_for_the_vms_that_arrive() -> None:
+    vms = [Vm(0, 1, 16, name="db-1"), Vm(1, 1, 16, name="db-2"), Vm(0, 1, 4), Vm(1, 1, 8)]
+    vms += [Vm(row, 1, gib, movable=False) for row, gib in enumerate((32, 32, 40))]
+    assert moves(vms, Rule("pair", RuleKind.TOGETHER, ("db*",))) == [(2, 2), (1, 0)]

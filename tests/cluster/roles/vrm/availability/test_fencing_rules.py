@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import AsyncMock, MagicMock, Mock
@@ -273,3 +274,16 @@ def test_an_outage_ends_when_the_vm_has_booted_even_if_nobody_reported_it(
     )
     bench.restart_vrm()
     assert [call.args[1] for call in bench.core.failovers.succeed.call_args_list] == ends_s
+
+
+@pytest.mark.parametrize(("generation", "losses"), [(1, 0), (2, 1)])
+def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
+    generation: int, losses: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    bench = Bench()
+    bench.core.generation, bench.core.inventory.known_vm = generation, {bench.vm.id: bench.vm}.get
+    monkeypatch.setattr(
+        "cluster.roles.vrm.availability.failover.active_objects", lambda *_: [bench.vm.id]
+    )
+    replace(bench.ha)
+    assert bench.vm.loss_count == losses
