@@ -33,15 +33,17 @@ collect = $(BIN)/python -m pytest --collect-only -p no:cacheprovider >/dev/null
 demo: .venv/running
 	./scripts/demo.sh
 
-# tests/support/suites.py divides the tests. PART=model or PART=live runs one part of a suite.
+# CONTRIBUTING.md says which tests each suite has. PART=model or PART=live runs one part of it.
+suite = $(BIN)/python -m tests.support.suites $(if $(PART),--part '$(PART)')
+
 test: .venv/installed
-	@./scripts/run-tests.sh short $(PART)
+	@$(suite) short
 
 test-long: .venv/installed
-	@./scripts/run-tests.sh long $(PART)
+	@$(suite) long $(if $(SLICE),--slice '$(SLICE)')
 
 test-nightly: .venv/installed
-	@./scripts/run-tests.sh nightly $(PART)
+	@$(suite) nightly $(if $(MINUTES),--minutes '$(MINUTES)')
 
 # A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG.
 # See docs/internals/launched-runs.md.
@@ -51,7 +53,7 @@ test-kubernetes:
 # Records the times by which the tests are divided; TESTS=tests/simulated/sites measures only these.
 TESTS := tests
 test-times: .venv/installed
-	$(BIN)/python -m pytest $(TESTS) --record-times -n auto --dist loadfile
+	$(BIN)/python -m pytest $(TESTS) -m "nightly or not nightly" --record-times -n auto --dist loadfile
 
 # Lists the lines that no test without a launch reaches. Measuring makes tests three times as slow.
 coverage: .venv/installed

@@ -10,9 +10,11 @@ from hypothesis import settings
 pytest_plugins = [
     "tests.support.collector_failures",
     "tests.support.launch_world",
-    "tests.support.recorded_times",
-    "tests.support.run_notes",
     "tests.support.seeded_tests",
+    "tests.support.suites.notes",
+    "tests.support.suites.night",
+    "tests.support.suites.recording",
+    "tests.support.suites.selection",
     "tests.support.time_limits",
 ]
 

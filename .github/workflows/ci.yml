@@ -34,6 +34,8 @@ jobs:
             || '["lint docs short", "long-model", "long-live demo"]') }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the number of commits chooses the slice of the long suite
       - run: .ci/run ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: always()

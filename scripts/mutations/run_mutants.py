@@ -21,10 +21,11 @@ from types import CodeType, FunctionType
 from typing import Any
 
 import coverage
-import numpy as np
 import pytest
 import structlog
 from _pytest.tmpdir import tmppath_result_key
+
+from tests.support.suites import times
 
 RULES = tomllib.loads(Path(__file__).with_name("rules.toml").read_text())
 #: Longest recorded time of a quick test.
@@ -122,13 +123,12 @@ class Runner:
         return True
 
     def _trace(self, items: list[pytest.Item]) -> None:
-        times = json.loads(Path("tests/times.json").read_text())
+        recorded = times.read(Path())
         tracer = coverage.Coverage(data_file=None, config_file=False, include=list(self._paths))
         passed = {}
         with tracer.collect():
             for item in items:
-                file, _, name = item.nodeid.partition("::")
-                recorded_s = np.sum(times.get(file, {}).get(name, 0))
+                recorded_s = (times.time_of(recorded, item.nodeid) or times.Time()).total_s
                 if item.get_closest_marker("nightly") or recorded_s > QUICK_S:
                     continue
                 tracer.switch_context(item.nodeid)

@@ -17,7 +17,7 @@ LINES = (
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("arrays")
     file = datacenter_file(folder, "mirrored", *LINES, hosts=2, misses=20)
     with brought_up(folder, file, share_ray=False) as launched:

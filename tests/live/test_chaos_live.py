@@ -117,7 +117,7 @@ def small(folder: Path) -> str:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("chaos")
     with brought_up(folder, small(folder)) as up:
         yield up

@@ -26,7 +26,7 @@ vms:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("seen")
     file = folder / "seen.yaml"
     file.write_text(FILE, encoding="utf-8")
@@ -36,7 +36,7 @@ def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
 
 
 @pytest.fixture(scope="module")
-def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
+def page(tmp_path_factory: pytest.TempPathFactory, up: Launched) -> Iterator[Page]:
     with browser.begun(tmp_path_factory.mktemp("browser")) as page:
         yield page
 

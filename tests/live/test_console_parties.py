@@ -17,7 +17,6 @@ from cluster.live.run.run_state import running
 from tests.browser import browser
 from tests.browser.browser import Page, needs_chromium
 from tests.support import shared_ray
-from tests.support.launch_world import world
 from tests.support.live_launch import becomes
 
 pytestmark = [pytest.mark.live, pytest.mark.both_worlds, needs_chromium]
@@ -37,7 +36,9 @@ site_groups: [{name: shop, vms: web, every: 10s}]
 
 
 @pytest.fixture(scope="module")
-def told(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Any]]:
+def told(
+    tmp_path_factory: pytest.TempPathFactory, launch_world: str
+) -> Iterator[Callable[..., Any]]:
     """Launch both sites, and give a function that returns the document of a command."""
 
     def command(*words: str) -> Any:
@@ -50,7 +51,7 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Any
     variables = {**shared_ray.variables(), "FUSION_HOME": str(folder / "home")}
     with mock.patch.dict(os.environ, variables):
         try:
-            command("up", str(folder / "paris.yaml"), "--detach", "--world", world())
+            command("up", str(folder / "paris.yaml"), "--detach", "--world", launch_world)
             yield lambda *words: command(*words, "-d", "paris")
         finally:
             for each in running():

@@ -32,7 +32,7 @@ class Outages(NamedTuple):
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("forecast")
     file = folder / "forecast.yaml"
     file.write_text(FILE, encoding="utf-8")
@@ -75,7 +75,7 @@ def test_the_same_vms_restart(outages: list[Outages]) -> None:
         assert each.expected_s.keys() == each.measured_s.keys() != set()
 
 
-@pytest.mark.timed
+@pytest.mark.nightly
 def test_clients_wait_as_long_as_forecast(outages: list[Outages]) -> None:
     for each in outages:
         for vm, measured_s in each.measured_s.items():

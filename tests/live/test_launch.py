@@ -37,7 +37,7 @@ pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 
 @pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def folder(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Path:
     return tmp_path_factory.mktemp("launch")
 
 

@@ -91,7 +91,7 @@ class Site:
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+def site(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Site]:
     folder = tmp_path_factory.mktemp("libvirt")
     file = folder / "virt.yaml"
     file.write_text(FILE, encoding="utf-8")

@@ -15,7 +15,7 @@ from cluster.simulated.runs.availability import bound_s
 from fusion.vms.guest.client_log import Outcome
 from tests.support.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.both_worlds, pytest.mark.timed]
+pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 #: Time that a client may wait in addition to the pause: one interval, and calls on a busy machine.
 BESIDE_DOWNTIME_S = 0.05
@@ -37,7 +37,7 @@ clients:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     """Yield the datacenter once all its clients were answered."""
     folder = tmp_path_factory.mktemp("moving")
     file = folder / "moving.yaml"
@@ -103,6 +103,7 @@ def assert_nothing_is_lost(up: Launched, what: str = "lost") -> None:
     assert {client[what] for client in clients(up, "--verify")} == {0}
 
 
+@pytest.mark.nightly
 def test_clients_of_a_migrating_vm_wait_no_longer_than_its_pause(up: Launched) -> None:
     """Other programs of the machine only lengthen a gap: one migration without them will do."""
     beside_s: list[float] = []

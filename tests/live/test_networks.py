@@ -40,7 +40,7 @@ clients:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder: Path = tmp_path_factory.mktemp("switched")
     (folder / "switched.yaml").write_text(FILE, encoding="utf-8")
     with brought_up(folder, str(folder / "switched.yaml")) as up:

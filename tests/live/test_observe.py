@@ -35,7 +35,6 @@ from tests.browser import browser
 from tests.browser.browser import needs_chromium
 from tests.cluster.telemetry.observe.test_dashboards import all_panels
 from tests.support import shared_ray
-from tests.support.launch_world import world
 from tests.support.live_launch import (
     Launched,
     assert_nothing_is_left,
@@ -123,7 +122,7 @@ class Story:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("watched")
     file = folder / "watched.yaml"
     file.write_text(DATACENTER, encoding="utf-8")
@@ -149,8 +148,11 @@ def story(up: Launched) -> Story:
 
 
 def refuse_clients(up: Launched, prometheus: PrometheusApi, vm: str) -> None:
-    """Close the port of ``vm`` until Prometheus has seen refused requests."""
-    refused = 'fusion_port_refused_requests_total{reason="port-down"}'
+    """Close the port of ``vm`` until Prometheus has seen the count of refused requests grow.
+
+    One sample is not enough: it may be the first of a panel's range, and then shows no increase.
+    """
+    refused = 'increase(fusion_port_refused_requests_total{reason="port-down"}[1m]) > 0'
     up.told("net", "port", "down", vm)
     eventually(
         "Prometheus sees refused requests",
@@ -361,7 +363,7 @@ def test_they_end_with_the_datacenter(up: Launched) -> None:
 
 
 def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, launch_world: str
 ) -> None:
     for name, value in {**shared_ray.variables(), "FUSION_HOME": str(tmp_path / "home")}.items():
         monkeypatch.setenv(name, value)
@@ -371,7 +373,7 @@ def test_panels_of_standbys_and_sites_have_data_and_all_survive_a_takeover(
     wanted = [filled(query, values) for query in queries if OF_DOUBLED.search(query)]
     assert wanted
     try:
-        options = ["--detach", "--observe", "--world", world()]
+        options = ["--detach", "--observe", "--world", launch_world]
         assert run(["up", str(tmp_path / "doubled.yaml"), *options]) == 0
         prometheus = PrometheusApi(find("doubled").observers["prometheus"])
         becomes(lambda: [query for query in wanted if not prometheus.numbers(query)], [], 120.0)

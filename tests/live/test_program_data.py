@@ -40,7 +40,7 @@ FILE = {
 
 
 @pytest.fixture(scope="module")
-def peers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Peers]:
+def peers(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Peers]:
     with launched_peers(tmp_path_factory.mktemp("folders"), FILE) as launched:
         yield launched
 

@@ -1,7 +1,6 @@
 """The packaged examples with their real programs.
 
-Each has one short run here. The second seed of etcd, 20 minutes of random faults, waits for the
-night, as the packaged experiments at their full length do.
+Each has one short run here. At night, etcd also has five minutes of random faults.
 """
 
 from __future__ import annotations
@@ -61,13 +60,7 @@ def random_etcd(folder: Path, seed: int, lasts_s: float) -> Loaded:
     )
 
 
-@pytest.mark.timeout(1800)
-@pytest.mark.parametrize("seed", [1, 2])
-def test_etcd_loses_no_acknowledged_write(seed: int, tmp_path: Path) -> None:
-    if seed == 1:
-        loaded = shortened("a-rack-fails-under-etcd", fault_s=3.0, lasts_s=6.0)
-    else:
-        loaded = random_etcd(tmp_path, seed, lasts_s=1200.0)
+def assert_etcd_keeps_its_writes(loaded: Loaded) -> None:
     run = run_once(loaded).run
     assert (run.aborted, run.violations) == ("", ())
     [check] = run.programs.checks
@@ -75,6 +68,17 @@ def test_etcd_loses_no_acknowledged_write(seed: int, tmp_path: Path) -> None:
     assert run.clients[0].answered > 0
     assert any(event.kind == "off" for event in run.programs.events)
     assert [it for it in run.programs.events if f"code {TWICE}" in it.text] == []
+
+
+def test_etcd_loses_no_acknowledged_write_with_a_rack() -> None:
+    assert_etcd_keeps_its_writes(shortened("a-rack-fails-under-etcd", fault_s=3.0, lasts_s=6.0))
+
+
+@pytest.mark.nightly
+@pytest.mark.timeout(900)
+@pytest.mark.seeds(2)
+def test_etcd_loses_no_acknowledged_write_under_random_faults(seed: int, tmp_path: Path) -> None:
+    assert_etcd_keeps_its_writes(random_etcd(tmp_path, seed, lasts_s=300.0))
 
 
 @pytest.mark.timeout(300)

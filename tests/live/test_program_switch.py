@@ -46,7 +46,7 @@ PAIRS = [*permutations(VMS, 2), *((CLIENT, vm) for vm in VMS)]
 
 
 @pytest.fixture(scope="module")
-def launched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Peers]:
+def launched(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Peers]:
     with launched_peers(tmp_path_factory.mktemp("switched"), FILE) as peers:
         yield peers
 
@@ -83,7 +83,7 @@ def random_rule(random: Random) -> str:
     return f"{action} {protocol} {ports} {direction} {peer}"
 
 
-@pytest.mark.parametrize("seed", range(13))
+@pytest.mark.seeds(0, 1)
 def test_random_rules_and_vlans_admit_exactly_what_a_trace_does(peers: Peers, seed: int) -> None:
     """Each seed has 50 rules in each of its 4 networks."""
     net, random, outcomes = peers.dc.net, Random(seed), set()

@@ -62,7 +62,7 @@ WAITS = ("sh", "-c", "echo here; exec sleep 600")
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     try:
         check_machine()
     except Refused as reason:

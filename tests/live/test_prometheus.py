@@ -52,7 +52,7 @@ def scraped_all(server: PrometheusApi) -> bool:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("observed")
     file = folder / "observed.yaml"
     file.write_text(DATACENTER, encoding="utf-8")

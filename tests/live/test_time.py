@@ -33,7 +33,7 @@ clients:
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory):
+def up(tmp_path_factory, launch_world):
     folder = tmp_path_factory.mktemp("timed")
     (folder / "timed.yaml").write_text(FILE, encoding="utf-8")
     with brought_up(folder, str(folder / "timed.yaml")) as launched:

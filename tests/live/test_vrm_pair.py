@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
 
 @pytest.fixture(scope="module")
-def up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Launched]:
+def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[Launched]:
     folder = tmp_path_factory.mktemp("pair")
     file = datacenter_file(folder, "small", "vrm: {standby: true}", misses=10)
     with brought_up(folder, file) as launched:

@@ -1,45 +1,43 @@
-"""The option ``--launch-world simulated``, with which live tests launch one simulated process.
+"""Plugin of pytest that runs each test marked ``both_worlds`` with a launch of either world.
 
-It selects the tests that are marked ``both_worlds``, but for those that are marked ``processes``.
+A test that is also marked ``processes`` runs only live. A fixture that shares a launch has to ask
+for ``launch_world``, so that its launch ends before the tests of the other world begin.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 import pytest
 
-_world = "live"
+LIVE, SIMULATED = "live", "simulated"
+PARAMETER = "launch_world"
 
-
-def world() -> str:
-    """Return the world in which tests launch datacenters."""
-    return _world
+_world = LIVE
 
 
 def is_simulated() -> bool:
-    return _world == "simulated"
+    return _world == SIMULATED
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption(
-        "--launch-world",
-        choices=("live", "simulated"),
-        default="live",
-        help="world of the datacenters that live tests launch",
-    )
+def world_of(item: pytest.Item) -> str:
+    """Return the world of a case that runs in both, and nothing for any other test."""
+    return item.callspec.params.get(PARAMETER, "") if hasattr(item, "callspec") else ""
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    global _world  # noqa: PLW0603 - fixtures of all modules read it
-    _world = config.getoption("--launch-world")
-    if is_simulated() and config.getoption("--record-times"):
-        raise pytest.UsageError("the recorded times are those of the live world")
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    marked = metafunc.definition.get_closest_marker
+    if marked("both_worlds"):
+        if PARAMETER not in metafunc.fixturenames:
+            metafunc.fixturenames.insert(0, PARAMETER)
+        worlds = [LIVE] if marked("processes") else [LIVE, SIMULATED]
+        metafunc.parametrize(PARAMETER, worlds, indirect=True, scope="module")
 
 
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    if is_simulated():
-        config.hook.pytest_deselected(items=[item for item in items if not _fits(item)])
-        items[:] = filter(_fits, items)
-
-
-def _fits(item: pytest.Item) -> bool:
-    return bool(item.get_closest_marker("both_worlds")) and not item.get_closest_marker("processes")
+@pytest.fixture(scope="module")
+def launch_world(request: pytest.FixtureRequest) -> Iterator[str]:
+    """The world in which the test launches datacenters."""
+    global _world  # noqa: PLW0603 - helpers of all modules read it
+    _world = request.param
+    yield _world
+    _world = LIVE

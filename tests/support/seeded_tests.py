@@ -1,25 +1,26 @@
 """Plugin of pytest with the marker ``seeds``, for tests that hold with any seed.
 
 ``@pytest.mark.seeds(1, 112)`` gives the parameter ``seed`` these values. ``--seeds 5..20`` replaces
-them, as the nightly run does with a new one. ``FUSION_TRIALS=N`` adds N seeds from the first on.
+them. ``--new-seed N`` adds a nightly case, whose name ends with ``new`` whatever the seed is.
 """
 
 from __future__ import annotations
 
 import argparse
-import os
 import re
 from collections.abc import Iterable
 
 import pytest
 
 SEEDS = "seeds"
+NEW = "new"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--seeds", type=parse_seeds, metavar="N[..M]", help="seeds of the tests marked 'seeds'"
     )
+    parser.addoption("--new-seed", type=int, metavar="N", help="a further seed of these tests")
 
 
 def parse_seeds(text: str) -> list[int]:
@@ -35,10 +36,16 @@ def parse_seeds(text: str) -> list[int]:
 @pytest.hookimpl(trylast=True)  # the seed ends the name of a case
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if marker := metafunc.definition.get_closest_marker(SEEDS):
-        first = marker.args[0]
-        further = range(first, first + int(os.environ.get("FUSION_TRIALS", "0")))
-        seeds = metafunc.config.getoption("--seeds") or dict.fromkeys([*marker.args, *further])
-        metafunc.parametrize("seed", list(seeds))
+        seeds = list(metafunc.config.option.seeds or marker.args)
+        if (new := metafunc.config.option.new_seed) is not None:
+            seeds.append(pytest.param(new, id=NEW, marks=pytest.mark.nightly))
+        metafunc.parametrize("seed", seeds)
+
+
+def name_with_listed_seed(item: pytest.Item) -> str:
+    """Return the name of a case, in which the first listed seed replaces the new one."""
+    marker = item.get_closest_marker(SEEDS)
+    return re.sub(rf"{NEW}\]$", f"{marker.args[0]}]", item.nodeid) if marker else item.nodeid
 
 
 @pytest.fixture

@@ -265,11 +265,6 @@ def trials(usual: int) -> int:
     return int(os.environ.get("FUSION_TRIALS", usual))
 
 
-def seeds_from(first: int, usual: int) -> range:
-    """Return ``trials(usual)`` seeds, starting with ``first``."""
-    return range(first, first + trials(usual))
-
-
 def run_trial(
     seed: int,
     datacenter: Datacenter | None = None,

@@ -257,7 +257,7 @@ def lossy(spec: DetectorSpec, loss: float, seed: int) -> tuple[int, float]:
     return mistakes, float(needed_s.mean())
 
 
-@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.seeds(1, 2, 3)
 class TestUnderLoss:
     LOSSES = (0.0, 0.1, 0.2, 0.3, 0.4, 0.5)
 

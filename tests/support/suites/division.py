@@ -1,0 +1,155 @@
+"""The rule that gives each case its suite; CONTRIBUTING.md has it in one paragraph.
+
+Each test function has the same allowance of time, and runs as many of its cases as fit into it.
+So a table of a thousand cases cannot crowd out the only case of another function.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+SHORT, LONG, NIGHTLY = SUITES = ("short", "long", "nightly")
+
+#: Recorded seconds of the short suite without its launches.
+SHORT_S = 150.0
+#: Share of them that planted bugs may take.
+PLANTED_SHARE = 0.25
+#: Launches of the short suite: one datacenter, and one page in the browser.
+SHORT_LAUNCHES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
+#: Allowance of a function in the long suite.
+LONG_ALLOWANCE_S = 1.0
+#: Number of long runs in which each launch and each further case has its turn.
+SLICES = 6
+
+
+@dataclass(frozen=True, slots=True)
+class Case:
+    """One test function with one set of parameters."""
+
+    name: str
+    #: Recorded time without that of shared fixtures; None for a new case.
+    seconds: float | None
+    #: Recorded times of the fixtures that it shares with other cases, by their names.
+    fixtures: Mapping[str, float] = field(default_factory=dict)
+    live: bool = False
+    #: The world of its launch, if it runs in both.
+    world: str = ""
+    planted: bool = False
+    nightly: bool = False
+
+    @property
+    def file(self) -> str:
+        return self.name.partition("::")[0]
+
+    @property
+    def function(self) -> str:
+        return self.name.partition("[")[0]
+
+    @property
+    def launch(self) -> str:
+        """The name of the live cases that run together, since they may share a datacenter."""
+        return f"{self.file} ({self.world})" if self.world else self.file
+
+
+@dataclass(frozen=True, slots=True)
+class Division:
+    """Names of the cases that each run has; all others run only at night."""
+
+    short: frozenset[str]
+    long: frozenset[str]
+    #: Cases that the long suite runs in turn, one slice at a time.
+    slices: tuple[frozenset[str], ...]
+
+
+def divide(cases: Sequence[Case], short_s: float = SHORT_S, slices: int = SLICES) -> Division:
+    """Divide the cases. Those with a launch and those without do not affect each other."""
+    launches = [case for case in cases if case.live and not case.nightly]
+    others = [case for case in cases if not case.live and not case.nightly]
+    recorded = [case for case in others if case.seconds is not None]
+    needed_s = _allowances_needed(recorded)
+
+    short = {case.name for case in others if case.seconds is None}
+    short |= {case.name for case in launches if case.file in SHORT_LAUNCHES}
+    short |= _fitting(sorted(recorded, key=lambda it: (needed_s[it.name], it.name)), short_s)
+
+    long = {case.name for case in launches if case.seconds is None}
+    long |= {case.name for case in recorded if needed_s[case.name] <= LONG_ALLOWANCE_S}
+    covered = {case.function for case in others if case.name in short or case.name in long}
+    uncovered = [case for case in recorded if case.function not in covered]
+    long |= {case.name for case in _cheapest_of_each(uncovered, lambda it: it.function)}
+
+    taken = short | long
+    by_launch = _grouped((it for it in launches if it.name not in taken), lambda it: it.launch)
+    further = [[case] for case in recorded if case.name not in taken]
+    dealt = zip(_dealt(by_launch, slices), _dealt(further, slices), strict=True)
+    return Division(frozenset(short), frozenset(long - short), tuple(a | b for a, b in dealt))
+
+
+def seconds_of(cases: Iterable[Case]) -> float:
+    """Return the recorded time of the cases, in which a shared fixture counts once."""
+    own_s, fixtures = 0.0, {}
+    for case in cases:
+        own_s += case.seconds or 0.0
+        fixtures |= case.fixtures
+    return own_s + sum(fixtures.values())
+
+
+def only_at_night(cases: Sequence[Case]) -> list[str]:
+    """Return the functions without a launch that ``make check`` would never run."""
+    by_day = {case.function for case in cases if case.live or not case.nightly}
+    return sorted({case.function for case in cases} - by_day)
+
+
+def _allowances_needed(cases: Sequence[Case]) -> dict[str, float]:
+    """Return for each case the time that it takes with all cheaper cases of its function."""
+    users = Counter(name for case in cases for name in case.fixtures)
+
+    def with_shares_s(case: Case) -> float:
+        return case.seconds + sum(each / users[name] for name, each in case.fixtures.items())
+
+    spent_s, needed_s = defaultdict(float), {}
+    for case in sorted(cases, key=with_shares_s):
+        spent_s[case.function] += with_shares_s(case)
+        needed_s[case.name] = spent_s[case.function]
+    return needed_s
+
+
+def _fitting(in_order: Sequence[Case], budget_s: float) -> set[str]:
+    """Return the cheapest case of each file, and then the cases that fit into the budget."""
+    first = _cheapest_of_each(in_order, lambda it: it.file)
+    names = {case.name for case in first}
+    set_up = {name for case in first for name in case.fixtures}
+    left_s = budget_s - seconds_of(first)
+    left_for_planted_s = PLANTED_SHARE * budget_s - seconds_of(it for it in first if it.planted)
+    for case in in_order:
+        cost_s = case.seconds + sum(s for name, s in case.fixtures.items() if name not in set_up)
+        if case.name in names or cost_s > left_s or (case.planted and cost_s > left_for_planted_s):
+            continue
+        names.add(case.name)
+        set_up.update(case.fixtures)
+        left_s -= cost_s
+        left_for_planted_s -= cost_s if case.planted else 0.0
+    return names
+
+
+def _cheapest_of_each(cases: Iterable[Case], key: Callable[[Case], str]) -> list[Case]:
+    return [min(group, key=lambda it: seconds_of([it])) for group in _grouped(cases, key)]
+
+
+def _grouped(cases: Iterable[Case], key: Callable[[Case], str]) -> list[list[Case]]:
+    groups = defaultdict(list)
+    for case in cases:
+        groups[key(case)].append(case)
+    return list(groups.values())
+
+
+def _dealt(groups: Sequence[Sequence[Case]], count: int) -> list[frozenset[str]]:
+    """Deal the groups to ``count`` slices of about the same time, the dearest group first."""
+    slices, seconds = [set() for _ in range(count)], [0.0] * count
+    for group in sorted(groups, key=seconds_of, reverse=True):
+        emptiest = seconds.index(min(seconds))
+        slices[emptiest].update(case.name for case in group)
+        seconds[emptiest] += seconds_of(group)
+    return [frozenset(names) for names in slices]

@@ -1,0 +1,138 @@
+"""Plugin of pytest with ``--suite``, which selects cases by their times, and orders them."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+
+import pytest
+
+from tests.support.launch_world import world_of
+from tests.support.seeded_tests import name_with_listed_seed
+from tests.support.suites import account, division, night, notes, times
+from tests.support.suites.division import LONG, NIGHTLY, SHORT, SLICES, SUITES, Case
+from tests.support.suites.times import Times
+
+ALL_SLICES = "all"
+SLICE_NAMES = (*(str(number + 1) for number in range(SLICES)), ALL_SLICES)
+
+#: A test may take this many times its recorded time, since the machine may be slow or busy.
+_PATIENCE = 30
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--suite", choices=SUITES, help="run only the cases of this suite")
+    parser.addoption(
+        "--slice", choices=SLICE_NAMES, default=ALL_SLICES, help="the slice of the long suite"
+    )
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(
+    config: pytest.Config, items: list[pytest.Item]
+) -> Iterator[None]:
+    collected = list(items)  # so that -m and -k move no case to another suite
+    result = yield
+    recorded = times.read(config.rootpath)
+    for item in items:
+        item.stash[night.EXPECTED_S] = _expected_s(item, recorded)
+        _extend_time_limit(item)
+    if config.option.suite:
+        _keep(config, items, _of_suite(config, collected, items, recorded))
+        if config.option.suite != NIGHTLY:
+            _put_dear_files_first(items)
+    elif not _asks_for_nightly_cases(config):
+        _keep(config, items, {it.nodeid for it in items if not it.get_closest_marker(NIGHTLY)})
+    return result
+
+
+def _of_suite(
+    config: pytest.Config, collected: list[pytest.Item], asked: list[pytest.Item], recorded: Times
+) -> set[str]:
+    """Return the names of the suite's cases, and note what it has of those that are ``asked``."""
+    cases = {item.nodeid: _case_of(item, recorded) for item in collected}
+    if functions := division.only_at_night(list(cases.values())):
+        raise pytest.UsageError(
+            f"a test without a launch needs a case that is not nightly: {', '.join(functions)}"
+        )
+    divided = division.divide(list(cases.values()))
+    in_turn = set().union(*divided.slices)
+    left_out = set()
+    if config.option.suite == SHORT:
+        names = set(divided.short)
+    elif config.option.suite == LONG:
+        if config.option.slice != ALL_SLICES:
+            left_out = in_turn - divided.slices[int(config.option.slice) - 1]
+        names = (in_turn - left_out) | divided.long
+    else:
+        properties = {item.nodeid for item in collected if item.get_closest_marker("hypothesis")}
+        names = (cases.keys() - divided.short - divided.long) | properties
+
+    def among(wanted: set[str]) -> list[Case]:
+        return [cases[item.nodeid] for item in asked if item.nodeid in wanted]
+
+    summary = account.of_selection(among(names), among(set(cases)), among(left_out))
+    notes.append_once(config, notes.SELECTED, summary)
+    notes.append_once(config, notes.LEFT_OUT, [case.name for case in among(left_out)])
+    return names
+
+
+def _case_of(item: pytest.Item, recorded: Times) -> Case:
+    marks = {mark.name for mark in item.iter_markers()}
+    live = "live" in marks
+
+    def cost_s(time: times.Time) -> float:
+        """Other tests run while a launch waits, but any other waiting test holds up its core."""
+        return time.processor_s if live else time.total_s
+
+    own = times.time_of(recorded, item.nodeid)
+    return Case(
+        item.nodeid,
+        None if own is None else cost_s(own),
+        {name: cost_s(time) for name, time in _shared_fixtures(item, recorded).items()},
+        live=live,
+        world=world_of(item),
+        planted="planted" in marks,
+        nightly=NIGHTLY in marks,
+    )
+
+
+def _shared_fixtures(item: pytest.Item, recorded: Times) -> Mapping[str, times.Time]:
+    definitions = (found[-1] for found in item._fixtureinfo.name2fixturedefs.values())
+    shared = (each for each in definitions if each.scope != "function")
+    names = (times.fixture_name(each.baseid, each.argname, world_of(item)) for each in shared)
+    return {name: recorded[name] for name in names if name in recorded}
+
+
+def _expected_s(item: pytest.Item, recorded: Times) -> float:
+    """Return the time that a case would take alone; nothing for a new one."""
+    own = times.time_of(recorded, name_with_listed_seed(item)) or times.Time()
+    return sum(time.total_s for time in (own, *_shared_fixtures(item, recorded).values()))
+
+
+def _extend_time_limit(item: pytest.Item) -> None:
+    if item.get_closest_marker("timeout") or item.config.getoption("--timeout") is not None:
+        return
+    limit_s = _PATIENCE * item.stash[night.EXPECTED_S]
+    if limit_s > float(item.config.getini("timeout") or 0) > 0:
+        item.add_marker(pytest.mark.timeout(limit_s))
+
+
+def _asks_for_nightly_cases(config: pytest.Config) -> bool:
+    """Unasked, they would make the tests of one folder take a quarter of an hour."""
+    names_a_test = any("::" in argument for argument in config.args)
+    asks_for_seeds = config.option.seeds or config.option.new_seed is not None
+    return bool(names_a_test or asks_for_seeds or NIGHTLY in config.option.markexpr)
+
+
+def _keep(config: pytest.Config, items: list[pytest.Item], names: set[str]) -> None:
+    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in names])
+    items[:] = [item for item in items if item.nodeid in names]
+
+
+def _put_dear_files_first(items: list[pytest.Item]) -> None:
+    """Workers take one file after the other, and so they end at about the same time."""
+    seconds = defaultdict(float)
+    for item in items:
+        seconds[item.path] += item.stash[night.EXPECTED_S]
+    items.sort(key=lambda item: (-seconds[item.path], item.path))

@@ -1,0 +1,154 @@
+"""The rule that gives each case its suite."""
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from tests.support.suites import account
+from tests.support.suites.division import (
+    LONG_ALLOWANCE_S,
+    PLANTED_SHARE,
+    SHORT_LAUNCHES,
+    Case,
+    divide,
+    only_at_night,
+    seconds_of,
+)
+
+SHORT, LONG, SLICE, NIGHT = "short", "long", "slice", "night"
+
+
+def places(*cases, short_s):
+    divided = divide(cases, short_s)
+    of = dict.fromkeys(divided.short, SHORT) | dict.fromkeys(divided.long, LONG)
+    of |= {name: SLICE for names in divided.slices for name in names}
+    return [of.get(case.name, NIGHT) for case in cases]
+
+
+@pytest.mark.parametrize(("short_s", "third"), [(9.0, SHORT), (8.9, LONG)])
+def test_the_cheapest_functions_fill_the_budget(short_s, third):
+    cases = [Case(f"a.py::{seconds}", seconds) for seconds in (6.0, 1.0, 5.0, 3.0)]
+    assert places(*cases, short_s=short_s) == [LONG, SHORT, third, SHORT]
+
+
+def test_a_long_table_does_not_crowd_out_a_dearer_function():
+    table = [Case(f"a.py::table[{row}]", 0.125) for row in range(8)]
+    found = places(Case("a.py::failover", 0.375), *table, short_s=1.0)
+    assert found == [SHORT, *[SHORT] * 5, *[LONG] * 3]
+
+
+def test_each_file_keeps_its_cheapest_case_whatever_the_budget():
+    shared = Case("b.py::shares", 0.1, {"b.py::fixture": 7.0})
+    cases = [Case("a.py::x", 1.0), Case("a.py::y", 2.0), shared, Case("b.py::z", 5.0)]
+    assert places(*cases, short_s=0.0) == [SHORT, LONG, LONG, SHORT]
+
+
+@pytest.mark.parametrize(("short_s", "second"), [(12.0, SHORT), (11.9, LONG)])
+def test_planted_bugs_take_a_quarter_at_most(short_s, second):
+    bugs = [Case(f"a.py::bug{seconds}", seconds, planted=True) for seconds in (1.0, 2.0)]
+    assert places(*bugs, Case("a.py::x", 8.0), short_s=short_s) == [SHORT, second, SHORT]
+
+
+def test_a_shared_fixture_counts_once():
+    cases = [Case(f"a.py::{name}", 1.0, {"a.py::fixture": 5.0}) for name in "xyz"]
+    assert seconds_of(cases) == 8.0
+    assert places(*cases, short_s=7.0) == [SHORT, SHORT, LONG]
+
+
+@pytest.mark.parametrize(("share", "second"), [(0.75, LONG), (0.76, SLICE)])
+def test_cases_beyond_the_allowance_of_their_function_take_turns(share, second):
+    cases = [Case(f"a.py::x[{it}]", it * LONG_ALLOWANCE_S) for it in (0.25, share)]
+    assert places(*cases, short_s=0.0) == [SHORT, second]
+
+
+def test_a_function_keeps_its_cheapest_case_however_dear_that_is():
+    cases = [Case("a.py::x", 1.0), Case("a.py::y[1]", 90.0), Case("a.py::y[2]", 60.0)]
+    assert places(*cases, short_s=0.0) == [SHORT, SLICE, LONG]
+
+
+def test_a_new_case_always_runs_unless_it_is_nightly():
+    new = Case("a.py::x[1]", None), Case("b.py::x", None, live=True)
+    assert places(*new, Case("a.py::x[2]", None, nightly=True), short_s=0.0) == [SHORT, LONG, NIGHT]
+
+
+def test_launches_take_turns_but_for_those_of_the_short_suite():
+    assert all((Path(__file__).parents[3] / file).exists() for file in SHORT_LAUNCHES)
+    cases = [Case(f"{file}::x", 1.0, live=True) for file in (*SHORT_LAUNCHES, "tests/live/a.py")]
+    assert places(*cases, short_s=9.0) == [SHORT, SHORT, SLICE]
+
+
+def test_the_cases_of_a_launch_are_in_one_slice():
+    def launch(file, world, seconds):
+        return [Case(f"{file}::{it}[{world}]", seconds, live=True, world=world) for it in "xy"]
+
+    dear, cheap, other = launch("a", "live", 5.0), launch("a", "sim", 2.0), launch("b", "", 2.0)
+    slices = divide([*cheap, *dear, *other], slices=2).slices
+    assert slices == ({it.name for it in dear}, {it.name for it in (*cheap, *other)})
+
+
+def test_a_function_without_a_launch_cannot_hide_in_the_night():
+    cases = [
+        Case("a.py::hidden[1]", 1.0, nightly=True),
+        Case("a.py::partly[1]", 1.0),
+        Case("a.py::partly[2]", 1.0, nightly=True),
+        Case("b.py::launch", 1.0, live=True, nightly=True),
+    ]
+    assert only_at_night(cases) == ["a.py::hidden"]
+
+
+CASES = st.lists(
+    st.builds(
+        Case,
+        st.tuples(*[st.integers(0, 3)] * 3).map(lambda it: "{}.py::f{}[{}]".format(*it)),
+        st.none() | st.floats(0.0, 3.0),
+        st.sampled_from([{}, {"fixture": 2.0}]),
+        live=st.booleans(),
+        planted=st.booleans(),
+        nightly=st.booleans(),
+    ),
+    unique_by=lambda case: case.name,
+    min_size=20,
+)
+
+
+@given(CASES, st.floats(0.0, 40.0))
+def test_what_holds_for_any_tests(cases, short_s):
+    divided = divide(cases, short_s)
+    runs = Counter(
+        name for names in (divided.short, divided.long, *divided.slices) for name in names
+    )
+    assert runs == {case.name: 1 for case in cases if not case.nightly}
+
+    plain = [case for case in cases if not case.live and not case.nightly]
+    short = [case for case in plain if case.name in divided.short]
+    always = [case for case in plain if case.name in divided.short | divided.long]
+    assert {case.file for case in short} == {case.file for case in plain}
+    assert {case.function for case in always} == {case.function for case in plain}
+    assert {case.name for case in short} == divide(plain, short_s).short
+
+    least = [case for case in plain if case.name in divide(plain, 0.0).short]
+    for budget_s, counts in (
+        (short_s, lambda it: it.seconds is not None),
+        (short_s * PLANTED_SHARE, lambda it: it.seconds is not None and it.planted),
+    ):
+        spent_s, least_s = (sum(it.seconds for it in of if counts(it)) for of in (short, least))
+        assert spent_s <= max(budget_s, least_s) + 1e-9
+
+
+def test_a_run_accounts_for_what_it_has_and_lacks():
+    selected = [Case("tests/a.py::x[1]", 3.0), Case("tests/a.py::bug", 1.0, planted=True)]
+    left_out = [
+        Case("tests/a.py::x[2]", 9.0),
+        Case("tests/live/c.py::z[live]", 9.0, live=True, world="live"),
+    ]
+    among = [*selected, *left_out, Case("tests/b.py::y", 1.0)]
+    assert account.of_selection(selected, among, left_out) == [
+        "Without a launch: 2 of 4 cases, 2 of 3 functions, 1 of 2 files.",
+        "  Planted bugs take 25% of their recorded time.",
+        "  Left out for other slices: 1 further cases of 1 functions.",
+        "With a launch: 0 of 1 cases, 0 of 1 functions, 0 of 1 files.",
+        "  Left out for other slices: live/c.py (live).",
+    ]

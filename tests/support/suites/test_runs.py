@@ -1,0 +1,204 @@
+"""The program that runs a suite, and its plugins, in a small project of their own."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.suites import night, repetition, times
+from tests.support.suites.__main__ import parse
+from tests.support.suites.division import SLICES
+from tests.support.suites.times import Time
+
+ROOT = Path(__file__).parents[3]
+PLUGINS = ("seeded_tests", "suites.notes", "suites.night", "suites.recording", "suites.selection")
+
+#: Each test notes its runs. ``flaky`` fails at the first one.
+HEAD = """
+import time
+from pathlib import Path
+
+import pytest
+
+def note(name):
+    with open("ran", "a") as ran:
+        print(name, file=ran)
+
+def flaky(name):
+    note(name)
+    assert Path("ran").read_text().split().count(name) > 1
+"""
+
+
+class Project:
+    def __init__(self, root):
+        self.root = root
+        for folder in ("live", "browser"):
+            (root / "tests" / folder).mkdir(parents=True)
+        (root / "pytest.ini").write_text("[pytest]\nmarkers =\n live\n nightly\n seeds\n")
+        (root / repetition.FILE).write_text("")
+
+    def write(self, file, text):
+        (self.root / "tests" / file).write_text(HEAD + text)
+
+    def run(self, *arguments):
+        others = ("pytest_timeout", "xdist.plugin", "_hypothesis_pytestplugin")
+        plugins = ",".join([*others, *(f"tests.support.{name}" for name in PLUGINS)])
+        return subprocess.run(
+            [sys.executable, "-P", "-m", *arguments],
+            cwd=self.root,
+            env={
+                **{name: it for name, it in os.environ.items() if not name.startswith("PYTEST_")},
+                "PYTHONPATH": str(ROOT),
+                "PYTHONSAFEPATH": "1",
+                "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+                "PYTEST_PLUGINS": plugins,
+                "PYTEST_XDIST_AUTO_NUM_WORKERS": "1",
+            },
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+
+    def suite(self, *arguments):
+        """Return the exit code, and the notes of the tests that ran."""
+        (self.root / "ran").write_text("")
+        done = self.run("tests.support.suites", *arguments)
+        print(done.stdout, done.stderr)
+        return done.returncode, (self.root / "ran").read_text().split()
+
+    def text(self, file):
+        return (self.root / file).read_text()
+
+
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path)
+
+
+def test_a_test_without_a_launch_is_never_repeated(project):
+    project.write("test_a.py", "def test_x(): flaky('x')\ndef test_y(): pytest.skip('no program')")
+    (project.root / repetition.FILE).write_text('"tests/test_a.py" = "no launch"')
+    assert project.suite("short", "--part=model") == (1, ["x"])
+    summary = project.text("test-results/short-model/summary.txt")
+    assert "Skipped:\n  tests/test_a.py::test_y: no program\n" in summary
+    assert "Failed:\n  tests/test_a.py::test_x\n" in summary
+
+
+@pytest.mark.parametrize(
+    ("other", "code"), [("note('y')", 0), ("flaky('y')", 1)], ids=["alone", "with an unlisted one"]
+)
+def test_a_live_test_is_repeated_only_if_it_is_listed(project, other, code):
+    tests = f"pytestmark = pytest.mark.live\ndef test_x(): flaky('x')\ndef test_y(): {other}"
+    project.write("live/test_packed.py", tests)
+    (project.root / repetition.FILE).write_text('"tests/live/test_packed.py::test_x" = "a reason"')
+    assert project.suite("short", "--part=live") == (code, ["x", "y", "x"])
+    summary = project.text("test-results/short-live/summary.txt")
+    assert "allows:\n  tests/live/test_packed.py::test_x\n" in summary
+
+
+@pytest.mark.parametrize(
+    "tests",
+    [
+        "import no_such_module",
+        "def test_x(): import os; os._exit(0)",
+        "def test_x(): pytest.exit('enough')",
+        "@pytest.mark.nightly\ndef test_x(): ...",
+    ],
+    ids=["import", "crash", "exit", "only nightly"],
+)
+def test_a_run_without_a_verdict_on_all_tests_fails(project, tests):
+    project.write("test_a.py", tests)
+    assert project.suite("short", "--part=model") == (1, [])
+
+
+def test_a_slice_names_the_launches_that_it_leaves_out(project):
+    for name in "ab":
+        project.write(f"live/test_{name}.py", f"@pytest.mark.live\ndef test_x(): note('{name}')")
+    recorded = {
+        "tests/live/test_a.py::test_x": Time(2, 0),
+        "tests/live/test_b.py::test_x": Time(1, 9),
+    }
+    times.write(project.root, recorded)
+    assert project.suite("long", "--part=live", "--slice=2") == (0, ["b"])
+    assert "live/test_a.py" in project.text("test-results/long-live/summary.txt")
+    left_out = project.text("test-results/long-live/live/left-out.txt")
+    assert left_out == "tests/live/test_a.py::test_x\n"
+
+
+def test_the_night_continues_where_it_ended_and_with_a_new_seed(project):
+    project.write(
+        "test_a.py",
+        "@pytest.mark.seeds(1)\ndef test_x(seed): note(seed)\n"
+        "NIGHT = pytest.param('night', marks=pytest.mark.nightly)\n"
+        "@pytest.mark.parametrize('it', ['day', NIGHT])\n"
+        "def test_y(it): note(it)",
+    )
+    hour = Time(3600, 0)
+    times.write(project.root, {f"tests/test_a.py::test_{it}": hour for it in ("x[1]", "y[night]")})
+    (code, [first]) = project.suite("nightly", "--part=model", "--minutes=30")
+    assert project.text("tests/nightly-model.txt") == "tests/test_a.py::test_y[night]\n"
+    (again, [night_case, second]) = project.suite("nightly", "--part=model", "--minutes=90")
+    assert (code, again, night_case) == (0, 0, "night")
+    assert len({"1", first, second}) == 3
+    assert f"--new-seed={second} " in project.text("test-results/nightly-model/summary.txt")
+
+
+def test_work_and_waiting_are_recorded_apart_and_a_shared_fixture_once(project):
+    project.write(
+        "test_a.py",
+        """
+@pytest.fixture(scope="module")
+def shared():
+    began_s = time.process_time()
+    while time.process_time() - began_s < 0.3: ...
+def test_waiting(shared): time.sleep(0.3)
+def test_failing(): assert False
+""",
+    )
+    project.run("pytest", "--record-times")
+    recorded = times.read(project.root)
+    assert list(recorded) == ["tests/test_a.py::fixture shared", "tests/test_a.py::test_waiting"]
+    shared, waiting = recorded.values()
+    assert shared.processor_s >= 0.3 > waiting.processor_s
+    assert waiting.waiting_s > 0.2
+
+
+@pytest.mark.parametrize(
+    ("position", "index"),
+    [("", 0), ("b.py::y", 2), ("b.py::gone", 1), ("c.py::gone", 3), ("e.py::gone", 0)],
+)
+def test_the_position_outlasts_its_case(position, index):
+    assert night.index_of(position, ["a.py::x", "b.py::x", "b.py::y", "d.py::x"]) == index
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        "nightly --minutes=0",
+        "nightly --minutes=nan",
+        "nightly --minutes=soon",
+        "nightly --slice=1",
+        "long --minutes=1",
+        f"long --slice={SLICES + 1}",
+    ],
+)
+def test_options_that_cannot_take_effect_are_refused(arguments):
+    with pytest.raises(SystemExit) as refusal:
+        parse(arguments.split())
+    assert refusal.value.code == 2
+
+
+def test_the_list_names_cases_functions_or_files():
+    failed = ["a.py::x[1]", "a.py::xy", "b.py::x", "b.py", "c.py::x[1]", "c.py::x[2]"]
+    listed = ["a.py::x", "b.py", "c.py::x[2]"]
+    assert repetition.repeatable(failed, listed) == ["a.py::x[1]", "b.py::x", "c.py::x[2]"]
+
+
+def test_each_listed_test_exists_is_live_and_has_a_reason():
+    listed = repetition.read(ROOT)
+    assert times.still_present(ROOT, dict.fromkeys(listed, Time())).keys() == listed.keys()
+    assert all(name.startswith(("tests/live/", "tests/browser/")) for name in listed)
+    assert all(reason.strip() for reason in listed.values())
