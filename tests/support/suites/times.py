@@ -66,7 +66,7 @@ def write(root: Path, times: Times) -> None:
 
 def updated(times: Times, measured: Times) -> Times:
     """Return ``times`` with the ``measured`` ones."""
-    cases = defaultdict(dict)
+    cases: defaultdict[str, Times] = defaultdict(dict)
     for name, time in (times | measured).items():
         cases[function_of(name)][name] = time
     new = {}
