@@ -6,6 +6,7 @@ So a table of a thousand cases cannot crowd out the only case of another functio
 
 from __future__ import annotations
 
+import math
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -13,9 +14,11 @@ from dataclasses import dataclass, field
 SHORT, LONG, NIGHTLY = SUITES = ("short", "long", "nightly")
 
 #: Recorded seconds of the short suite without its launches.
-SHORT_S = 150.0
+SHORT_S = 220.0
 #: Share of them that planted bugs may take.
 PLANTED_SHARE = 0.25
+#: Share of the files that it has a case of, whatever that takes. The dearest would use up all time.
+FILES_SHARE = 0.92
 #: Launches of the short suite: one datacenter, and one page in the browser.
 SHORT_LAUNCHES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
 #: Allowance of a function in the long suite.
@@ -117,8 +120,9 @@ def _allowances_needed(cases: Sequence[Case]) -> dict[str, float]:
 
 
 def _fitting(in_order: Sequence[Case], budget_s: float) -> set[str]:
-    """Return the cheapest case of each file, and then the cases that fit into the budget."""
-    first = _cheapest_of_each(in_order, lambda it: it.file)
+    """Return the cheapest case of most files, and then the cases that fit into the budget."""
+    first = sorted(_cheapest_of_each(in_order, lambda it: it.file), key=lambda it: seconds_of([it]))
+    del first[math.ceil(FILES_SHARE * len(first)) :]
     names = {case.name for case in first}
     set_up = {name for case in first for name in case.fixtures}
     left_s = budget_s - seconds_of(first)

@@ -40,10 +40,15 @@ def test_a_long_table_does_not_crowd_out_a_dearer_function():
     assert found == [SHORT, *[SHORT] * 5, *[LONG] * 3]
 
 
-def test_each_file_keeps_its_cheapest_case_whatever_the_budget():
+def test_a_file_keeps_its_cheapest_case_whatever_the_budget():
     shared = Case("b.py::shares", 0.1, {"b.py::fixture": 7.0})
     cases = [Case("a.py::x", 1.0), Case("a.py::y", 2.0), shared, Case("b.py::z", 5.0)]
     assert places(*cases, short_s=0.0) == [SHORT, LONG, LONG, SHORT]
+
+
+def test_only_the_dearest_files_give_way():
+    cases = [Case(f"{seconds}.py::x", float(seconds)) for seconds in range(1, 51)]
+    assert places(*cases, short_s=0.0) == [*[SHORT] * 46, *[LONG] * 4]
 
 
 @pytest.mark.parametrize(("short_s", "second"), [(12.0, SHORT), (11.9, LONG)])
