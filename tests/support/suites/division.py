@@ -11,6 +11,8 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from tests.support.suites.times import function_of
+
 SHORT, LONG, NIGHTLY = SUITES = ("short", "long", "nightly")
 
 #: Recorded seconds of the short suite without its launches.
@@ -48,7 +50,7 @@ class Case:
 
     @property
     def function(self) -> str:
-        return self.name.partition("[")[0]
+        return function_of(self.name)
 
     @property
     def launch(self) -> str:

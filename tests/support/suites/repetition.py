@@ -6,6 +6,8 @@ import tomllib
 from collections.abc import Iterable
 from pathlib import Path
 
+from tests.support.suites.times import function_of
+
 FILE = "tests/repeatable.toml"
 
 
@@ -18,4 +20,4 @@ def repeatable(failed: Iterable[str], listed: Iterable[str]) -> list[str]:
     """Return those of the ``failed`` cases that are listed, or whose function or file is."""
     names = set(listed)
     cases = (case for case in failed if "::" in case)  # not a file that cannot be collected
-    return [it for it in cases if names & {it, it.partition("[")[0], it.partition("::")[0]}]
+    return [it for it in cases if names & {it, function_of(it), it.partition("::")[0]}]
