@@ -11,6 +11,7 @@ import pytest
 from tests.support.live_launch import becomes, eventually
 from tests.support.network_peer import PORTS
 from tests.support.network_peers import CLIENT, PROGRAM, Attempt, Peers, launched_peers
+from tests.support.seeded_tests import at_night
 
 pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
@@ -83,7 +84,7 @@ def random_rule(random: Random) -> str:
     return f"{action} {protocol} {ports} {direction} {peer}"
 
 
-@pytest.mark.seeds(0, 1)
+@pytest.mark.seeds(0, 1, *at_night(*range(2, 13)))
 def test_random_rules_and_vlans_admit_exactly_what_a_trace_does(peers: Peers, seed: int) -> None:
     """Each seed has 50 rules in each of its 4 networks."""
     net, random, outcomes = peers.dc.net, Random(seed), set()
