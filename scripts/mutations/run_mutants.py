@@ -1,4 +1,6 @@
-"""Run the quick tests against mutants: ``run_mutants.py MUTANTS RESULTS [TESTS...]``.
+"""Run the quick tests against mutants.
+
+    python -m scripts.mutations.run_mutants MUTANTS RESULTS [TESTS...]
 
 All tests run once, to find the lines that each reaches. Then each mutant replaces the code of its
 function in a fork, which runs the tests of its line until one fails. No source file is changed.
