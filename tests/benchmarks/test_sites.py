@@ -1,4 +1,4 @@
-"""Two sites at a larger size, and many seeds of them; ``FUSION_TRIALS`` is their number."""
+"""Two sites at a larger size, with ``FUSION_TRIALS`` seeds of each scenario."""
 
 from __future__ import annotations
 

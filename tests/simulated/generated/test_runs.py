@@ -32,8 +32,9 @@ def test_a_generated_datacenter_satisfies_all_oracles(
     print(f"To repeat and shrink it: python -m tests.support.generated {plan_seed}")
     findings = check(generate(plan_seed))
     assert not findings.failures, f"seed {plan_seed} of the generator"
-    if is_listed and number < USUAL_RUNS:  # a few generated files are refused
-        assert findings.reached & {"file", "experiment"}, findings.refused
+    if not findings.reached & {"file", "experiment"}:
+        assert not (is_listed and number < USUAL_RUNS), findings.refused
+        pytest.skip(f"the generated file is refused, as a few are: {findings.refused}")
 
 
 @pytest.mark.parametrize("name", sorted(it.stem for it in HERE.glob("plans/*.yaml")))

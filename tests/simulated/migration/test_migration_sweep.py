@@ -39,6 +39,7 @@ from tests.support.come_to_rest import come_to_rest
 from tests.support.vrm_world import A_PAGE
 
 #: Distance between messages with a failure; the seed shifts the first of them.
+#: So ``--seeds 0..17`` tries each message.
 STEP = 18
 
 #: Longer than a lease, and than a source waits for its destination.

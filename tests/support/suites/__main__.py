@@ -113,7 +113,8 @@ def heading_of(options: argparse.Namespace, seeds: Sequence[str]) -> str:
 
 def arguments_of(part: str, options: argparse.Namespace) -> list[str]:
     """Return the options of pytest that select the cases of a part, and share them out."""
-    arguments = [f"--suite={options.suite}", f"--slice={options.slice}"]
+    # After the crash of a worker, xdist would repeat its test, or wait for ever.
+    arguments = [f"--suite={options.suite}", f"--slice={options.slice}", "--max-worker-restart=0"]
     by_file = ["--dist=loadfile", "--no-loadscope-reorder"]  # the cases of a file share fixtures
     if options.suite == NIGHTLY:
         arguments.append(f"--position=tests/nightly-{part}.txt")

@@ -18,7 +18,7 @@ def of_selection(
             [case for case in cases if case.live == live] for cases in (selected, among, left_out)
         )
         if whole:
-            lines.append(f"{title}: {_counts(some, whole)}.")
+            lines.append(f"{title}, selected: {_counts(some, whole)}.")
         if not live and seconds_of(some):
             share = seconds_of(case for case in some if case.planted) / seconds_of(some)
             lines.append(f"  Planted bugs take {share:.0%} of their recorded time.")

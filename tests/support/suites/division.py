@@ -19,7 +19,7 @@ SHORT, LONG, NIGHTLY = SUITES = ("short", "long", "nightly")
 SHORT_S = 220.0
 #: Share of them that planted bugs may take.
 PLANTED_SHARE = 0.25
-#: Share of the files that it has a case of, whatever that takes. The dearest would use up all time.
+#: Share of the files that it has a case of, whatever that takes. The slowest would use up all time.
 FILES_SHARE = 0.92
 #: Launches of the short suite: one datacenter, and one page in the browser.
 SHORT_LAUNCHES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
@@ -152,7 +152,7 @@ def _grouped(cases: Iterable[Case], key: Callable[[Case], str]) -> list[list[Cas
 
 
 def _dealt(groups: Sequence[Sequence[Case]], count: int) -> list[frozenset[str]]:
-    """Deal the groups to ``count`` slices of about the same time, the dearest group first."""
+    """Deal the groups to ``count`` slices of about the same time, the slowest group first."""
     slices, seconds = [set() for _ in range(count)], [0.0] * count
     for group in sorted(groups, key=seconds_of, reverse=True):
         emptiest = seconds.index(min(seconds))

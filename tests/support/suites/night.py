@@ -47,7 +47,7 @@ class Round:
         self._file: Path = config.option.position
         self._names: Sequence[str] = ()
         self._ended: set[str] = set()
-        self._is_over = False
+        self._has_begun = self._is_over = False
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)  # after all selections
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Iterator[None]:
@@ -65,13 +65,27 @@ class Round:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> bool | None:
-        """Pass over all cases from the first that would end too late.
-
-        The case at the position runs anyhow, or short runs would never get past a dear one.
-        """
-        if item.nodeid != self._names[0]:
-            self._is_over |= time.time() + item.stash[EXPECTED_S] > self._config.option.deadline
+        """Pass over all cases from the first that would end too late."""
+        if not self._has_begun:
+            self._has_begun, self._is_over = True, not self._fits(item)
         return self._is_over or None
+
+    @pytest.hookimpl(wrapper=True, trylast=True)
+    def pytest_runtest_teardown(
+        self, item: pytest.Item, nextitem: pytest.Item | None
+    ) -> Iterator[None]:
+        """End the shared fixtures with the last case that runs; later, their failures are lost."""
+        try:
+            return (yield)
+        finally:
+            if nextitem is not None and not self._fits(nextitem):
+                self._is_over = True
+                item.session._setupstate.teardown_exact(None)
+
+    def _fits(self, item: pytest.Item) -> bool:
+        """The case at the position runs anyhow, or short runs would never get past a slow one."""
+        ends_s = time.time() + item.stash[EXPECTED_S]
+        return item.nodeid == self._names[0] or ends_s <= self._config.option.deadline
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.when == "teardown" or report.failed:  # a worker that dies reports no teardown

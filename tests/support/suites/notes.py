@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -12,6 +13,12 @@ SELECTED, LEFT_OUT, SKIPPED, FAILED = "selected.txt", "left-out.txt", "skipped.t
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--notes-to", type=Path, help="folder for lists of skipped and failed tests")
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any, error: object) -> None:
+    if error is not None:
+        append_once(node.config, FAILED, ["a worker has crashed, so further cases have not run"])
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

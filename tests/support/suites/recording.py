@@ -62,12 +62,12 @@ class Recorder:
         if report.when == "teardown":
             columns = zip(self._stopwatch.read(), *self._fixtures.values(), strict=True)
             own = [max(whole_s - sum(shared_s), 0.0) for whole_s, *shared_s in columns]
-            dear = {
+            slow = {
                 name: list(time)
                 for name, time in self._fixtures.items()
                 if time.total_s >= times.CHEAP_S
             }
-            report.times = {item.nodeid: own, **dear}  # xdist sends plain attributes along
+            report.times = {item.nodeid: own, **slow}  # xdist sends plain attributes along
         return report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:

@@ -40,7 +40,7 @@ def pytest_collection_modifyitems(
     if config.option.suite:
         _keep(config, items, _of_suite(config, collected, items, recorded))
         if config.option.suite != NIGHTLY:
-            _put_dear_files_first(items)
+            _put_slow_files_first(items)
     elif not _asks_for_nightly_cases(config):
         _keep(config, items, {it.nodeid for it in items if not it.get_closest_marker(NIGHTLY)})
     return result
@@ -130,7 +130,7 @@ def _keep(config: pytest.Config, items: list[pytest.Item], names: set[str]) -> N
     items[:] = [item for item in items if item.nodeid in names]
 
 
-def _put_dear_files_first(items: list[pytest.Item]) -> None:
+def _put_slow_files_first(items: list[pytest.Item]) -> None:
     """Workers take one file after the other, and so they end at about the same time."""
     seconds = defaultdict(float)
     for item in items:

@@ -34,7 +34,7 @@ def test_the_cheapest_functions_fill_the_budget(short_s, third):
     assert places(*cases, short_s=short_s) == [LONG, SHORT, third, SHORT]
 
 
-def test_a_long_table_does_not_crowd_out_a_dearer_function():
+def test_a_long_table_does_not_crowd_out_a_slower_function():
     table = [Case(f"a.py::table[{row}]", 0.125) for row in range(8)]
     found = places(Case("a.py::failover", 0.375), *table, short_s=1.0)
     assert found == [SHORT, *[SHORT] * 5, *[LONG] * 3]
@@ -46,7 +46,7 @@ def test_a_file_keeps_its_cheapest_case_whatever_the_budget():
     assert places(*cases, short_s=0.0) == [SHORT, LONG, LONG, SHORT]
 
 
-def test_only_the_dearest_files_give_way():
+def test_only_the_slowest_files_give_way():
     cases = [Case(f"{seconds}.py::x", float(seconds)) for seconds in range(1, 51)]
     assert places(*cases, short_s=0.0) == [*[SHORT] * 46, *[LONG] * 4]
 
@@ -69,7 +69,7 @@ def test_cases_beyond_the_allowance_of_their_function_take_turns(share, second):
     assert places(*cases, short_s=0.0) == [SHORT, second]
 
 
-def test_a_function_keeps_its_cheapest_case_however_dear_that_is():
+def test_a_function_keeps_its_cheapest_case_however_slow_that_is():
     cases = [Case("a.py::x", 1.0), Case("a.py::y[1]", 90.0), Case("a.py::y[2]", 60.0)]
     assert places(*cases, short_s=0.0) == [SHORT, SLICE, LONG]
 
@@ -89,9 +89,9 @@ def test_the_cases_of_a_launch_are_in_one_slice():
     def launch(file, world, seconds):
         return [Case(f"{file}::{it}[{world}]", seconds, live=True, world=world) for it in "xy"]
 
-    dear, cheap, other = launch("a", "live", 5.0), launch("a", "sim", 2.0), launch("b", "", 2.0)
-    slices = divide([*cheap, *dear, *other], slices=2).slices
-    assert slices == ({it.name for it in dear}, {it.name for it in (*cheap, *other)})
+    slow, cheap, other = launch("a", "live", 5.0), launch("a", "sim", 2.0), launch("b", "", 2.0)
+    slices = divide([*cheap, *slow, *other], slices=2).slices
+    assert slices == ({it.name for it in slow}, {it.name for it in (*cheap, *other)})
 
 
 def test_a_function_without_a_launch_cannot_hide_in_the_night():
@@ -151,9 +151,9 @@ def test_a_run_accounts_for_what_it_has_and_lacks():
     ]
     among = [*selected, *left_out, Case("tests/b.py::y", 1.0)]
     assert account.of_selection(selected, among, left_out) == [
-        "Without a launch: 2 of 4 cases, 2 of 3 functions, 1 of 2 files.",
+        "Without a launch, selected: 2 of 4 cases, 2 of 3 functions, 1 of 2 files.",
         "  Planted bugs take 25% of their recorded time.",
         "  Left out for other slices: 1 further cases of 1 functions.",
-        "With a launch: 0 of 1 cases, 0 of 1 functions, 0 of 1 files.",
+        "With a launch, selected: 0 of 1 cases, 0 of 1 functions, 0 of 1 files.",
         "  Left out for other slices: live/c.py (live).",
     ]

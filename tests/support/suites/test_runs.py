@@ -114,6 +114,26 @@ def test_a_run_without_a_verdict_on_all_tests_fails(project, tests):
     assert project.suite("short", "--part=model") == (1, [])
 
 
+def test_a_crash_ends_the_run_and_repeats_nothing(project):
+    crash = "def test_x(): note('x'); import os; os._exit(0)"
+    project.write("test_a.py", f"def test_w(): note('w')\n{crash}\ndef test_y(): note('y')")
+    assert project.suite("short", "--part=model") == (1, ["w", "x"])
+    assert "further cases have not run" in project.text("test-results/short-model/summary.txt")
+
+
+def test_a_shared_fixture_can_fail_a_night_that_ends_among_its_cases(project):
+    project.write(
+        "test_a.py",
+        "@pytest.fixture(scope='module')\ndef shared(): yield; assert False\n"
+        "NIGHT = [pytest.param(it, marks=pytest.mark.nightly) for it in 'xy']\n"
+        "@pytest.mark.parametrize('it', ['day', *NIGHT])\n"
+        "def test_x(shared, it): note(it)",
+    )
+    times.write(project.root, {"tests/test_a.py::test_x[y]": Time(3600, 0)})
+    assert project.suite("nightly", "--part=model", "--minutes=30") == (1, ["x"])
+    assert project.text("tests/nightly-model.txt") == "tests/test_a.py::test_x[y]\n"
+
+
 def test_a_slice_names_the_launches_that_it_leaves_out(project):
     for name in "ab":
         project.write(f"live/test_{name}.py", f"@pytest.mark.live\ndef test_x(): note('{name}')")

@@ -26,6 +26,7 @@ SAFE, FORCE = common_pb2.STOP_MODE_SAFE, common_pb2.STOP_MODE_FORCE
 VMS, HOSTS = 12, 6
 
 #: The VRM is killed after every so many commits; the seed shifts the first of them.
+#: So ``--seeds 0..8`` tries each commit.
 STEP = 9
 
 AWAY_S = 0.7
