@@ -253,6 +253,14 @@ def test_a_vm_without_volumes_cannot_be_handed_over() -> None:
     assert array.hand_over(3, 4, 4.0) == (False, 4)
 
 
+@pytest.mark.parametrize("unknown", [6, 8])
+def test_a_hand_over_of_an_unknown_vm_bars_no_other(unknown: int) -> None:
+    array = Array()
+    array.take(1, 0.0)
+    assert not array.locks.hand_over(unknown, 0, 2, 1.0).granted
+    assert array.may_write(1)
+
+
 @pytest.mark.parametrize("to_epoch", [1, 2])
 def test_a_hand_over_goes_to_a_later_epoch(to_epoch: int) -> None:
     array = Array()

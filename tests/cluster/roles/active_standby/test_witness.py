@@ -5,12 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from functools import partial
+from typing import Any
 
+import grpc
 import pytest
 
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.witness import WitnessClient, WitnessService
-from cluster.rpc.v1.replicas_pb2_grpc import add_WitnessServicer_to_server
+from cluster.rpc.v1 import replicas_pb2
+from cluster.rpc.v1.replicas_pb2_grpc import WitnessServicer, add_WitnessServicer_to_server
 from cluster.runtime.parties import ARBITER
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.time.clock import SimulatedClock
@@ -76,3 +79,19 @@ def test_the_witness_is_away_from_the_second_miss_to_its_next_answer(site: Site)
     site.run(asyncio.sleep(10.0))
     assert not client.away
     asking.cancel()
+
+
+def test_a_request_that_fails_at_once_is_repeated_after_a_pause(site: Site) -> None:
+    asked_s: list[float] = []
+
+    class Refusing(WitnessServicer):
+        async def Change(self, request: Any, context: Any) -> Any:
+            asked_s.append(site.loop.time())
+            if len(asked_s) < 3:
+                await context.abort(grpc.StatusCode.UNAVAILABLE, "not yet")
+            return replicas_pb2.Term(number=1, holder="a", alone=True)
+
+    register = partial(add_WitnessServicer_to_server, Refusing())
+    site.run(SimulatedNetwork(site.fabric, ARBITER).serve(ARBITER, register))
+    site.run(site.asking("a")[0].resolve())
+    assert asked_s == pytest.approx([0.0, 0.25, 0.5], abs=0.05)

@@ -9,8 +9,9 @@ from itertools import chain, repeat
 from unittest.mock import Mock
 
 import pytest
+from structlog.testing import capture_logs
 
-from cluster.roles.agent.vms.leases import LeaseRenewals
+from cluster.roles.agent.vms.leases import LeaseRenewals, _RenewalTimes
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
 from cluster.simulated.time.clock import SimulatedClock
@@ -127,3 +128,16 @@ def test_a_barred_copy_gets_no_lease_and_is_discarded_unless_it_is_handed_over()
     bench.vms[0].causes = FreezeCause.HAND_OVER
     assert bench.run(1.0).steps == [(0.0, "discard", 2)]
     assert [one.lease_until_s for one in bench.vms] == [5.0, 5.0]
+
+
+@pytest.mark.parametrize("answered", [False, True])
+def test_a_host_that_was_held_up_blames_its_array_only_for_a_missing_answer(answered: bool) -> None:
+    clock = Mock(now=lambda: 0.0)
+    times = _RenewalTimes("san", INTERVAL_S, clock)
+    with capture_logs() as logged:
+        times.note_sent()
+        if answered:
+            times.note_answer()
+        assert logged == []
+        clock.now = lambda: 5 * INTERVAL_S
+        assert times.note_sent() == bool(logged) == (not answered)

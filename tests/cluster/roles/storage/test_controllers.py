@@ -197,3 +197,9 @@ def test_only_a_rising_epoch_is_announced(array: Array) -> None:
     for epoch in (3, 3, 2):
         array.fence(epoch)
     assert raised == [[1]]
+
+
+def test_the_largest_offset_of_the_protocol_has_no_blocks(array: Array) -> None:
+    array.give("attach")
+    array.write()
+    assert array.controller.read(1, 1, 3, 2**64 - 1, 10, attachment=1) == []

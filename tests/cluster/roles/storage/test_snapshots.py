@@ -172,6 +172,23 @@ def test_data_equals_that_of_full_copies_whatever_happens(seed: int, is_listed: 
     in_virtual_time(scenario())
 
 
+def test_a_block_that_a_write_frees_stays_free_after_a_restart() -> None:
+    async def scenario() -> None:
+        async with running() as world:
+            await given(world)
+            for snapshot in (1, 2):
+                await world.write(1, 1, (0, b"old"))
+                await take(world, snapshot)
+            await revert(world, 1)
+            await drop(world, 1)  # only the volume still reads its block
+            await world.write(1, 1, (0, b"new"))
+            before = world.facts.datastores()
+            await world.restart()
+            assert world.facts.datastores() == before
+
+    in_virtual_time(scenario())
+
+
 def test_a_snapshot_is_taken_only_at_the_current_epoch_and_not_once_it_was_dropped() -> None:
     async def scenario() -> None:
         async with running() as world:

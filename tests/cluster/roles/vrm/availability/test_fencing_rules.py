@@ -17,12 +17,14 @@ from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.simulated.time.clock import SimulatedClock
 from fusion.errors import FusionError
+from fusion.spec import VolumeSpec
 from fusion.vms.states import VmState
 from tests.support.migration_facts import a_host, a_vm
 from tests.support.virtual_time import in_virtual_time, virtual_loop
 
 LOST, NEXT = Host(0, a_host("cna-1").spec, incarnation=2, previous=1), Host(1, a_host("cna-2").spec)
 NO_VOLUMES, NO_HA = {"spec": a_vm(volumes=()).spec}, {"spec": a_vm(ha=False).spec}
+TWO_ARRAYS = {"spec": a_vm(volumes=tuple(VolumeSpec("ds", f"san-{n}", 1) for n in (1, 2))).spec}
 FENCED = ["raise epoch", "fence"]
 RESTARTED = [*FENCED, "restart", "running"]
 
@@ -287,3 +289,21 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
     )
     replace(bench.ha)
     assert bench.vm.loss_count == losses
+
+
+@pytest.mark.parametrize(
+    ("fields", "cause", "fenced", "running"),
+    [
+        ({}, Cause.DEAD, "array san-1 accepts nothing", "after the loss of cna-1 (dead)"),
+        (TWO_ARRAYS, Cause.GUEST_FAULT, "arrays san-1 and san-2 accept nothing", "of its guest"),
+    ],
+)
+def test_events_name_the_arrays_and_the_cause_of_a_failover(
+    fields: dict[str, Any], cause: Cause, fenced: str, running: str
+) -> None:
+    bench = Bench(**fields)
+    bench.failover.cause = cause
+    bench.lose_host(cause)
+    first, last = (call.args[3] for call in bench.core.events.emit_about.call_args_list)
+    assert fenced in first
+    assert running in last
