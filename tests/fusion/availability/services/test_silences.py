@@ -150,3 +150,27 @@ def test_a_late_failure_does_not_hide_those_that_are_noted_after_it() -> None:
     for at_s in (11.0, 13.0):
         senders.note("app", at_s, at_s, answered=False)
     assert senders.read({}, 40.0) == [(13.0, inf)]
+
+
+def test_a_failure_before_the_last_answer_does_not_hide_the_next_silence() -> None:
+    senders = by_senders(11.0)
+    senders.note("app", 20.0, 20.0, answered=True)
+    senders.note("app", 21.0, 21.0, answered=False)
+    senders.settle({}, [], 22.0)
+    assert senders.read({}, 40.0) == [(21.0, inf)]
+
+
+def test_settling_within_skipped_time_keeps_the_later_answers() -> None:
+    senders = by_senders()
+    senders.skip(10.0, 100.0)
+    senders.note("app", 111.0, 111.0, answered=False)
+    senders.note("app", 115.0, 115.0, answered=True)
+    senders.settle({}, [], 109.0)
+    assert senders.read({}, 115.0) == [(111.0, 115.0)]
+
+
+def test_nothing_is_kept_of_settled_failures_before_an_answer() -> None:
+    failed, answered = by_senders(8.0, 9.0), by_senders()
+    for senders in (failed, answered):
+        senders.settle({}, [], 11.0)
+    assert vars(failed) == vars(answered)
