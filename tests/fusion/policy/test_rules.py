@@ -259,6 +259,7 @@ def test_vms_on_hosts_that_a_table_leaves_out_still_count_for_their_rack():
         (MUST, {"db-1": "a1", "db-2": "b1"}, ""),
         (SHOULD, {"db-1": "a1", "db-2": "a2"}, "db-1 and db-2 are in a"),
         (SHOULD, {"db-1": "a1", "db-2": "a2", "db-3": "b1"}, ""),
+        (MUST, {"db-1": "a1", "db-2": "a2", "db-3": "a2"}, "db-1, db-2 and db-3 are in a"),
         (
             SHOULD,
             {"db-1": "a1", "db-2": "a2", "db-3": "a2", "db-4": "a1", "db-5": "b1"},

@@ -362,3 +362,23 @@ def test_the_narrowest_search_takes_the_best_step(
 def test_a_vm_takes_part_in_one_exchange(order: int) -> None:
     vms = [Vm(0, 8), Vm(1, 7, allowed=(0, 1)), Vm(2, 7, allowed=(0, 2))][::order]
     assert len(balanced(cluster(*vms, fixed(0, 7), fixed(1, 2), fixed(2, 2), hosts=3))) == 2
+
+
+@pytest.mark.parametrize(("pause_s", "partner"), [([0, 0, 0.5, 0], 1), ([0, 0.5, 0, 0], 2)])
+def test_of_exchanges_that_reach_the_tolerance_the_cheapest_is_made(
+    pause_s: list[float], partner: int
+) -> None:
+    state = cluster(Vm(0, 8), Vm(1, 4.49), Vm(1, 4.51), fixed(0, 7))
+    assert balanced(with_columns(state, "vms", pause_s=pause_s)) == {0: 1, partner: 0}
+
+
+@both_balances
+def test_vms_that_share_a_rack_despite_a_rule_may_share_a_host(way: Way) -> None:
+    rule = Rule("apart", RuleKind.APART, ("vm-1", "vm-2"), (), Strength.SHOULD, across=Across.RACKS)
+    state = cluster(Vm(0, 6), fixed(1, 1), fixed(0, 8), rules=(rule,))
+    assert way(with_columns(state, "tenancy", rack=[0, 0])) == {0: 1}
+
+
+def test_no_vm_is_left_out_while_hosts_have_a_dozen_on_average() -> None:
+    draft = Draft(cluster(*[Vm(0, 0.1, 1)] * 36, hosts=3))
+    assert len(balancing._units(draft, np.arange(3))) == 36

@@ -121,3 +121,8 @@ def test_a_waiting_vm_takes_a_host_that_it_fills_exactly() -> None:
     hosts = [Host(memory=10), Host(memory=12), Host(state="standby")]
     waiting = tuple(WaitingVm(gib * GIB) for gib in (10, 6, 6))
     assert plan(Scene(hosts, [], settings={"waiting": waiting}).state()).switches == ()
+
+
+def test_a_plan_names_the_largest_vm_that_gets_no_room() -> None:
+    waiting = tuple(WaitingVm(gib * GIB) for gib in (70, 80))
+    assert "a VM of 80 GiB" in plan(Scene([Host()], [], settings={"waiting": waiting}).state()).why

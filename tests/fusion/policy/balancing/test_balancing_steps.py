@@ -127,3 +127,23 @@ def test_a_plan_names_the_busy_vms_that_would_have_to_move(
     state = Scene([Host()] * 4, vms).state()
     why = plan(replace(state, vms=replace(state.vms, kept=("has a GPU",) * 5))).why
     assert [number for number in range(1, 6) if f"vm-{number}" in why] == named
+
+
+def test_no_host_is_relieved_for_an_agent_that_only_switches_while_balancing_is_off() -> None:
+    found = plan(uneven(15, **OFF | POWERS), agent=agent(({}, {}), only_switches=True))
+    assert reasons(found) == []
+
+
+@pytest.mark.parametrize(
+    ("cores", "settings", "why"),
+    [
+        (8, {}, "1 move for balance"),
+        (15, {}, "1 move off overloaded hosts"),
+        (8, OFF | POWERS, "no rule is violated"),
+        (3.2, {}, "the load of every host is within 10 points of the mean"),
+    ],
+)
+def test_a_plan_counts_its_moves_by_reason_or_says_why_it_has_none(
+    cores: float, settings: dict[str, Any], why: str
+) -> None:
+    assert plan(uneven(cores, **settings)).why == why

@@ -152,3 +152,9 @@ def test_the_busiest_vm_leaves_a_host_first() -> None:
     draft = draft_of("open open", Vm(0, 1), Vm(0, 2), Vm(1, 1, movable=False))
     switched(switch_off, draft)
     assert [move.vm for move in draft.moves] == [1, 0]
+
+
+def test_an_odd_number_of_samples_shows_a_trend() -> None:
+    state = draft_of("open", Vm(0, 10)).state
+    state = replace(state, hosts=replace(state.hosts, history=np.arange(7)[:, None] / 100))
+    assert expected_mhz(state, 3600.0) == pytest.approx(16 * CORE_MHZ)

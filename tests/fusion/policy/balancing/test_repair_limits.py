@@ -86,9 +86,9 @@ def test_vms_meet_with_the_fewest_moves_that_are_possible(
     assert moves([Vm(0, 1, movable=movable), Vm(1, 1), Vm(1, 1)], rule, most=most) == expected
 
 
-def repaired(vms: list[Vm], *rules: Rule, asleep: tuple[int, ...] = ()) -> Draft:
+def repaired(vms: list[Vm], *rules: Rule, asleep: tuple[int, ...] = (), most: int = 20) -> Draft:
     hosts = [Host(state="standby" if row in asleep else "open") for row in range(3)]
-    draft = Draft(Scene(hosts, vms, rules).state())
+    draft = Draft(Scene(hosts, vms, rules, {"moves": most}).state())
     draft.asleep = (asleep,)
     repair(draft, Choice(draft, chosen(SETTINGS, {})))
     return draft
@@ -108,6 +108,34 @@ def test_a_host_is_opened_only_if_that_satisfies_a_must_rule(
     rules = [replace(ON_SECOND, strength=strength), *[NOT_ON_SECOND] * strength.strict]
     draft = repaired([Vm(0, 1, gib, name="db", former=1)], *rules, asleep=(1, 2))
     assert (draft.open.tolist(), breaks_must_rule(draft)) == ([True, is_open, False], broken)
+
+
+@pytest.mark.parametrize(("most", "is_open"), [(1, [True, True, False]), (2, [True] * 3)])
+def test_a_host_is_opened_for_each_vm_that_can_move_and_stays_open(
+    most: int, is_open: list[bool]
+) -> None:
+    rule = replace(ON_SECOND, hosts=("cna-2", "cna-3"))
+    vms = [Vm(0, 1, 33, name="db-1"), Vm(0, 1, 33, name="db-2")]
+    assert repaired(vms, rule, asleep=(1, 2), most=most).open.tolist() == is_open
+
+
+@pytest.mark.parametrize(("former", "wishes"), [(2, []), (-1, [NOT_ON_SECOND])])
+def test_a_must_rule_opens_the_host_that_fits_even_if_the_vm_should_avoid_it(
+    former: int, wishes: list[Rule]
+) -> None:
+    rules = [replace(rule, hosts=("cna-3",)) for rule in (ON_SECOND, *wishes)]
+    draft = repaired([Vm(0, 1, name="db", former=former)], *rules, asleep=(1, 2))
+    assert draft.open.tolist() == [True, False, True]
+
+
+@pytest.mark.parametrize(("most", "opened"), [(0, False), (2, True)])
+def test_no_host_is_opened_for_vms_that_cannot_meet_before_the_next_plan(
+    most: int, opened: bool
+) -> None:
+    vms = [Vm(row, 1, 20, name=f"db-{row}") for row in range(2)]
+    vms += [Vm(row, 1, 40, movable=False) for row in range(2)]
+    draft = repaired(vms, Rule("pair", RuleKind.TOGETHER, ("db*",)), asleep=(2,), most=most)
+    assert draft.open[2] == opened
 
 
 def test_a_rule_that_another_vm_satisfies_blocks_nothing() -> None:
