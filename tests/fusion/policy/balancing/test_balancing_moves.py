@@ -204,10 +204,11 @@ def test_hosts_that_are_compared_in_parts_reach_the_mean_of_all(
     assert (list(moves.values()), max(moves) < 4) == ([1, 1, 1], True)
 
 
-def test_many_vms_of_a_host_are_sampled_evenly_from_the_largest_on() -> None:
-    vms = [Vm(0, 1), *(Vm(1, row / 100, 1) for row in range(1, 49)), Vm(2, 1)]
+@pytest.mark.parametrize(("count", "step"), [(48, 2), (72, 3)])
+def test_many_vms_of_a_host_are_sampled_evenly_from_the_largest_on(count: int, step: int) -> None:
+    vms = [Vm(0, 1), *(Vm(1, row / 100, 1) for row in range(1, count + 1)), Vm(2, 1)]
     units = balancing._units(Draft(cluster(*vms, hosts=3)), np.arange(2))
-    assert sorted(units) == [(row,) for row in range(0, 49, 2)]
+    assert sorted(units) == [(row,) for row in range(0, count + 1, step)]
 
 
 def test_a_large_cluster_is_not_searched(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -219,6 +220,16 @@ def test_a_round_of_greedy_moves_has_those_of_similar_effect_on_different_hosts(
     vms = Vm(0, 4), Vm(0, 3.9), Vm(1, 3.5, allowed=(4,)), Vm(2, 3), Vm(3, 0.5)
     state = cluster(*vms, *(fixed(row, 12) for row in range(4)), hosts=8, moves=3)
     assert list(greedy(state)) == [0, 3, 1]
+
+
+def test_a_greedy_move_of_little_effect_waits_for_a_better_host_in_the_next_round() -> None:
+    staying = (fixed(row, cores) for row, cores in enumerate((14, 4, 11, 11)))
+    assert greedy(cluster(Vm(2, 7), Vm(0, 4), *staying, hosts=4)) == {0: 1, 1: 1}
+
+
+def test_greedy_balance_moves_a_vm_once_even_if_a_better_host_turns_up() -> None:
+    staying = (fixed(row, cores) for row, cores in enumerate((5, 12, 3)))
+    assert greedy(cluster(Vm(1, 1), Vm(0, 3), *staying, hosts=3)) == {0: 2, 1: 2}
 
 
 @pytest.mark.parametrize(
