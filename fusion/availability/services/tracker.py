@@ -73,9 +73,10 @@ class ServiceTracker:
         switches = (each for vm, _ in asked for each in self.active_members.get(vm, ()))
         return {at_s for at_s, _ in switches if at_s >= from_s}
 
-    def _preferred(self, leader: str, at_s: float) -> tuple[str, ...]:
+    def _preferred(self, group: ServiceGroup, leader: str, at_s: float) -> tuple[str, ...]:
         """Return the VMs that lead before any other if they answer, the first one first."""
-        active = [vm for from_s, vm in self.active_members.get(leader, ()) if from_s <= at_s]
+        member = leader or next(iter(group.vms), "")  # there is no leader before the first state
+        active = [vm for from_s, vm in self.active_members.get(member, ()) if from_s <= at_s]
         return (*active[-1:], *([leader] if at_s >= self.launched_s else []))
 
     def _next(
@@ -93,7 +94,7 @@ class ServiceTracker:
         answers = [
             _of_service(state_at(others[group.service], at_s))
             if group.service
-            else _of_vms(group, silent_s, at_s, leader, self._preferred(leader, at_s))
+            else _of_vms(group, silent_s, at_s, leader, self._preferred(group, leader, at_s))
             for group, leader in zip(groups, before.leaders or [""] * len(groups), strict=True)
         ]
         needs = range(len(service.needs))

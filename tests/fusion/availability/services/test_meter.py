@@ -238,6 +238,17 @@ def test_the_member_that_answers_for_a_guest_cluster_leads() -> None:
     assert leaders == {2: "app-1", 4: "app-2", 5: "app-1", 6: "app-2", 12: "app-1"}
 
 
+def test_the_member_that_is_active_before_the_first_state_leads_from_then_on() -> None:
+    service = ServiceSpec("app", (ServiceGroup(GroupKind.PRIMARY, "app-*", APPS),))
+    meter = ServiceMeter([service], [ClientSpec(vm, vm, 1.0, 3.0) for vm in APPS], [], 0.0)
+    meter.begin(Checkpoint(0.0, {"app": ServiceState()}), 0.0)
+    for now_s in range(8):
+        meter.note_clients([(row, now_s, now_s, True) for row in range(2)])
+        meter.note_active(APPS, "app-2", now_s)
+        meter.advance(now_s + 0.5)
+    assert {each.at_s: each.leaders[0] for each in meter.history.states["app"][1:]} == {2: "app-2"}
+
+
 def test_a_new_active_member_does_not_change_who_led_before() -> None:
     service = ServiceSpec("app", (ServiceGroup(GroupKind.PRIMARY, "app-*", APPS),))
     meter = ServiceMeter([service], [ClientSpec(vm, vm, 1.0, 3.0) for vm in APPS], [], 0.0)
