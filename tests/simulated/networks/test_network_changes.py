@@ -84,6 +84,14 @@ def test_every_kind_of_object_reaches_all_hosts(dc: Datacenter) -> None:
         assert config.wiring == wanted.wiring
 
 
+def test_a_dynamic_port_ends_with_a_stop_although_nobody_looks(dc: Datacenter) -> None:
+    before = dc.net.ports["web-1.0"].to_dict()["address"]
+    dc.net.port_groups["web"].set(binding="dynamic")
+    dc.vms["web-1"].stop()
+    dc.vms["web-1"].start()
+    assert dc.net.ports["web-1.0"].to_dict()["address"] not in (before, None, "")
+
+
 def test_dynamic_ports_survive_failovers_and_not_stops(dc: Datacenter) -> None:
     before = dc.net.ports["web-1.0"].to_dict()
     dc.net.port_groups["web"].set(binding="dynamic")

@@ -55,6 +55,8 @@ class Ports:
         self._dynamic: dict[int, None] = {}  # VMs with ports that end with their run
         self._configured = -1  # count of changed specifications when all were last compared
         self._last = 0  # highest number of a VM with ports
+        # Otherwise a VM would keep its dynamic port, unless ports were listed since its stop.
+        core.hooks.check_startable.follow(lambda _: self._release_unused())
         for number, revision, written in core.store.read(
             "SELECT vm_number, revision, ports FROM vm_ports ORDER BY vm_number"
         ):
