@@ -468,7 +468,7 @@ def test_faults_of_packaged_experiments_with_programs_strike_the_model(name: str
 @pytest.mark.parametrize(
     "name", [*(name for name in experiments() if name not in LONG), *at_night(*LONG)]
 )
-def test_packaged_experiments_pass(name: str, seed: int) -> None:
+def test_packaged_experiments_pass(name: str, seed: int, is_listed: bool) -> None:
     loaded = allowed(load(name))
     with raised_alarms() as alarms:
         evidence = carry_out(loaded.with_seed(seed), control=NOTHING)
@@ -477,7 +477,7 @@ def test_packaged_experiments_pass(name: str, seed: int) -> None:
     assert alarms.names - varying == documented_alarms()[name] - varying
     assert alarms.active == set()
     assert all(not fault.unhealed for fault in evidence.run.faults)
-    if name.startswith("a-host-dies-while-"):  # the fault has to hit the moves in their middle
+    if is_listed and name.startswith("a-host-dies-while-"):  # it is timed to hit the moves
         (fault,), migrations = evidence.run.faults, evidence.run.migrations
         assert any(each.began_s < fault.began_s < each.ended_s for each in migrations)
 

@@ -151,19 +151,20 @@ def _whole(
     ("design", "step"), [("plain", 3), *at_night(*((each, 1) for each in DESIGNS))]
 )
 def test_harms_and_weak_spots_are_those_of_the_exact_survey(
-    tmp_path: Path, design: str, step: int, seed: int
+    tmp_path: Path, design: str, step: int, seed: int, is_listed: bool
 ) -> None:
-    alone(compare, _load(tmp_path, design, f"seed: {seed}"), step, patience_s=800.0)
+    alone(compare, _load(tmp_path, design, f"seed: {seed}"), step, is_listed, patience_s=800.0)
 
 
-def compare(datacenter: Datacenter, step: int) -> None:
+def compare(datacenter: Datacenter, step: int, is_listed: bool) -> None:
     quick, quick_result = _whole(datacenter, step, exact=False)
     exact, exact_result = _whole(datacenter, step, exact=True)
     assert quick.keys() == exact.keys()
     assert {Method.SPARED, Method.PACKED} <= {each.method for each in quick.values()}
     for case, result in quick.items():
-        packed = result.method is Method.PACKED
-        within_s = deviation_s(datacenter, Method.PACKED) if packed else 0.01
+        # With other seeds, a request can meet the end of an outage, and succeed in one run only.
+        is_exact = result.method is Method.EXACT or (is_listed and result.method is Method.SPARED)
+        within_s = 0.01 if is_exact else deviation_s(datacenter, result.method)
         assert agree(result, exact[case], within_s), (str(case), result.harms, exact[case].harms)
         assert not result.problem
     assert exact_result.weak_spots
