@@ -65,14 +65,14 @@ def main() -> int:
     summary += listing("Skipped", runs.notes(notes.SKIPPED))
     summary += listing(f"Repeated after a failure, as {repetition.FILE} allows", again)
     summary += listing("Failed", failed)
-    outcome = "failed" if failed else "passed"
+    outcome = "been interrupted" if runs.interrupted else "failed" if failed else "passed"
     summary.append(
         f"The {options.suite} suite has {outcome} in {time.monotonic() - began_s:.0f} s."
     )
     results.mkdir(parents=True, exist_ok=True)
     (results / "summary.txt").write_text("\n".join([*summary, ""]), encoding="utf-8")
     print("", *summary, sep="\n")
-    return 1 if failed else 0
+    return 1 if failed or runs.interrupted else 0
 
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
